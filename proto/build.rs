@@ -6,7 +6,7 @@ use std::{env, fs};
 use prost::Message as _;
 
 /// The interface of the CCER registry. No node serves it, so reflection omits it.
-const OF_THE_OTHER_REGISTRY: &str = "ccer/v1/reductions.proto";
+const CCER_PROTO: &str = "ccer/v1/reductions.proto";
 
 const PROTOS: &[&str] = &[
     "registry/v1/account.proto",
@@ -37,7 +37,7 @@ const PROTOS: &[&str] = &[
     "registry/v1/signed.proto",
     "peer/v1/raft.proto",
     "storage/v1/log.proto",
-    OF_THE_OTHER_REGISTRY,
+    CCER_PROTO,
 ];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -47,7 +47,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let descriptors = protox::compile(PROTOS, ["."])?;
     let out = PathBuf::from(env::var("OUT_DIR")?);
     let mut served = descriptors.clone();
-    served.file.retain(|file| file.name() != OF_THE_OTHER_REGISTRY);
+    served.file.retain(|file| file.name() != CCER_PROTO);
     // A path of odd length locates a part of a declaration, such as its name or its number. No tool
     // needs those locations, and every node and `registryctl` would decode them when it starts.
     for source in served.file.iter_mut().filter_map(|file| file.source_code_info.as_mut()) {

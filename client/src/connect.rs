@@ -12,7 +12,7 @@ use tonic::metadata::{Ascii, MetadataValue};
 use tonic::transport::{Channel, Endpoint};
 
 use crate::error::ClientError;
-use crate::hedge::Hanging;
+use crate::hedge::SlowNodes;
 use crate::identity::{Credentials, Identity};
 use crate::shared_stream::SharedStreams;
 use crate::verify::Verifications;
@@ -120,7 +120,7 @@ struct Shared {
     learns_nodes: bool,
     dialler: Option<Dialler>,
     nodes: RwLock<Vec<Node>>,
-    hanging: Hanging,
+    hanging: SlowNodes,
     leader: AtomicUsize,
     reader: AtomicUsize,
     trade_streams: SharedStreams<SettleTradeRequest>,
@@ -160,7 +160,7 @@ impl Connector {
             learns_nodes: cluster.learns_nodes,
             dialler: cluster.dialler.clone(),
             nodes: RwLock::new(Vec::new()),
-            hanging: Hanging::default(),
+            hanging: SlowNodes::default(),
             leader: AtomicUsize::new(0),
             trade_streams: SharedStreams::default(),
             verifications: Verifications::default(),
@@ -310,7 +310,7 @@ impl Connector {
     }
 
     /// Returns the set of nodes that were recently slow to respond.
-    pub(crate) fn hanging(&self) -> &Hanging {
+    pub(crate) fn hanging(&self) -> &SlowNodes {
         &self.shared.hanging
     }
 

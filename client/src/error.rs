@@ -123,7 +123,7 @@ pub(crate) fn classify(status: &Status) -> Failure {
 }
 
 fn reach(status: &Status, told: &str) -> Reach {
-    match (tls_fault::is_lasting(status, told), never_sent(status)) {
+    match (tls_fault::is_certificate_failure(status, told), never_sent(status)) {
         (true, _) => Reach::OtherCertificates,
         (false, true) => Reach::Nothing,
         (false, false) => Reach::Node,

@@ -81,7 +81,7 @@ async fn a_read_that_begins_at_a_silent_node_is_answered_by_another() {
 async fn a_write_is_with_one_node_at_a_time() {
     let (silent, node) = (Silent::tcp().await, FakeNode::start(script()).await);
     let addresses = [silent.address.clone(), node.address.clone()];
-    let attempt = 4 * crate::hedge::ALONE;
+    let attempt = 4 * crate::hedge::HEDGE_DELAY;
     let registry = RegistryClient::new(Connector::plaintext_with(&addresses, LONG, attempt));
     let began = Instant::now();
     let request = OpenAccountRequest { request_id: "a".to_owned(), ..Default::default() };

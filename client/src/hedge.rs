@@ -20,35 +20,35 @@ use crate::error::ClientError;
 use crate::leader::{Attempt, Attempts};
 
 /// How long a read waits for the first node before it is also sent to a second node.
-pub(crate) const ALONE: Duration = Duration::from_millis(300);
+pub(crate) const HEDGE_DELAY: Duration = Duration::from_millis(300);
 /// Maximum number of concurrent hedged reads per connector. When all nodes are slow, doubling the
 /// reads would slow them further.
-const AT_ONCE: usize = 16;
+const CONCURRENT_HEDGES_LIMIT: usize = 16;
 /// How long a slow node is tried last.
-const LAST_FOR: Duration = Duration::from_secs(10);
+const SLOW_NODE_PENALTY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Sends one attempt and returns the response metadata. The closure stores the response itself for
 /// its caller.
-pub(crate) type Ask<'a> =
+pub(crate) type SendAttempt<'a> =
     dyn Fn(Attempt) -> BoxFuture<'a, Result<MetadataMap, Status>> + Send + Sync + 'a;
 
 /// The nodes that were recently slow to respond, by endpoint index.
 #[derive(Debug)]
-pub(crate) struct Hanging {
+pub(crate) struct SlowNodes {
     since: Mutex<BTreeMap<usize, Instant>>,
     /// Whether any node is listed. Lets responses skip the lock in the common case.
     any: AtomicBool,
     turns: Semaphore,
 }
 
-impl Default for Hanging {
+impl Default for SlowNodes {
     fn default() -> Self {
         let (since, any) = (Mutex::default(), AtomicBool::default());
-        Self { since, any, turns: Semaphore::new(AT_ONCE) }
+        Self { since, any, turns: Semaphore::new(CONCURRENT_HEDGES_LIMIT) }
     }
 }
 
-impl Hanging {
+impl SlowNodes {
     /// Marks a node as slow.
     pub(crate) fn note(&self, node: usize) {
         self.since().insert(node, Instant::now());
@@ -67,7 +67,10 @@ impl Hanging {
     /// Returns whether a node is currently tried last.
     pub(crate) fn has(&self, node: usize) -> bool {
         self.any.load(Ordering::Acquire)
-            && self.since().get(&node).is_some_and(|since| since.elapsed() < LAST_FOR)
+            && self
+                .since()
+                .get(&node)
+                .is_some_and(|since| since.elapsed() < SLOW_NODE_PENALTY_INTERVAL)
     }
 
     /// Returns the next node after `node` that is not marked as slow, or simply the next node if
@@ -85,7 +88,7 @@ impl Hanging {
 /// An attempt with its result, which is `None` if it timed out.
 pub(crate) type Outcome = (Attempt, Option<Result<MetadataMap, Status>>);
 
-pub(crate) async fn outcome(ask: &Ask<'_>, attempt: Attempt) -> Outcome {
+pub(crate) async fn outcome(ask: &SendAttempt<'_>, attempt: Attempt) -> Outcome {
     let answer = tokio::time::timeout(attempt.timeout, ask(attempt.clone())).await;
     (attempt, answer.ok())
 }
@@ -112,12 +115,12 @@ impl Connector {
         &self,
         attempts: &mut Attempts<'_>,
         first: Attempt,
-        ask: &Ask<'_>,
+        ask: &SendAttempt<'_>,
     ) -> Result<bool, ClientError> {
         let node = first.node;
         let mut first = pin!(outcome(ask, first));
         let turn = pin!(async {
-            tokio::time::sleep(ALONE).await;
+            tokio::time::sleep(HEDGE_DELAY).await;
             self.hanging().turns.acquire().await
         });
         let _turn = match select(first.as_mut(), turn).await {

@@ -2,7 +2,7 @@ use super::*;
 
 #[test]
 fn who_kept_somebody_waiting_is_asked_last() {
-    let hanging = Hanging::default();
+    let hanging = SlowNodes::default();
     assert_eq!(hanging.after(0, 3), 1);
     hanging.note(1);
     assert_eq!((hanging.after(0, 3), hanging.after(2, 3)), (2, 0));

@@ -17,7 +17,7 @@ use crate::connect::{Connector, Route};
 use crate::error::{ClientError, Failure, Reach, Retry, classify, holds_for_earlier_attempts};
 use crate::hedge;
 use crate::retry::Backoff;
-use crate::ticket::Way;
+use crate::ticket::AttemptChannel;
 use crate::tls_fault;
 use crate::write_tracker::TrackedWrite;
 
@@ -62,7 +62,7 @@ impl Call {
 #[derive(Clone, Debug)]
 pub(crate) struct Attempt {
     pub(crate) node: usize,
-    pub(crate) channel: Way,
+    pub(crate) channel: AttemptChannel,
     pub(crate) timeout: Duration,
     /// The latest recovery epoch known to the client, or 0 before any recovery.
     pub(crate) recovery_epoch: u64,
@@ -96,9 +96,9 @@ impl Attempt {
 
 /// Minimum remaining time for starting another attempt. A shorter attempt would probably time out,
 /// and turn a write that no node accepted into an unknown outcome.
-const LEAST_ATTEMPT: Duration = Duration::from_millis(100);
+const MIN_ATTEMPT_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long leader hints are distrusted if they name a node that was just unable to lead.
-const DOUBT: Duration = Duration::from_secs(1);
+const LEADER_HINT_DISTRUST_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Retry state across all attempts of one call.
 #[derive(Debug)]
@@ -112,12 +112,12 @@ pub(crate) struct Attempts<'a> {
     followed: bool,
     outcome_unknown: bool,
     /// The result of the last attempt at each node.
-    met: BTreeMap<usize, Met>,
+    met: BTreeMap<usize, FailedAttempt>,
 }
 
 /// How far a failed attempt got, and why it failed.
 #[derive(Debug)]
-struct Met {
+struct FailedAttempt {
     reach: Reach,
     /// Whether the node was unable to act as leader at that time.
     could_not_lead: bool,
@@ -132,7 +132,7 @@ struct Met {
 
 /// How a leader hint in a response is treated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Hint {
+enum LeaderHint {
     Followed,
     /// The named node timed out but may only have been slow. The other nodes are asked for their
     /// hints first.
@@ -166,7 +166,7 @@ impl<'a> Attempts<'a> {
         if self.wait > Duration::ZERO {
             tokio::time::sleep_until((Instant::now() + self.wait).min(self.deadline)).await;
         }
-        let least = if self.met.is_empty() { Duration::ZERO } else { LEAST_ATTEMPT };
+        let least = if self.met.is_empty() { Duration::ZERO } else { MIN_ATTEMPT_TIMEOUT };
         if self.left() <= least || (self.call.once && self.outcome_unknown) {
             return Err(self.deadline_error());
         }
@@ -190,7 +190,7 @@ impl<'a> Attempts<'a> {
         let timeout = self.left().min(longest);
         let recovery_epoch = self.connector.recovery_epoch();
         let cluster_id = self.connector.cluster_id();
-        let channel = Way::new(channel);
+        let channel = AttemptChannel::new(channel);
         Attempt { node, channel, timeout, recovery_epoch, cluster_id }
     }
 
@@ -215,8 +215,8 @@ impl<'a> Attempts<'a> {
             Failure::Final(error) => Err(self.final_error(attempt, error)),
             Failure::Retry(retry) => {
                 self.retry(attempt, retry);
-                self.other_certificates()?;
-                self.known_nowhere()
+                self.fail_if_certificates_mismatch()?;
+                self.fail_if_unknown_everywhere()
             }
         }
     }
@@ -228,7 +228,7 @@ impl<'a> Attempts<'a> {
         if !is_in_doubt || holds_for_earlier_attempts(&refusal) {
             return refusal;
         }
-        let met = Met {
+        let met = FailedAttempt {
             reach: Reach::Node,
             could_not_lead: false,
             lacked_it: false,
@@ -242,7 +242,7 @@ impl<'a> Attempts<'a> {
 
     /// Fails if no endpoint can serve the call: at least one has a TLS certificate mismatch, and
     /// the others have a mismatch too or are unreachable.
-    fn other_certificates(&self) -> Result<(), ClientError> {
+    fn fail_if_certificates_mismatch(&self) -> Result<(), ClientError> {
         let met = || self.met.values();
         let is_passed_over =
             |node| self.met.contains_key(&node) || self.connector.hanging().has(node);
@@ -266,7 +266,7 @@ impl<'a> Attempts<'a> {
 
     /// Fails if no reachable node knows the requested item, so that a caller who accepts stale
     /// reads does not wait for a quorum.
-    fn known_nowhere(&self) -> Result<(), ClientError> {
+    fn fail_if_unknown_everywhere(&self) -> Result<(), ClientError> {
         let tried_all = self.connector.endpoints().len() == self.met.len();
         let is_lacking = self.met.values().any(|met| met.lacked_it)
             && self.met.values().all(|met| met.lacked_it || met.could_not_lead);
@@ -277,7 +277,7 @@ impl<'a> Attempts<'a> {
     pub(crate) fn silent(&mut self, attempt: &Attempt) {
         // An attempt just before the deadline may have been too short to show that the node is
         // slow.
-        if attempt.timeout >= hedge::ALONE {
+        if attempt.timeout >= hedge::HEDGE_DELAY {
             self.connector.hanging().note(attempt.node);
         }
         let not_applied = attempt.channel.ticket().give_up();
@@ -329,34 +329,37 @@ impl<'a> Attempts<'a> {
         self.outcome_unknown |= !retry.not_applied;
         let Retry { reach, cannot_lead: could_not_lead, lacks_it: lacked_it, cause, .. } = retry;
         let at = Instant::now();
-        let met = Met { reach, could_not_lead, lacked_it, names_missing: None, at, cause };
+        let met =
+            FailedAttempt { reach, could_not_lead, lacked_it, names_missing: None, at, cause };
         self.met.insert(attempt.node, met);
         let leader = retry.leader_address.as_deref();
-        let hint = leader.map(|address| self.weigh(address));
-        let leader = leader.filter(|_| hint == Some(Hint::Followed));
+        let hint = leader.map(|address| self.evaluate_hint(address));
+        let leader = leader.filter(|_| hint == Some(LeaderHint::Followed));
         let named = !retry.same_node && self.connector.turn(self.route, attempt.node, leader);
         // The first hint is followed immediately, but two nodes that name each other cause a
         // back-off. After a TLS certificate error, every node is tried once without a delay.
         let at_once = (named && !self.followed)
-            || hint == Some(Hint::Checked)
+            || hint == Some(LeaderHint::Checked)
             || reach == Reach::OtherCertificates;
         self.wait = if at_once { Duration::ZERO } else { self.backoff.next_wait() };
         self.followed = named && !self.followed;
     }
 
     /// Checks a leader hint against this call's recent attempts at the named node.
-    fn weigh(&mut self, address: &str) -> Hint {
+    fn evaluate_hint(&mut self, address: &str) -> LeaderHint {
         let tried = self.connector.endpoints().iter().position(|node| node == address);
         let met = tried.and_then(|node| self.met.get_mut(&node));
-        let Some(met) = met.filter(|met| met.could_not_lead && met.at.elapsed() < DOUBT) else {
-            return Hint::Followed;
+        let Some(met) = met
+            .filter(|met| met.could_not_lead && met.at.elapsed() < LEADER_HINT_DISTRUST_INTERVAL)
+        else {
+            return LeaderHint::Followed;
         };
         match &mut met.names_missing {
-            None => Hint::Doubted,
-            Some(0 | 1) => Hint::Followed,
+            None => LeaderHint::Doubted,
+            Some(0 | 1) => LeaderHint::Followed,
             Some(missing) => {
                 *missing -= 1;
-                Hint::Checked
+                LeaderHint::Checked
             }
         }
     }
@@ -433,7 +436,7 @@ impl Connector {
         &self,
         call: Call,
         route: Route,
-        ask: &hedge::Ask<'_>,
+        ask: &hedge::SendAttempt<'_>,
     ) -> Result<(), ClientError> {
         let mut attempts = Attempts::new(self, call, route);
         loop {

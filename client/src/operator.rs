@@ -188,7 +188,7 @@ impl OperatorClient {
                 let message = attempt.message(request.clone());
                 async move {
                     let mut client = ClusterServiceClient::new(attempt.channel);
-                    client.bootstrap(message).await.map_err(told_at_once)
+                    client.bootstrap(message).await.map_err(make_unreachable_final)
                 }
             })
             .await
@@ -226,7 +226,7 @@ impl OperatorClient {
                     let message = attempt.message(request.clone());
                     async move {
                         let mut client = ClusterServiceClient::new(attempt.channel);
-                        client.move_node(message).await.map_err(told_at_once)
+                        client.move_node(message).await.map_err(make_unreachable_final)
                     }
                 })
                 .await
@@ -255,7 +255,7 @@ impl OperatorClient {
 
 /// Makes `MEMBER_UNREACHABLE` final, because only the operator can fix it. A retry at another node
 /// would fail in the same way, and would make that node the bootstrapping node.
-fn told_at_once(status: Status) -> Status {
+fn make_unreachable_final(status: Status) -> Status {
     let reason = status.get_details_error_info().map(|info| info.reason);
     if reason.as_deref() != Some("MEMBER_UNREACHABLE") {
         return status;

@@ -55,7 +55,7 @@ pub enum Planned<'a> {
 /// requested with the digest at `at_log_index`.
 #[must_use]
 pub fn preflight(nodes: &[NodeStatus], at_log_index: u64, planned: Planned<'_>) -> Vec<Check> {
-    let seen = match Seen::of(nodes) {
+    let seen = match ClusterView::of(nodes) {
         Ok(seen) => seen,
         Err(failed) => return vec![failed],
     };
@@ -73,7 +73,7 @@ pub fn preflight(nodes: &[NodeStatus], at_log_index: u64, planned: Planned<'_>) 
     ]
 }
 
-struct Seen<'a> {
+struct ClusterView<'a> {
     answers: Vec<(&'a NodeStatus, &'a GetStatusReply)>,
     /// The statuses of the responding nodes whose states must be equal.
     comparable: Vec<&'a GetStatusReply>,
@@ -96,7 +96,7 @@ fn names<'a>(of: impl Iterator<Item = &'a str>) -> String {
     if names.is_empty() { "none".to_owned() } else { names.join(", ") }
 }
 
-impl<'a> Seen<'a> {
+impl<'a> ClusterView<'a> {
     /// Collects the statuses. Returns a failed check if no responding node knows the cluster
     /// topology.
     fn of(nodes: &'a [NodeStatus]) -> Result<Self, Check> {
@@ -116,7 +116,7 @@ impl<'a> Seen<'a> {
     }
 }
 
-impl Seen<'_> {
+impl ClusterView<'_> {
     fn voters_in<'b>(&'b self, city: &'b str) -> impl Iterator<Item = &'b NodeRecord> {
         let nodes = self.topology.nodes.iter();
         nodes.filter(move |node| node.city == city && node.standing == "voter")

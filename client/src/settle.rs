@@ -11,8 +11,8 @@ use tonic::{Request, Status};
 use crate::connect::{Connector, Route};
 use crate::error::ClientError;
 use crate::leader::{Attempt, Call};
-use crate::shared_stream::{Opened, Question, Requests, empty, refused};
-use crate::ticket::Way;
+use crate::shared_stream::{Opened, Requests, StreamedRequest, empty, refused};
+use crate::ticket::AttemptChannel;
 
 /// Maximum size of a request on the shared stream. Larger requests use their own call. A valid
 /// trade is under 300 bytes.
@@ -45,11 +45,14 @@ async fn settle_alone(
     connector.call(call, Route::Leader, send).await
 }
 
-impl Question for SettleTradeRequest {
+impl StreamedRequest for SettleTradeRequest {
     type Item = SettleTradesReply;
     type Reply = SettleTradeReply;
 
-    fn open(way: Way, requests: Request<Requests<Self>>) -> BoxFuture<'static, Opened<Self>> {
+    fn open(
+        way: AttemptChannel,
+        requests: Request<Requests<Self>>,
+    ) -> BoxFuture<'static, Opened<Self>> {
         Box::pin(async { SettlementServiceClient::new(way).settle_trades(requests).await })
     }
 

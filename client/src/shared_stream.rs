@@ -17,13 +17,13 @@ use tonic::{Code, Extensions, Request, Response, Status, Streaming};
 
 use crate::error::{Failure, classify};
 use crate::leader::Attempt;
-use crate::ticket::{Ticket, Way};
+use crate::ticket::{AttemptChannel, Ticket};
 
 /// Maximum number of requests queued for one stream.
 const QUEUE: usize = 4_096;
 /// How long a stream accepts new requests. It is limited because a node checks the TLS certificate,
 /// cluster id and recovery epoch when a stream is opened.
-const OPEN_FOR: Duration = Duration::from_secs(10);
+const STREAM_RENEWAL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A stream of requests. It is a newtype because, with a bare trait object, the compiler cannot
 /// prove that the call is `Send`.
@@ -37,15 +37,18 @@ impl<Q> Stream for Requests<Q> {
     }
 }
 
-pub(crate) type Opened<Q> = Result<Response<Streaming<<Q as Question>::Item>>, Status>;
+pub(crate) type Opened<Q> = Result<Response<Streaming<<Q as StreamedRequest>::Item>>, Status>;
 
 /// A request type that can be sent over a stream, on which the node responds in order.
-pub(crate) trait Question: Sized + Send + 'static {
+pub(crate) trait StreamedRequest: Sized + Send + 'static {
     /// The message that the node sends for each request.
     type Item: Send;
     type Reply: Send;
 
-    fn open(way: Way, requests: Request<Requests<Self>>) -> BoxFuture<'static, Opened<Self>>;
+    fn open(
+        way: AttemptChannel,
+        requests: Request<Requests<Self>>,
+    ) -> BoxFuture<'static, Opened<Self>>;
 
     /// Converts a stream item to the result that a unary call would have returned.
     fn reply(item: Self::Item) -> Result<Self::Reply, Status>;
@@ -59,35 +62,35 @@ pub(crate) fn empty() -> Status {
     Status::internal("the node's response is empty")
 }
 
-type Answer<Q> = oneshot::Sender<Result<Response<<Q as Question>::Reply>, Status>>;
+type ResponseSender<Q> = oneshot::Sender<Result<Response<<Q as StreamedRequest>::Reply>, Status>>;
 
-struct Asked<Q: Question> {
+struct QueuedRequest<Q: StreamedRequest> {
     request: Q,
-    answer: Answer<Q>,
+    answer: ResponseSender<Q>,
     ticket: Ticket,
 }
 
 /// The request queue of an open stream, and the time at which the stream was opened.
-type Open<Q> = (mpsc::Sender<Asked<Q>>, Instant);
+type Open<Q> = (mpsc::Sender<QueuedRequest<Q>>, Instant);
 
 /// The open streams of a connector, by node.
-pub(crate) struct SharedStreams<Q: Question> {
+pub(crate) struct SharedStreams<Q: StreamedRequest> {
     by_node: Mutex<HashMap<usize, Open<Q>>>,
 }
 
-impl<Q: Question> Default for SharedStreams<Q> {
+impl<Q: StreamedRequest> Default for SharedStreams<Q> {
     fn default() -> Self {
         Self { by_node: Mutex::default() }
     }
 }
 
-impl<Q: Question> std::fmt::Debug for SharedStreams<Q> {
+impl<Q: StreamedRequest> std::fmt::Debug for SharedStreams<Q> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("SharedStreams").finish_non_exhaustive()
     }
 }
 
-impl<Q: Question> SharedStreams<Q> {
+impl<Q: StreamedRequest> SharedStreams<Q> {
     /// Makes later requests open new streams. The existing streams end after their outstanding
     /// responses.
     pub(crate) fn forget(&self) {
@@ -100,7 +103,7 @@ impl<Q: Question> SharedStreams<Q> {
         request: Q,
     ) -> Result<Response<Q::Reply>, Status> {
         let (answer, answered) = oneshot::channel();
-        let asked = Asked { request, answer, ticket: attempt.channel.ticket().clone() };
+        let asked = QueuedRequest { request, answer, ticket: attempt.channel.ticket().clone() };
         // A stream that just broke may have sent the request. The retry with the same request id
         // resolves the outcome.
         let broken = || Status::unavailable("the stream to the node broke");
@@ -109,11 +112,11 @@ impl<Q: Question> SharedStreams<Q> {
     }
 
     /// Returns the stream to a node, and opens a new one if there is no usable stream.
-    fn stream_to(&self, attempt: &Attempt) -> mpsc::Sender<Asked<Q>> {
+    fn stream_to(&self, attempt: &Attempt) -> mpsc::Sender<QueuedRequest<Q>> {
         let mut streams = self.by_node.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((open, since)) = streams.get(&attempt.node)
             && !open.is_closed()
-            && since.elapsed() < OPEN_FOR
+            && since.elapsed() < STREAM_RENEWAL_INTERVAL
         {
             return open.clone();
         }
@@ -125,16 +128,16 @@ impl<Q: Question> SharedStreams<Q> {
 }
 
 /// The pending requests of one stream.
-struct Questions<Q: Question> {
+struct PendingRequests<Q: StreamedRequest> {
     /// Requests that have not been sent yet.
-    asked: mpsc::Receiver<Asked<Q>>,
+    asked: mpsc::Receiver<QueuedRequest<Q>>,
     /// The response channels of the sent requests, in order.
-    unanswered: VecDeque<Answer<Q>>,
+    unanswered: VecDeque<ResponseSender<Q>>,
 }
 
 /// Drives one stream until it breaks or all its senders are dropped.
-async fn run<Q: Question>(attempt: Attempt, asked: mpsc::Receiver<Asked<Q>>) {
-    let questions = Arc::new(Mutex::new(Questions { asked, unanswered: VecDeque::new() }));
+async fn run<Q: StreamedRequest>(attempt: Attempt, asked: mpsc::Receiver<QueuedRequest<Q>>) {
+    let questions = Arc::new(Mutex::new(PendingRequests { asked, unanswered: VecDeque::new() }));
     let sending = Arc::clone(&questions);
     let (closing, mut closed) = oneshot::channel::<()>();
     let mut ended = false;
@@ -143,10 +146,10 @@ async fn run<Q: Question>(attempt: Attempt, asked: mpsc::Receiver<Asked<Q>>) {
         if ended {
             return Poll::Ready(None);
         }
-        let Questions { asked, unanswered } = &mut *lock(&sending);
+        let PendingRequests { asked, unanswered } = &mut *lock(&sending);
         loop {
             match std::task::ready!(asked.poll_recv(context)) {
-                Some(Asked { request, answer, ticket }) if ticket.is_sent_now() => {
+                Some(QueuedRequest { request, answer, ticket }) if ticket.try_mark_sent() => {
                     unanswered.push_back(answer);
                     return Poll::Ready(Some(request));
                 }
@@ -180,17 +183,19 @@ fn of_other_cluster(failure: &Status) -> bool {
     matches!(classify(failure), Failure::Final(error) if error.is_rejected_with("OTHER_CLUSTER"))
 }
 
-fn lock<Q: Question>(questions: &Mutex<Questions<Q>>) -> MutexGuard<'_, Questions<Q>> {
+fn lock<Q: StreamedRequest>(
+    questions: &Mutex<PendingRequests<Q>>,
+) -> MutexGuard<'_, PendingRequests<Q>> {
     questions.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-impl<Q: Question> Questions<Q> {
+impl<Q: StreamedRequest> PendingRequests<Q> {
     /// Closes the queue and returns all waiting callers. The stream's failure determines whether
     /// their requests may have been sent. Later requests open a new stream.
-    fn close(&mut self) -> Vec<Answer<Q>> {
+    fn close(&mut self) -> Vec<ResponseSender<Q>> {
         self.asked.close();
         let mut waiting: Vec<_> = self.unanswered.drain(..).collect();
-        while let Ok(Asked { answer, .. }) = self.asked.try_recv() {
+        while let Ok(QueuedRequest { answer, .. }) = self.asked.try_recv() {
             waiting.push(answer);
         }
         waiting
@@ -198,10 +203,10 @@ impl<Q: Question> Questions<Q> {
 }
 
 /// Passes responses to the waiting callers, and returns the status that ended the stream.
-async fn receive<Q: Question>(
+async fn receive<Q: StreamedRequest>(
     attempt: &Attempt,
     requests: Requests<Q>,
-    questions: &Mutex<Questions<Q>>,
+    questions: &Mutex<PendingRequests<Q>>,
 ) -> Status {
     // The stream must continue even if the caller that opened it gives up.
     let opened = Q::open(attempt.channel.apart(), attempt.stream(requests)).await;

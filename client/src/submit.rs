@@ -72,7 +72,7 @@ pub(crate) async fn submit_trades(
 ) -> Result<SubmitReport, ClientError> {
     let mut window = Window::new(date, chunks.into_iter(), options)?;
     if !window.is_empty() {
-        window.pipeline_after(chunks_taken(connector, date).await?);
+        window.pipeline_after(chunks_accepted(connector, date).await?);
     }
     let signer = Signer::of(connector).await?;
     let mut tracked = TrackedWrite::begin(window.front_id()).await;
@@ -103,8 +103,10 @@ async fn send_window<I: Iterator<Item = Vec<Trade>>>(
                 report.chunks += 1;
                 report.trades_accepted = reply.trades_accepted;
                 match left {
-                    Left { front_id, in_doubt: true } => attempts.progressed_in_part(front_id),
-                    Left { front_id, in_doubt: false } => attempts.progressed(front_id),
+                    Unacknowledged { front_id, in_doubt: true } => {
+                        attempts.progressed_in_part(front_id)
+                    }
+                    Unacknowledged { front_id, in_doubt: false } => attempts.progressed(front_id),
                 }
                 on_ack(reply, left.front_id.unwrap_or_default());
             }));
@@ -135,7 +137,7 @@ async fn send_window<I: Iterator<Item = Vec<Trade>>>(
 
 /// Returns the number of chunks that the day has. Returns 0 if the query is rejected, because the
 /// chunks will then be rejected for the same reason.
-async fn chunks_taken(connector: &Connector, date: &str) -> Result<u32, ClientError> {
+async fn chunks_accepted(connector: &Connector, date: &str) -> Result<u32, ClientError> {
     let consistency = Consistency::Linearizable.into();
     let request = GetDayRequest { date: date.to_owned(), consistency };
     match ReadClient::new(connector.clone()).get_day(request).await {
@@ -146,7 +148,7 @@ async fn chunks_taken(connector: &Connector, date: &str) -> Result<u32, ClientEr
 }
 
 /// The chunks that are still unacknowledged after a response.
-struct Left<'a> {
+struct Unacknowledged<'a> {
     front_id: Option<&'a str>,
     /// Whether some of these chunks were sent over a stream that broke, so that their outcome is
     /// unknown.
@@ -165,7 +167,7 @@ async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
     attempt: &Attempt,
     signer: Option<Signer>,
     window: &mut Window<I>,
-    mut on_ack: impl FnMut(&SubmitTradesReply, Left<'_>),
+    mut on_ack: impl FnMut(&SubmitTradesReply, Unacknowledged<'_>),
 ) -> Result<(), Broken> {
     let stall = connector.stream_stall_timeout();
     // The window never holds more than the channel, so sending cannot block.
@@ -261,9 +263,9 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
     }
 
     /// Enables pipelining for the chunks after the day's last accepted chunk.
-    pub(crate) fn pipeline_after(&mut self, chunks_taken: u32) {
-        self.alone_through = chunks_taken;
-        self.follows_the_day = self.front_number() <= chunks_taken.saturating_add(1);
+    pub(crate) fn pipeline_after(&mut self, chunks_accepted: u32) {
+        self.alone_through = chunks_accepted;
+        self.follows_the_day = self.front_number() <= chunks_accepted.saturating_add(1);
         self.fill();
     }
 
@@ -290,9 +292,9 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
         self.next_number - u32::try_from(self.unanswered.len()).unwrap_or(u32::MAX)
     }
 
-    fn left(&self) -> Left<'_> {
+    fn left(&self) -> Unacknowledged<'_> {
         let front_id = self.unanswered.front().map(|request| request.request_id.as_str());
-        Left { front_id, in_doubt: self.in_doubt > 0 }
+        Unacknowledged { front_id, in_doubt: self.in_doubt > 0 }
     }
 
     fn front_id(&self) -> &str {

@@ -25,7 +25,7 @@ pub(crate) struct Ticket(Arc<AtomicU8>);
 
 impl Ticket {
     /// Marks the request as sent. Returns `false` if it was already abandoned and must not be sent.
-    pub(crate) fn is_sent_now(&self) -> bool {
+    pub(crate) fn try_mark_sent(&self) -> bool {
         self.settle(SENT)
     }
 
@@ -42,12 +42,12 @@ impl Ticket {
 
 /// A channel for one attempt.
 #[derive(Clone, Debug)]
-pub(crate) struct Way {
+pub(crate) struct AttemptChannel {
     channel: Channel,
     ticket: Ticket,
 }
 
-impl Way {
+impl AttemptChannel {
     pub(crate) fn new(channel: Channel) -> Self {
         Self { channel, ticket: Ticket::default() }
     }
@@ -62,7 +62,7 @@ impl Way {
     }
 }
 
-impl Service<http::Request<Body>> for Way {
+impl Service<http::Request<Body>> for AttemptChannel {
     type Response = http::Response<Body>;
     type Error = tonic::transport::Error;
     type Future = <Channel as Service<http::Request<Body>>>::Future;
@@ -91,7 +91,7 @@ impl http_body::Body for Message {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
-        if !self.ticket.is_sent_now() {
+        if !self.ticket.try_mark_sent() {
             return Poll::Ready(Some(Err(Status::cancelled("the caller abandoned the request"))));
         }
         Pin::new(&mut self.message).poll_frame(context)
@@ -113,8 +113,8 @@ mod tests {
     #[test]
     fn who_comes_first_decides_whether_it_was_sent() {
         let ticket = Ticket::default();
-        assert!(ticket.give_up() && ticket.give_up() && !ticket.is_sent_now());
+        assert!(ticket.give_up() && ticket.give_up() && !ticket.try_mark_sent());
         let ticket = Ticket::default();
-        assert!(ticket.is_sent_now() && ticket.is_sent_now() && !ticket.give_up());
+        assert!(ticket.try_mark_sent() && ticket.try_mark_sent() && !ticket.give_up());
     }
 }

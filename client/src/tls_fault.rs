@@ -28,7 +28,7 @@ const LASTING_ALERTS: [AlertDescription; 12] = [
 
 /// Returns whether the status was caused by either side rejecting the other's TLS certificate. The
 /// handshake then failed, so no request was processed. `told` is the status's full description.
-pub(crate) fn is_lasting(status: &Status, told: &str) -> bool {
+pub(crate) fn is_certificate_failure(status: &Status, told: &str) -> bool {
     let mut source = StdError::source(status);
     while let Some(error) = source {
         if tls_error(error).is_some_and(lasts) {

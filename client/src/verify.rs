@@ -13,8 +13,8 @@ use tonic::{Request, Status};
 use crate::connect::{Connector, Route};
 use crate::error::ClientError;
 use crate::leader::{Attempt, Attempts, Call};
-use crate::shared_stream::{Opened, Question, Requests, SharedStreams, empty, refused};
-use crate::ticket::Way;
+use crate::shared_stream::{Opened, Requests, SharedStreams, StreamedRequest, empty, refused};
+use crate::ticket::AttemptChannel;
 
 /// Number of concurrent verifications per connector that use their own unary calls. Further
 /// verifications share a stream, where each costs a tenth as much.
@@ -50,11 +50,14 @@ pub(crate) async fn verify_pledge(
     connector.call(call, Route::Any, send).await
 }
 
-impl Question for VerifyPledgeRequest {
+impl StreamedRequest for VerifyPledgeRequest {
     type Item = VerifyPledgesReply;
     type Reply = VerifyPledgeReply;
 
-    fn open(way: Way, requests: Request<Requests<Self>>) -> BoxFuture<'static, Opened<Self>> {
+    fn open(
+        way: AttemptChannel,
+        requests: Request<Requests<Self>>,
+    ) -> BoxFuture<'static, Opened<Self>> {
         Box::pin(async { PledgeServiceClient::new(way).verify_pledges(requests).await })
     }
 

@@ -17,7 +17,7 @@ use crate::raft::recovery::plan::decode_plan;
 use crate::raft::snapshots::receive::{self, Arrival};
 use crate::security::Principal;
 use crate::services::status;
-use crate::storage::epoch::Begun;
+use crate::storage::epoch::RecoveryEpochRecord;
 use crate::storage::{SnapshotStore, decode_entry, pages};
 
 /// Decodes a client's request as the node does before proposing it.
@@ -86,7 +86,8 @@ pub fn peer_message(kind: usize, bytes: &[u8]) -> Option<Vec<u8>> {
         7 => pass(bytes, wire::entry_in, wire::entry_out),
         8 => {
             let content = Bytes::copy_from_slice(bytes);
-            let begun = Begun::of(SignedDocument { content, ..Default::default() }).ok()?;
+            let begun =
+                RecoveryEpochRecord::of(SignedDocument { content, ..Default::default() }).ok()?;
             let statement = EpochStatement {
                 format: begun.format,
                 node_id: begun.said_by,

@@ -60,12 +60,12 @@ use storage::{StorageError, StorageThreads, data_dir};
 
 /// How long a stopping leader tries to transfer leadership. After that, the other nodes hold an
 /// election.
-const STEP_DOWN: Duration = Duration::from_secs(3);
+const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a stopping node waits for open calls.
 const DRAIN: Duration = Duration::from_secs(5);
 /// How long a node waits for open calls before a recovery. It is short because the node serves no
 /// requests in the meantime.
-const RECOVERY_DRAIN: Duration = Duration::from_millis(300);
+const RECOVERY_DRAIN_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Runs a node until it receives SIGTERM or Ctrl-C, or fails.
 ///
@@ -249,7 +249,7 @@ async fn serve_until(
     if closed.is_none() {
         let consensus = &running.consensus;
         let leaving = Box::pin(async {
-            let stepping = tokio::time::timeout(STEP_DOWN, consensus.step_down(|_| true));
+            let stepping = tokio::time::timeout(STEP_DOWN_TIMEOUT, consensus.step_down(|_| true));
             tokio::join!(stepping, consensus.say_stopping()).0
         });
         // Keep serving both ports during the transfer, so that callers are redirected to the new
@@ -266,7 +266,7 @@ async fn serve_until(
         }
     }
     drop(stop);
-    let drain = if closed.is_some() { RECOVERY_DRAIN } else { DRAIN };
+    let drain = if closed.is_some() { RECOVERY_DRAIN_TIMEOUT } else { DRAIN };
     // Let open calls finish before the node leaves Raft. They need the peer port to commit.
     tokio::select! {
         ended = &mut peer_port => ended?,

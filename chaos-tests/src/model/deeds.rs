@@ -1,7 +1,7 @@
 //! Deeds: by one person within the account's limits, or ordered by two.
 
 use registry_ledger::{
-    AccountId, Allowance, Command, ComplianceCommand, Fen, LockCommand, OffsetCommand,
+    AccountId, Command, ComplianceCommand, DailyTotals, Fen, LockCommand, OffsetCommand,
     ParameterName, PledgeCommand, PledgeId, Quantity, Reason, Receipt, RepoCommand,
 };
 
@@ -49,7 +49,7 @@ impl Deed {
 /// Every limit ever set or taken away, and the deeds that count against one.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LimitBook {
-    set: Vec<(AccountId, Option<Allowance>)>,
+    set: Vec<(AccountId, Option<DailyTotals>)>,
     /// With the number of their day in Beijing.
     done_alone: Vec<(i64, Deed)>,
 }
@@ -126,29 +126,32 @@ impl Model {
         })
     }
 
-    pub(super) fn own_limits(&self, account: AccountId) -> Option<Allowance> {
+    pub(super) fn own_limits(&self, account: AccountId) -> Option<DailyTotals> {
         self.limits.set.iter().rfind(|(of, _)| *of == account).and_then(|(_, limits)| *limits)
     }
 
     /// None where one person may commit anything.
-    pub(super) fn limits_of(&self, account: AccountId) -> Option<Allowance> {
-        let nothing = Allowance { quantity: Quantity(0), amount: Fen(0) };
+    pub(super) fn limits_of(&self, account: AccountId) -> Option<DailyTotals> {
+        let nothing = DailyTotals { quantity: Quantity(0), amount: Fen(0) };
         let by_parameter = || self.is_on(ParameterName::SecondPerson).then_some(nothing);
         self.own_limits(account).or_else(by_parameter)
     }
 
-    pub(super) fn used_today(&self, account: AccountId) -> Allowance {
+    pub(super) fn used_today(&self, account: AccountId) -> DailyTotals {
         let today = beijing_day(self.now);
         let all = self.limits.done_alone.iter();
         let own = all.filter(|(day, deed)| *day == today && deed.account == account);
         let sum = |of: fn(&Deed) -> i128| fits(own.clone().map(|(_, deed)| of(deed)).sum());
-        Allowance { quantity: Quantity(sum(|deed| deed.tonnes)), amount: Fen(sum(|deed| deed.fen)) }
+        DailyTotals {
+            quantity: Quantity(sum(|deed| deed.tonnes)),
+            amount: Fen(sum(|deed| deed.fen)),
+        }
     }
 
     pub(super) fn is_beyond_limits(&self, deed: &Deed) -> bool {
         let Some(limits) = self.limits_of(deed.account) else { return false };
         let used = match self.plants(Planted::LimitForEachDeed) {
-            true => Allowance::default(),
+            true => DailyTotals::default(),
             false => self.used_today(deed.account),
         };
         // The greatest limit is none.
@@ -202,7 +205,7 @@ impl Model {
     pub(super) fn set_limits(
         &mut self,
         account: AccountId,
-        limits: Option<Allowance>,
+        limits: Option<DailyTotals>,
         document: &str,
     ) -> Outcome {
         self.check_open(account, "account_id")?;

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use registry_ledger::{
-    AccountId, MarketReceipt, ProofCommand, Reason, Receipt, SurrenderState, ToCertify,
+    AccountId, CertificateSubject, MarketReceipt, ProofCommand, Reason, Receipt, SurrenderState,
 };
 
 use super::{Model, Outcome, Planted, Refused, check_text, refuse};
@@ -52,13 +52,13 @@ impl Model {
         Ok(MarketReceipt::Recorded { event: 0 }.into())
     }
 
-    fn check_certifiable(&self, actor: &str, about: &ToCertify) -> Result<(), Refused> {
+    fn check_certifiable(&self, actor: &str, about: &CertificateSubject) -> Result<(), Refused> {
         let exists = |account: AccountId| match self.kind_of(account) {
             Some(_) => Ok(()),
             None => refuse(Reason::UnknownAccount, "account_id"),
         };
         match about {
-            ToCertify::Pledge(id) => {
+            CertificateSubject::Pledge(id) => {
                 let own = format!("firm/{}", self.contract(*id)?.pledgor.0);
                 let firm = actor.split('-').next().filter(|name| name.starts_with("firm/"));
                 match firm.is_none_or(|firm| firm == own) {
@@ -66,7 +66,7 @@ impl Model {
                     false => refuse(Reason::UnknownPledge, "pledge_id"),
                 }
             }
-            ToCertify::Compliance { account, year } => {
+            CertificateSubject::Compliance { account, year } => {
                 exists(*account)?;
                 let mut lines = self.obligations().into_iter();
                 match lines.find(|line| (line.account, line.year) == (*account, *year)) {
@@ -77,7 +77,7 @@ impl Model {
                     Some(_) => Ok(()),
                 }
             }
-            ToCertify::Cancellation { account, number } => {
+            CertificateSubject::Cancellation { account, number } => {
                 match self
                     .cancellations()
                     .iter()
@@ -87,7 +87,7 @@ impl Model {
                     false => refuse(Reason::UnknownCancellation, "cancellation_id"),
                 }
             }
-            ToCertify::Surrender { account, number } => {
+            CertificateSubject::Surrender { account, number } => {
                 let mut all = self.surrenders().iter();
                 match all
                     .find(|it| (it.number, it.account) == (*number, *account))
@@ -99,7 +99,7 @@ impl Model {
                     Some(_) => refuse(Reason::NotSurrendered, "surrender_id"),
                 }
             }
-            ToCertify::Statement { account, .. } => exists(*account),
+            CertificateSubject::Statement { account, .. } => exists(*account),
         }
     }
 }

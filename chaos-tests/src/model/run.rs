@@ -192,7 +192,7 @@ impl Run {
             return;
         }
         let store = DayStore::new(self.store.clone());
-        finished.into_iter().for_each(|date| self.ledger.put_away(date, &store));
+        finished.into_iter().for_each(|date| self.ledger.evict_trades(date, &store));
         *self.seen.entry("day put away".to_owned()).or_default() += 1;
     }
 
@@ -202,7 +202,7 @@ impl Run {
             return Ledger::load(records);
         }
         records.sort_unstable();
-        let mut loader = Loader::putting_away(DayStore::new(self.store.clone()));
+        let mut loader = Loader::with_eviction(DayStore::new(self.store.clone()));
         records.iter().try_for_each(|(key, value)| loader.add(key, value))?;
         loader.finish()
     }

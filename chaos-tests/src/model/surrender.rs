@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use registry_ledger::{
     AccountId, ComplianceReceipt, ComplianceYear, Date, DayState, EntryFilter, Giver, Holding,
-    InstructionKind, InstrumentCode, Ledger, Means, Obligation, ParameterName as Name, Percent,
-    ProvinceCode, Quantity, Reason, Scope, Surrender, SurrenderState, SurrenderTerms, Vintages,
+    InstructionKind, InstrumentCode, Ledger, Obligation, ParameterName as Name, Percent,
+    ProvinceCode, Quantity, Reason, Scope, Surrender, SurrenderQuantities, SurrenderState,
+    SurrenderTerms, Vintages,
 };
 
 use super::calendar::{beijing_day, day_number};
@@ -78,21 +79,25 @@ impl Model {
         account: AccountId,
         year: ComplianceYear,
         state: SurrenderState,
-    ) -> Means {
+    ) -> SurrenderQuantities {
         let all = self.surrenders().iter();
         let of = all.filter(|it| (it.account, it.year, it.state) == (account, year, state));
         let (allowances, reductions): (Vec<_>, Vec<_>) =
             of.partition(|entry| vintage(entry.instrument).is_some());
         let tonnes =
             |of: Vec<&Surrender>| Quantity(fits(sum(of.iter().map(|entry| &entry.quantity))));
-        Means { allowances: tonnes(allowances), reductions: tonnes(reductions) }
+        SurrenderQuantities { allowances: tonnes(allowances), reductions: tonnes(reductions) }
     }
 
     /// What waits for a province, or for the other registry.
-    pub(super) fn applied_for(&self, account: AccountId, year: ComplianceYear) -> Means {
+    pub(super) fn applied_for(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+    ) -> SurrenderQuantities {
         let [one, other] = [SurrenderState::Pending, SurrenderState::Confirming]
             .map(|state| self.means(account, year, state));
-        Means {
+        SurrenderQuantities {
             allowances: one.allowances,
             reductions: Quantity(one.reductions.0 + other.reductions.0),
         }
@@ -133,7 +138,7 @@ impl Model {
         field: &str,
     ) -> Result<(), Refused> {
         let owed = self.owed(account, year)?;
-        let before: Vec<Means> =
+        let before: Vec<SurrenderQuantities> =
             states.iter().map(|state| self.means(account, year, *state)).collect();
         let more = i128::from(more.0);
         if vintage(instrument).is_none() && !self.plants(Planted::ReductionsWithoutLimit) {
@@ -142,7 +147,7 @@ impl Model {
                 return refuse(Reason::CcerShare, field);
             }
         }
-        let all = before.iter().map(Means::total).sum::<i128>() + more;
+        let all = before.iter().map(SurrenderQuantities::total).sum::<i128>() + more;
         if all > owed { refuse(Reason::OverSurrender, field) } else { Ok(()) }
     }
 

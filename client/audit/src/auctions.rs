@@ -9,15 +9,15 @@ use crate::awaited::Awaited;
 use crate::code::{AuctionSide, Date, HolderKind, PositionPart, TradeWay};
 use crate::day::State;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::goods::passed;
 use crate::kept::kept;
-use crate::parameters::{Stretch, read_hours, within};
-use crate::postings::must_come_to;
+use crate::parameters::{InclusiveSpan, read_hours, within};
+use crate::postings::check_net_postings;
 use crate::terms::AuctionNotice;
 use crate::trade::TradeLine;
 
-const MAX_OF_A_DAY: u64 = 100;
+const MAX_AUCTIONS_PER_DAY: u64 = 100;
 const LAST_SECOND: i64 = 86_399;
 
 /// The auctions of each day. Auction number `n` is at index `n - 1`.
@@ -31,7 +31,7 @@ kept!(Auctions: days);
 #[derive(Clone, Debug)]
 struct Auction {
     notice: AuctionNotice,
-    hours: Vec<Stretch>,
+    hours: Vec<InclusiveSpan>,
     /// Quantity traded so far, excluding voided trades.
     traded_tonnes: i64,
 }
@@ -39,14 +39,14 @@ struct Auction {
 kept!(Auction: notice, hours, traded_tonnes);
 
 impl Auction {
-    fn of(notice: &AuctionNotice) -> Checked<Self> {
+    fn of(notice: &AuctionNotice) -> CheckResult<Self> {
         between("tonnes of a notice", (1, i64::MAX), notice.tonnes)?;
         let highest_fen = notice.highest_price_fen.unwrap_or(i64::MAX);
         between("lowest price of a notice, fen", (1, highest_fen), notice.lowest_price_fen)?;
         let hours = match notice.hours.as_str() {
             "" => vec![(0, LAST_SECOND)],
             text => read_hours(text)
-                .ok_or_else(|| Wrong::new("hours of a notice", "hours in order", text))?,
+                .ok_or_else(|| Violation::new("hours of a notice", "hours in order", text))?,
         };
         Ok(Self { notice: notice.clone(), hours, traded_tonnes: 0 })
     }
@@ -54,7 +54,7 @@ impl Auction {
     /// Returns whether a single trade could match both auctions.
     fn conflicts_with(&self, other: &Self) -> bool {
         let (one, two) = (&self.notice, &other.notice);
-        let overlaps = |(first, last): &Stretch| {
+        let overlaps = |(first, last): &InclusiveSpan| {
             other.hours.iter().any(|(from, to)| first <= to && from <= last)
         };
         one.instrument == two.instrument
@@ -76,7 +76,7 @@ impl Auction {
 }
 
 impl Auctions {
-    fn announce(&mut self, number: u64, notice: &AuctionNotice) -> Checked {
+    fn announce(&mut self, number: u64, notice: &AuctionNotice) -> CheckResult {
         let new = Auction::of(notice)?;
         let all = self.days.entry(notice.date).or_default();
         let replaced = all.iter().position(|one| {
@@ -84,13 +84,13 @@ impl Auctions {
         });
         let place = replaced.unwrap_or(all.len());
         same("number of an auction", place as u64 + 1, number)?;
-        between(format!("auctions of {}", notice.date), (1, MAX_OF_A_DAY), number)?;
+        between(format!("auctions of {}", notice.date), (1, MAX_AUCTIONS_PER_DAY), number)?;
         if replaced.is_some() {
             same("tonnes traded by a notice that is replaced", 0, all.remove(place).traded_tonnes)?;
         }
         if let Some(other) = all.iter().find(|other| other.conflicts_with(&new)) {
             let what = format!("notices that share trades with auction {number}");
-            return Err(Wrong::new(what, "none", &other.notice.reference));
+            return Err(Violation::new(what, "none", &other.notice.reference));
         }
         all.insert(place, new);
         Ok(())
@@ -103,7 +103,7 @@ impl Auctions {
 
     /// Checks newly accepted auction trades against their notices and adds them to the traded
     /// quantities.
-    pub(crate) fn add(&mut self, date: Date, trades: &[TradeLine]) -> Checked {
+    pub(crate) fn add(&mut self, date: Date, trades: &[TradeLine]) -> CheckResult {
         for trade in trades.iter().filter(|trade| trade.way == TradeWay::Auction) {
             let Auction { notice, traded_tonnes, .. } = self.of(date, trade)?;
             let prices = (notice.lowest_price_fen, notice.highest_price_fen.unwrap_or(i64::MAX));
@@ -116,7 +116,7 @@ impl Auctions {
     }
 
     /// Subtracts a replaced or voided trade from its auction's traded quantity.
-    pub(crate) fn take_out(&mut self, date: Date, trade: &TradeLine) -> Checked {
+    pub(crate) fn take_out(&mut self, date: Date, trade: &TradeLine) -> CheckResult {
         if trade.way == TradeWay::Auction {
             self.of(date, trade)?.traded_tonnes -= trade.tonnes;
         }
@@ -131,10 +131,10 @@ impl Auctions {
             && self.days.get(&date).into_iter().flatten().any(is_its_auction)
     }
 
-    fn of(&mut self, date: Date, trade: &TradeLine) -> Checked<&mut Auction> {
+    fn of(&mut self, date: Date, trade: &TradeLine) -> CheckResult<&mut Auction> {
         let found = self.days.get_mut(&date).into_iter().flatten().find(|one| one.has(trade));
         found.ok_or_else(|| {
-            Wrong::new(format!("notice of auction trade {}", trade.number), "one", "none")
+            Violation::new(format!("notice of auction trade {}", trade.number), "one", "none")
         })
     }
 }
@@ -142,7 +142,7 @@ impl Auctions {
 impl Auditor {
     /// Records an auction notice. If the applicant is an authority, returns the approval that must
     /// follow.
-    pub(crate) fn announce_auction(&mut self, event: &Event) -> Checked<Option<Awaited>> {
+    pub(crate) fn announce_auction(&mut self, event: &Event) -> CheckResult<Option<Awaited>> {
         let EventKind::AuctionAnnounced { auction, notice } = &event.what else { return Ok(None) };
         let AuctionNotice { date, instrument, applicant, .. } = *notice;
         self.books.account(applicant)?;
@@ -162,7 +162,7 @@ impl Auditor {
             || self.compliance.allocators.contains(&applicant);
         if !is_authority && !is_officer(&event.actor) {
             by_role(event, "exchange")?;
-            return must_come_to(event, &[]).map(|()| None);
+            return check_net_postings(event, &[]).map(|()| None);
         }
         self.books.must_be_of_kind(applicant, HolderKind::Province)?;
         // The kind of an imported account is compared later with the kind that the node reports.
@@ -172,7 +172,7 @@ impl Auditor {
         let (from, to) =
             ((applicant, PositionPart::Registered), (applicant, PositionPart::Trading));
         let lacks = notice.tonnes - self.books.tonnes(applicant, instrument, PositionPart::Trading);
-        must_come_to(event, &passed(instrument, from, to, lacks.max(0)))?;
+        check_net_postings(event, &passed(instrument, from, to, lacks.max(0)))?;
         let province = Some(self.compliance.province_of(applicant)?);
         Ok(Some(Awaited::Approval { province, by_operators: false }))
     }

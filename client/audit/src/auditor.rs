@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::actors::{by_role, principal};
 use super::auctions::Auctions;
-use super::awaited::{Awaited, Following, approval_of};
+use super::awaited::{Awaited, RequiredEvents, approval_of};
 use super::books::{Books, Holder};
 use super::bytes::{DecodeError, Reader, Wire};
 use super::checkpoint::Checkpoint;
 use super::cluster::{
-    ACCOUNTS_LIVE, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS,
-    FURTHER_CONTROLS, FURTHER_CORRECTIONS, OUTFLOWS_GATED, PROOFS, WHOLE_MARKET,
+    ACCOUNT_LIFECYCLE, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS,
+    FURTHER_CONTROLS, FURTHER_CORRECTIONS, OUTFLOWS_GATED, PROOFS, RULES_V9,
 };
 use super::code::{Date, HolderKind, ParameterName, beijing_days};
 use super::compliance::{self, Compliance, in_force};
@@ -22,7 +22,7 @@ use super::defaults::JustHeld;
 use super::dues::Dues;
 use super::event::{Event, EventKind};
 use super::fees::Fees;
-use super::finding::{Checked, Finding, Wrong, same};
+use super::finding::{CheckResult, Finding, Violation, same};
 use super::freezes::Freezes;
 use super::holders::{Holders, check_consent};
 use super::inclusive::Persons;
@@ -51,7 +51,7 @@ pub(super) const IMPOSSIBLE_COUNT: u64 = 1 << 20;
 /// First rules version in which a province cannot allocate from an account under a court freeze.
 const FREEZE_BINDS_PROVINCES: u32 = 4;
 /// First rules version in which the top-up window restarts when a suspended day is resumed.
-const TOPUPS_WAIT_FOR_THE_DAY: u32 = 4;
+const TOPUP_WINDOW_RESTARTS_ON_RESUME: u32 = 4;
 /// First rules version in which a repo cannot open if its return leg fell due while it was on
 /// offer.
 const REPO_OPENS_BEFORE_ITS_RETURN: u32 = 4;
@@ -60,9 +60,9 @@ const MATURITY_ENDS_OFFERS: u32 = 4;
 /// First rules version in which a payment is booked only once per bank reference.
 const PAYMENTS_HAVE_REFERENCES: u32 = 5;
 /// First rules version in which an account's name and credit code can be changed.
-const HOLDERS_CHANGE: u32 = 6;
+const ACCOUNT_IDENTITY_CAN_CHANGE: u32 = 6;
 /// First rules version in which a carry-over cannot count sales of days that can still be opened.
-const SALES_CANNOT_CHANGE: u32 = 4;
+const CARRY_OVER_EXCLUDES_OPENABLE_DAYS: u32 = 4;
 
 /// Counts of the items that the audit has checked and found correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -128,7 +128,7 @@ pub struct Auditor {
     pub(crate) freezes: Freezes,
     /// The parties and the quantity of an announced enforcement sale whose trade comes next.
     selling: Option<(PledgeParties, i64)>,
-    following: Following,
+    following: RequiredEvents,
     pub(crate) persons: Persons,
     pub(crate) repos: Repos,
     pub(crate) cluster: Cluster,
@@ -227,25 +227,25 @@ impl Auditor {
         event: Result<Event, DecodeError>,
     ) -> Result<Event, Finding> {
         let next = self.event_count() + 1;
-        let event =
-            event.map_err(|error| Wrong::new("canonical bytes", "an event", error).at(next, ""))?;
+        let event = event
+            .map_err(|error| Violation::new("canonical bytes", "an event", error).at(next, ""))?;
         let kind = event.what.name();
         self.check_place(&event, bytes).map_err(|wrong| wrong.at(next, kind))?;
         Ok(event)
     }
 
-    fn check_place(&self, event: &Event, bytes: &[u8]) -> Checked {
+    fn check_place(&self, event: &Event, bytes: &[u8]) -> CheckResult {
         same("number of the event", self.event_count() + 1, event.number)?;
         if event.to_bytes() != bytes {
-            return Err(Wrong::new("canonical bytes", "the only encoding", "another one"));
+            return Err(Violation::new("canonical bytes", "the only encoding", "another one"));
         }
         if event.log_index < self.log_index {
             let expected = format!("{} or later", self.log_index);
-            return Err(Wrong::new("log index", expected, event.log_index));
+            return Err(Violation::new("log index", expected, event.log_index));
         }
         if event.ledger_time_ms < self.ledger_time_ms {
             let expected = format!("{} or later", self.ledger_time_ms);
-            return Err(Wrong::new("ledger time, ms", expected, event.ledger_time_ms));
+            return Err(Violation::new("ledger time, ms", expected, event.ledger_time_ms));
         }
         self.cluster.check_founding(event)?;
         self.cluster.check_salt(event)?;
@@ -257,7 +257,7 @@ impl Auditor {
             | EventKind::TradesSettled { count, .. }
                 if !(1..=IMPOSSIBLE_COUNT).contains(&count) =>
             {
-                Err(Wrong::new("count", format!("1 to {IMPOSSIBLE_COUNT}"), count))
+                Err(Violation::new("count", format!("1 to {IMPOSSIBLE_COUNT}"), count))
             }
             _ => Ok(()),
         }
@@ -305,7 +305,7 @@ impl Auditor {
         Ok(())
     }
 
-    fn check(&mut self, event: &Event, trades: &[TradeLine]) -> Checked {
+    fn check(&mut self, event: &Event, trades: &[TradeLine]) -> CheckResult {
         let named = event.trades_named().map_or(0, |range| range.count);
         same("trades that the event names", named, trades.len() as u64)?;
         self.check_in_force(&event.what)?;
@@ -315,7 +315,7 @@ impl Auditor {
         let awaited = self.following.take(event, trades)?;
         let just_held = self.just_held.take();
         self.pass_days(event.ledger_time_ms);
-        if rules_version >= WHOLE_MARKET {
+        if rules_version >= RULES_V9 {
             self.check_not_refused(event)?;
         }
         if rules_version >= OUTFLOWS_GATED {
@@ -468,7 +468,7 @@ impl Auditor {
                 self.counts.final_days += 1;
             }
             EventKind::DaySuspended { date } => {
-                let topups_wait = rules_version >= TOPUPS_WAIT_FOR_THE_DAY;
+                let topups_wait = rules_version >= TOPUP_WINDOW_RESTARTS_ON_RESUME;
                 self.day(*date)?.suspend(event.ledger_time_ms, topups_wait)?;
             }
             EventKind::DayResumed { date } => self.day(*date)?.resume(event.ledger_time_ms)?,
@@ -480,7 +480,7 @@ impl Auditor {
                 }
             }
             EventKind::Declined { proposal, .. } => {
-                if rules_version >= ACCOUNTS_LIVE {
+                if rules_version >= ACCOUNT_LIFECYCLE {
                     self.proposals.check_decliner(*proposal, &event.actor)?;
                 }
                 self.proposals.take(event)?;
@@ -534,9 +534,9 @@ impl Auditor {
             | EventKind::UnitsCancelled { .. }
             | EventKind::Transferred { .. } => {
                 if rules_version >= FREEZE_BINDS_PROVINCES {
-                    compliance::allocated_freely(event, &self.books)?;
+                    compliance::check_allocation_not_frozen(event, &self.books)?;
                 }
-                if rules_version >= SALES_CANNOT_CHANGE
+                if rules_version >= CARRY_OVER_EXCLUDES_OPENABLE_DAYS
                     && let EventKind::CarriedOver { sold_from, sold_to, .. } = event.what
                 {
                     self.check_sold_days(sold_from, sold_to)?;
@@ -698,7 +698,7 @@ impl Auditor {
                 self.repos.take(event, principal, return_ahead, short_of)?;
             }
         }
-        if rules_version >= ACCOUNTS_LIVE {
+        if rules_version >= ACCOUNT_LIFECYCLE {
             self.holders.check_unrestricted(event)?;
             follows.extend(self.holders.commit(event, &self.parameters));
         }
@@ -709,7 +709,7 @@ impl Auditor {
         self.payments.note(event);
         self.books.post_all(&event.postings)?;
         self.pledges.check_held(event, &self.books)?;
-        if rules_version >= WHOLE_MARKET {
+        if rules_version >= RULES_V9 {
             self.check_deliverable(event)?;
         }
         self.freezes.check_held(event, &self.books)
@@ -728,9 +728,9 @@ impl Auditor {
     }
 
     /// Checks that the rules version that introduced this kind of event is in force.
-    fn check_in_force(&self, what: &EventKind) -> Checked {
+    fn check_in_force(&self, what: &EventKind) -> CheckResult {
         let since = match what {
-            EventKind::AccountChanged { .. } => HOLDERS_CHANGE,
+            EventKind::AccountChanged { .. } => ACCOUNT_IDENTITY_CAN_CHANGE,
             EventKind::Frozen { target: FreezeTarget::Money { .. }, .. }
             | EventKind::FreezeExpirySet { .. }
             | EventKind::FreezeQueued { .. }
@@ -758,9 +758,7 @@ impl Auditor {
             | EventKind::MarginPricesSet { .. }
             | EventKind::SectorsSet { .. }
             | EventKind::PersonRegistered { .. } => FINANCIAL_CONTROLS,
-            EventKind::ParameterSet { name, .. } if *name >= ParameterName::CcerBridge => {
-                WHOLE_MARKET
-            }
+            EventKind::ParameterSet { name, .. } if *name >= ParameterName::CcerBridge => RULES_V9,
             EventKind::ReserveToppedUp { .. }
             | EventKind::TonnesCovered { .. }
             | EventKind::TonnesReturned { .. }
@@ -781,7 +779,7 @@ impl Auditor {
             | EventKind::CarryOverLimitFixed { .. }
             | EventKind::CarryOverApplied { .. }
             | EventKind::CarryOverProcessed { .. }
-            | EventKind::CarryOverDeclined { .. } => WHOLE_MARKET,
+            | EventKind::CarryOverDeclined { .. } => RULES_V9,
             EventKind::PledgeCertified { .. }
             | EventKind::ComplianceCertified { .. }
             | EventKind::CancellationCertified { .. }
@@ -803,7 +801,7 @@ impl Auditor {
             | EventKind::LimitsSet { .. }
             | EventKind::AccountClosed { .. }
             | EventKind::Reorganised { .. }
-            | EventKind::ClaimPaid { .. } => ACCOUNTS_LIVE,
+            | EventKind::ClaimPaid { .. } => ACCOUNT_LIFECYCLE,
             EventKind::ParameterSet { .. }
             | EventKind::HelpAsked { .. }
             | EventKind::HelpGiven { .. }
@@ -818,7 +816,7 @@ impl Auditor {
 
     /// Checks newly accepted trades against the day's price, size and trading-hour limits, or
     /// against their auction notices.
-    fn check_limits(&mut self, trades: &[TradeLine]) -> Checked {
+    fn check_limits(&mut self, trades: &[TradeLine]) -> CheckResult {
         if let Some(day) = &self.day {
             self.auctions.add(day.date, trades)?;
         }
@@ -832,21 +830,21 @@ impl Auditor {
 
     /// Checks that an event that needs an earlier event follows it and matches it. Also records an
     /// announced enforcement sale.
-    fn announced(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
+    fn announced(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
         match (&event.what, awaited) {
             (EventKind::PledgedSold { parties, tonnes, .. }, _) => {
                 self.selling = Some((*parties, *tonnes));
             }
             (EventKind::ProceedsPaid { fen, disposed, .. }, awaited) => {
                 let Some(Awaited::Proceeds { fen: due, disposed: done, .. }) = awaited else {
-                    return Err(Wrong::new("proceeds", "after a sale", "without one"));
+                    return Err(Violation::new("proceeds", "after a sale", "without one"));
                 };
                 same("fen for the pledgee", *due, *fen)?;
                 same("pledge disposed of", *done, *disposed)?;
             }
             (EventKind::MarginCalled { .. } | EventKind::MarginCured { .. }, None) => {
                 let found = event.what.name();
-                return Err(Wrong::new("what follows", "no margin call or cure", found));
+                return Err(Violation::new("what follows", "no margin call or cure", found));
             }
             _ => {}
         }
@@ -854,20 +852,20 @@ impl Auditor {
     }
 
     /// Checks that the events so far end at a log entry boundary, with no required event missing.
-    pub(crate) fn check_complete(&self) -> Checked {
+    pub(crate) fn check_complete(&self) -> CheckResult {
         self.following.nothing()
     }
 
-    fn open_day(&mut self, date: Date, topup_window_ms: i64) -> Checked {
+    fn open_day(&mut self, date: Date, topup_window_ms: i64) -> CheckResult {
         if let Some(day) = &self.day {
-            return Err(Wrong::new(
+            return Err(Violation::new(
                 format!("state of {} when {date} opens", day.date),
                 "FINAL",
                 day.state,
             ));
         }
         if let Some(last) = self.last_date.filter(|last| *last >= date) {
-            return Err(Wrong::new("settlement day", format!("one after {last}"), date));
+            return Err(Violation::new("settlement day", format!("one after {last}"), date));
         }
         same(format!("{date} among the holidays"), false, self.holidays.contains(&date))?;
         same(format!("{date} among the closed days"), false, self.parameters.is_closed(date))?;
@@ -882,12 +880,12 @@ impl Auditor {
         self.books.release_pending_in()
     }
 
-    pub(crate) fn day(&mut self, date: Date) -> Checked<&mut Day> {
+    pub(crate) fn day(&mut self, date: Date) -> CheckResult<&mut Day> {
         Ok(self.day_and_books(date)?.0)
     }
 
     /// Returns the current non-final day and the books. Fails if `date` is not that day.
-    pub(crate) fn day_and_books(&mut self, date: Date) -> Checked<(&mut Day, &mut Books)> {
+    pub(crate) fn day_and_books(&mut self, date: Date) -> CheckResult<(&mut Day, &mut Books)> {
         let what = format!("settlement day {date}");
         let expected = self.day.as_ref().map(|day| day.date.to_string());
         let expected = expected.map_or("none, all days are final".to_owned(), |date| {
@@ -895,7 +893,7 @@ impl Auditor {
         });
         match self.day.as_mut().filter(|day| day.date == date) {
             Some(day) => Ok((day, &mut self.books)),
-            None => Err(Wrong::new(what, expected, date)),
+            None => Err(Violation::new(what, expected, date)),
         }
     }
 }

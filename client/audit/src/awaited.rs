@@ -2,12 +2,12 @@
 
 use std::collections::VecDeque;
 
-use super::cluster::needed_for;
+use super::cluster::needs_approval;
 use super::code::{AllocationKind, ClusterChange, Date, Instrument, TransferCause};
 use super::compliance::is_published;
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
-use super::holders::Deed;
+use super::finding::{CheckResult, Violation, same};
+use super::holders::LimitedOperation;
 use super::trade::TradeLine;
 
 /// An event that must follow.
@@ -30,10 +30,10 @@ pub(crate) enum Awaited {
     /// An officer's approval of a proposal made by this province itself, not on its behalf.
     ApprovalForProvince { province: u8 },
     /// The approval of a limit-controlled operation that exceeds the limits for one person.
-    SecondPerson(Deed),
+    SecondPerson(LimitedOperation),
     /// An optional approval of a limit-controlled operation that is within the limits for one
     /// person and has been counted against them.
-    MaybeOrder(Deed),
+    MaybeOrder(LimitedOperation),
     /// The release of all collateral of a pledge whose claim has been paid.
     Release { pledge: u64 },
     /// The entry of a transfer in the public register.
@@ -75,10 +75,10 @@ pub(crate) enum Awaited {
 
 /// Returns the expected amount of an event that is valid only as the consequence of an earlier
 /// event.
-pub(crate) fn amount_of_consequence(awaited: Option<&Awaited>) -> Checked<i64> {
+pub(crate) fn amount_of_consequence(awaited: Option<&Awaited>) -> CheckResult<i64> {
     match awaited {
         Some(Awaited::Consequence { amount, .. }) => Ok(*amount),
-        _ => Err(Wrong::new("cause of the event", "an earlier event of its log entry", "none")),
+        _ => Err(Violation::new("cause of the event", "an earlier event of its log entry", "none")),
     }
 }
 
@@ -102,13 +102,13 @@ impl Awaited {
 /// The queue of events that must follow, in order. They must all be in the same log entry and have
 /// the same actor.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Following {
+pub(crate) struct RequiredEvents {
     queue: VecDeque<Awaited>,
     log_index: u64,
     actor: String,
 }
 
-impl Following {
+impl RequiredEvents {
     /// Puts the events that `event` requires at the front of the queue.
     pub(crate) fn add(&mut self, event: &Event, awaited: Vec<Awaited>) {
         (self.log_index, self.actor) = (event.log_index, event.actor.clone());
@@ -117,7 +117,11 @@ impl Following {
 
     /// Checks that `event` matches the next required event, if there is one, and returns that
     /// requirement.
-    pub(crate) fn take(&mut self, event: &Event, trades: &[TradeLine]) -> Checked<Option<Awaited>> {
+    pub(crate) fn take(
+        &mut self,
+        event: &Event,
+        trades: &[TradeLine],
+    ) -> CheckResult<Option<Awaited>> {
         let Some(next) = self.queue.pop_front() else { return Ok(None) };
         let comes = match (&next, &event.what) {
             (Awaited::Margin { pledge, called: true }, EventKind::MarginCalled { parties, .. })
@@ -199,7 +203,7 @@ impl Following {
         }
         if !comes {
             let found = format!("{} of event {}", event.what.name(), event.number);
-            return Err(Wrong::new("what follows", format!("{next:?}"), found));
+            return Err(Violation::new("what follows", format!("{next:?}"), found));
         }
         same("log index of what follows", self.log_index, event.log_index)?;
         same("actor of what follows", &self.actor, &event.actor)?;
@@ -207,10 +211,10 @@ impl Following {
     }
 
     /// Checks that no required event is missing at the end of a log entry.
-    pub(crate) fn nothing(&self) -> Checked {
+    pub(crate) fn nothing(&self) -> CheckResult {
         match self.queue.iter().find(|next| !next.is_optional()) {
             None => Ok(()),
-            Some(next) => Err(Wrong::new("what follows", format!("{next:?}"), "nothing")),
+            Some(next) => Err(Violation::new("what follows", format!("{next:?}"), "nothing")),
         }
     }
 }
@@ -288,7 +292,7 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::LockedProceedsTaken { .. }
         | EventKind::PendingRecallSet { .. }
         | EventKind::InclusiveQuotaGranted { .. } => true,
-        EventKind::ClusterChanged { change, .. } => needed_for(*change),
+        EventKind::ClusterChanged { change, .. } => needs_approval(*change),
         // A release ordered by a court has a document and needs a checker. A release by the pledgee
         // has neither.
         EventKind::PledgeReleased { document, .. } => !document.is_empty(),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::code::{
     CashPart, CashPot, Date, GoodsPot, HolderKind, Instrument, PositionPart, Shortage, TradeStatus,
 };
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 use super::kept::kept;
 use super::posting::Posting;
 use super::trade::TradeLine;
@@ -135,15 +135,15 @@ impl InstrumentBooks {
     }
 }
 
-fn add(what: impl Fn() -> String, to: &mut i64, more: i64) -> Checked {
+fn add(what: impl Fn() -> String, to: &mut i64, more: i64) -> CheckResult {
     *to = to
         .checked_add(more)
-        .ok_or_else(|| Wrong::new(what(), "a sum of 64 bits", format!("{to} and {more}")))?;
+        .ok_or_else(|| Violation::new(what(), "a sum of 64 bits", format!("{to} and {more}")))?;
     Ok(())
 }
 
-fn not_less_than_nothing(what: impl Fn() -> String, is: i64) -> Checked {
-    if is >= 0 { Ok(()) } else { Err(Wrong::new(what(), "0 or more", is)) }
+fn check_not_negative(what: impl Fn() -> String, is: i64) -> CheckResult {
+    if is >= 0 { Ok(()) } else { Err(Violation::new(what(), "0 or more", is)) }
 }
 
 impl Books {
@@ -152,11 +152,11 @@ impl Books {
         self.accounts.len() as u64
     }
 
-    pub(crate) fn account(&self, account: u64) -> Checked<&AccountBooks> {
+    pub(crate) fn account(&self, account: u64) -> CheckResult<&AccountBooks> {
         let place = account.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         place.and_then(|place| self.accounts.get(place)).ok_or_else(|| {
             let known = format!("one of the {} accounts", self.accounts.len());
-            Wrong::new("account", known, account)
+            Violation::new("account", known, account)
         })
     }
 
@@ -167,7 +167,7 @@ impl Books {
     }
 
     /// Checks that an account is of the given kind. Passes if no event states the account's kind.
-    pub(crate) fn must_be_of_kind(&self, account: u64, kind: HolderKind) -> Checked {
+    pub(crate) fn must_be_of_kind(&self, account: u64, kind: HolderKind) -> CheckResult {
         self.account(account)?;
         same(format!("kind of account {account}"), kind, self.kind(account).unwrap_or(kind))
     }
@@ -177,47 +177,49 @@ impl Books {
         (1..).zip(&self.accounts)
     }
 
-    fn account_mut(&mut self, account: u64) -> Checked<&mut AccountBooks> {
+    fn account_mut(&mut self, account: u64) -> CheckResult<&mut AccountBooks> {
         self.account(account)?;
         let place = usize::try_from(account - 1).unwrap_or(usize::MAX);
         Ok(&mut self.accounts[place])
     }
 
-    fn instrument_mut(&mut self, code: Instrument) -> Checked<&mut InstrumentBooks> {
-        let known = || Wrong::new("instrument", "one that was registered", code);
+    fn instrument_mut(&mut self, code: Instrument) -> CheckResult<&mut InstrumentBooks> {
+        let known = || Violation::new("instrument", "one that was registered", code);
         self.instruments.get_mut(&code).ok_or_else(known)
     }
 
-    pub(crate) fn bank_mut(&mut self, bank: u64) -> Checked<&mut BankBooks> {
-        let known = || Wrong::new("settlement bank", "one that was admitted", bank);
+    pub(crate) fn bank_mut(&mut self, bank: u64) -> CheckResult<&mut BankBooks> {
+        let known = || Violation::new("settlement bank", "one that was admitted", bank);
         self.banks.get_mut(&bank).ok_or_else(known)
     }
 
     /// Opens the next account.
-    pub(crate) fn open_account(&mut self, account: u64, holder: Option<Holder>) -> Checked {
+    pub(crate) fn open_account(&mut self, account: u64, holder: Option<Holder>) -> CheckResult {
         same("number of a new account", self.account_count() + 1, account)?;
         self.accounts.push(AccountBooks { holder, ..AccountBooks::default() });
         Ok(())
     }
 
-    pub(crate) fn open_bank(&mut self, bank: u64, name: &str) -> Checked {
+    pub(crate) fn open_bank(&mut self, bank: u64, name: &str) -> CheckResult {
         let books = BankBooks { name: name.to_owned(), ..BankBooks::default() };
         match self.banks.insert(bank, books) {
             None => Ok(()),
-            Some(_) => Err(Wrong::new(format!("bank {bank}"), "not admitted before", "admitted")),
+            Some(_) => {
+                Err(Violation::new(format!("bank {bank}"), "not admitted before", "admitted"))
+            }
         }
     }
 
-    pub(crate) fn register(&mut self, code: Instrument, reference_price_fen: i64) -> Checked {
+    pub(crate) fn register(&mut self, code: Instrument, reference_price_fen: i64) -> CheckResult {
         let books =
             InstrumentBooks { last_close_fen: reference_price_fen, ..InstrumentBooks::default() };
         match self.instruments.insert(code, books) {
             None => Ok(()),
-            Some(_) => Err(Wrong::new(code.to_string(), "not registered before", "registered")),
+            Some(_) => Err(Violation::new(code.to_string(), "not registered before", "registered")),
         }
     }
 
-    pub(crate) fn close(&mut self, date: Date, code: Instrument, close_fen: i64) -> Checked {
+    pub(crate) fn close(&mut self, date: Date, code: Instrument, close_fen: i64) -> CheckResult {
         let books = self.instrument_mut(code)?;
         (books.last_close_fen, books.last_close_date) = (close_fen, Some(date));
         Ok(())
@@ -235,7 +237,7 @@ impl Books {
     }
 
     /// Changes the credit code or name of an account's holder.
-    pub(crate) fn rename(&mut self, account: u64, former: Called, now: Called) -> Checked {
+    pub(crate) fn rename(&mut self, account: u64, former: Called, now: Called) -> CheckResult {
         let books = self.account_mut(account)?;
         if let Some(holder) = &mut books.holder {
             let what = format!("former credit code and name of account {account}");
@@ -250,7 +252,7 @@ impl Books {
 
     /// Books an event's postings. Balances are checked only after all the postings have been
     /// applied.
-    pub(crate) fn post_all(&mut self, postings: &[Posting]) -> Checked {
+    pub(crate) fn post_all(&mut self, postings: &[Posting]) -> CheckResult {
         postings.iter().try_for_each(|posting| self.post(*posting))?;
         postings.iter().try_for_each(|posting| self.check_place(*posting))?;
         postings.iter().try_for_each(|posting| match *posting {
@@ -262,7 +264,7 @@ impl Books {
         same("interbank over all banks", 0, self.interbank_fen)
     }
 
-    fn post(&mut self, posting: Posting) -> Checked {
+    fn post(&mut self, posting: Posting) -> CheckResult {
         match posting {
             Posting::Goods { account, instrument, part, tonnes } => {
                 let what = || format!("{instrument} of account {account}");
@@ -295,31 +297,31 @@ impl Books {
     }
 
     /// Checks that the balance changed by a posting has the correct sign.
-    fn check_place(&self, posting: Posting) -> Checked {
+    fn check_place(&self, posting: Posting) -> CheckResult {
         match posting {
-            Posting::Goods { account, instrument, part, .. } => not_less_than_nothing(
+            Posting::Goods { account, instrument, part, .. } => check_not_negative(
                 || format!("{instrument} {part} of account {account}, tonnes"),
                 self.tonnes(account, instrument, part),
             ),
-            Posting::Cash { account, bank, part, .. } => not_less_than_nothing(
+            Posting::Cash { account, bank, part, .. } => check_not_negative(
                 || format!("money {part} of account {account} at bank {bank}, fen"),
                 self.fen(account, bank, part),
             ),
             Posting::GoodsPot { instrument, pot, .. } => {
                 let tonnes = self.instruments.get(&instrument).map_or(0, |books| books.pot(pot));
                 let is = if pot == GoodsPot::Issued { tonnes.saturating_neg() } else { tonnes };
-                not_less_than_nothing(|| format!("{instrument} {pot}, tonnes"), is)
+                check_not_negative(|| format!("{instrument} {pot}, tonnes"), is)
             }
             Posting::CashPot { pot: CashPot::Interbank, .. } => Ok(()),
             Posting::CashPot { bank, pot, .. } => {
                 let fen = self.banks.get(&bank).map_or(0, |books| books.pot(pot));
                 let is = if pot == CashPot::Deposited { fen.saturating_neg() } else { fen };
-                not_less_than_nothing(|| format!("{pot} at bank {bank}, fen"), is)
+                check_not_negative(|| format!("{pot} at bank {bank}, fen"), is)
             }
         }
     }
 
-    fn check_instrument(&self, code: Instrument) -> Checked {
+    fn check_instrument(&self, code: Instrument) -> CheckResult {
         let Some(books) = self.instruments.get(&code) else { return Ok(()) };
         let gone: i128 = RETIRED.iter().map(|pot| i128::from(books.pot(*pot))).sum();
         same(
@@ -329,7 +331,7 @@ impl Books {
         )
     }
 
-    fn check_bank(&self, bank: u64) -> Checked {
+    fn check_bank(&self, bank: u64) -> CheckResult {
         let Some(books) = self.banks.get(&bank) else { return Ok(()) };
         let outside: i128 = books.pots_fen.iter().map(|fen| i128::from(*fen)).sum();
         let what =
@@ -375,7 +377,7 @@ impl Books {
         self.frozen.get(&account).is_some_and(|orders| *orders > 0)
     }
 
-    pub(crate) fn must_not_be_frozen(&self, account: u64) -> Checked {
+    pub(crate) fn must_not_be_frozen(&self, account: u64) -> CheckResult {
         same(format!("account {account} frozen"), false, self.is_frozen(account))
     }
 
@@ -385,7 +387,7 @@ impl Books {
     }
 
     /// Checks that none of the postings touches a frozen account.
-    pub(crate) fn must_be_free(&self, postings: &[Posting]) -> Checked {
+    pub(crate) fn must_be_free(&self, postings: &[Posting]) -> CheckResult {
         postings.iter().try_for_each(|posting| match *posting {
             Posting::Goods { account, .. } | Posting::Cash { account, .. } => {
                 self.must_not_be_frozen(account)
@@ -421,21 +423,21 @@ impl Books {
     }
 
     /// Moves both legs of a trade.
-    pub(crate) fn deliver(&mut self, trade: &TradeLine) -> Checked {
+    pub(crate) fn deliver(&mut self, trade: &TradeLine) -> CheckResult {
         let what = format!("trade {}", trade.number);
         if trade.tonnes <= 0 || trade.price_fen <= 0 || trade.buyer == trade.seller {
             let found = format!("{} t at {} fen", trade.tonnes, trade.price_fen);
-            return Err(Wrong::new(
+            return Err(Violation::new(
                 what,
                 "positive tonnes and price, and two different accounts",
                 found,
             ));
         }
         let Some(fen) = trade.amount_fen() else {
-            return Err(Wrong::new(what, "an amount of 64 bits", "more"));
+            return Err(Violation::new(what, "an amount of 64 bits", "more"));
         };
         if let Some(short) = self.short_leg(trade) {
-            return Err(Wrong::new(what, "both legs covered when it delivers", short));
+            return Err(Violation::new(what, "both legs covered when it delivers", short));
         }
         let (instrument, part) = (trade.instrument, CashPart::Available);
         let (paying, receiving) = (u64::from(trade.buyer_bank), u64::from(trade.seller_bank));
@@ -457,7 +459,7 @@ impl Books {
     }
 
     /// Records a sale in the day's net sales, from which carry-over limits are computed.
-    fn note_sale(&mut self, account: u64, instrument: Instrument, tonnes: i64) -> Checked {
+    fn note_sale(&mut self, account: u64, instrument: Instrument, tonnes: i64) -> CheckResult {
         let Some(day) = self.trading_day else { return Ok(()) };
         let sold = &mut self.account_mut(account)?.sold;
         let today = sold.iter_mut().rev().take_while(|(date, ..)| *date == day);
@@ -474,9 +476,10 @@ impl Books {
         account: u64,
         (date, instrument): (Date, Instrument),
         tonnes: i64,
-    ) -> Checked {
+    ) -> CheckResult {
         let mut sold = self.account_mut(account)?.sold.iter_mut().rev();
-        let none = || Wrong::new(format!("trades of account {account} on {date}"), "some", "none");
+        let none =
+            || Violation::new(format!("trades of account {account} on {date}"), "some", "none");
         let (.., sum) =
             sold.find(|(on, of, _)| (*on, *of) == (date, instrument)).ok_or_else(none)?;
         *sum = sum.saturating_sub(tonnes);
@@ -494,7 +497,7 @@ impl Books {
     }
 
     /// Moves all pending-in allowances to the trading part. Called when a day opens.
-    pub(crate) fn release_pending_in(&mut self) -> Checked {
+    pub(crate) fn release_pending_in(&mut self) -> CheckResult {
         for account in std::mem::take(&mut self.pending_in) {
             for (code, parts) in &mut self.account_mut(account)?.holdings {
                 let bought = std::mem::take(&mut parts[PositionPart::PendingIn as usize]);

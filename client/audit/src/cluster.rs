@@ -3,11 +3,11 @@
 
 use super::code::ClusterChange;
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 use super::kept::kept;
 
 /// Returns whether this kind of cluster change needs a checker's approval.
-pub(crate) fn needed_for(change: ClusterChange) -> bool {
+pub(crate) fn needs_approval(change: ClusterChange) -> bool {
     match change {
         ClusterChange::CityLeft
         | ClusterChange::CityReturning
@@ -36,11 +36,11 @@ pub(crate) const DATED_PARAMETERS: u32 = 7;
 ///
 /// It also adds accounts for natural persons, published mergers, and enforcement that ends without
 /// a sale.
-pub(crate) const ACCOUNTS_LIVE: u32 = 8;
+pub(crate) const ACCOUNT_LIFECYCLE: u32 = 8;
 
 /// First rules version with offsets, auctions, cover of defaults, trading fees, carry-over by
 /// application, locks and consents.
-pub(crate) const WHOLE_MARKET: u32 = 9;
+pub(crate) const RULES_V9: u32 = 9;
 /// First rules version with policies, proof certificates and participants' signatures.
 pub(crate) const PROOFS: u32 = 11;
 
@@ -65,7 +65,7 @@ pub(crate) const DELAYS_ARE_EXCUSED: u32 = 13;
 pub(crate) const FURTHER_CONTROLS: u32 = 13;
 
 /// First rules version in which a city that is rejoining the quorum can leave it again.
-const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;
+const REJOINING_CITY_CAN_LEAVE: u32 = 3;
 
 /// First rules version in which a learner can be promoted to a voter slot of a city that is out of
 /// the quorum, unless that city is rejoining.
@@ -106,7 +106,7 @@ kept!(Cluster: activations, recovery_epoch, out, admitted, cluster_id, to_be_fou
 impl Cluster {
     /// Checks that a `Founded` event appears as the first event and directly after a restore, and
     /// nowhere else.
-    pub(crate) fn check_founding(&self, event: &Event) -> Checked {
+    pub(crate) fn check_founding(&self, event: &Event) -> CheckResult {
         let must = event.number == 1 || self.to_be_founded.is_some();
         let founded = matches!(event.what, EventKind::Founded { .. });
         same("whether the event founds the registry", must, founded)
@@ -116,7 +116,7 @@ impl Cluster {
         &self.cluster_id
     }
 
-    pub(crate) fn found(&mut self, cluster_id: &str) -> Checked {
+    pub(crate) fn found(&mut self, cluster_id: &str) -> CheckResult {
         if let Some(awaited) = self.to_be_founded.take() {
             same("cluster that is founded", awaited.as_str(), cluster_id)?;
         }
@@ -125,11 +125,11 @@ impl Cluster {
     }
 
     /// Resets the cluster's state after a restore. The rules version stays in force.
-    pub(crate) fn restore(&mut self, source: (&str, u64), cluster_id: &str) -> Checked {
+    pub(crate) fn restore(&mut self, source: (&str, u64), cluster_id: &str) -> CheckResult {
         same("cluster that was copied", self.cluster_id.as_str(), source.0)?;
         same("recovery epoch", self.recovery_epoch, source.1)?;
         if cluster_id == source.0 {
-            return Err(Wrong::new("cluster to be founded", "another one", cluster_id));
+            return Err(Violation::new("cluster to be founded", "another one", cluster_id));
         }
         let (to_be_founded, activations) = (Some(cluster_id.to_owned()), self.activations);
         *self = Self { to_be_founded, activations, ..Self::default() };
@@ -143,7 +143,7 @@ impl Cluster {
 
     /// Checks that the event has a salt, which makes it unguessable, exactly if the rules require
     /// one. The event that activates those rules already has a salt.
-    pub(crate) fn check_salt(&self, event: &Event) -> Checked {
+    pub(crate) fn check_salt(&self, event: &Event) -> CheckResult {
         let activates = matches!(
             event.what,
             EventKind::ClusterChanged { change: ClusterChange::RulesActivated, .. }
@@ -160,23 +160,23 @@ impl Cluster {
         self.out.as_ref().filter(|out| out.returning).map_or("none", |out| &out.city)
     }
 
-    fn check_leave(&self, city: &str) -> Checked {
+    fn check_leave(&self, city: &str) -> CheckResult {
         let is_returning = self.out.as_ref().is_some_and(|out| out.returning && out.city == city);
-        if is_returning && self.rules_version() >= RETURN_CAN_BE_TAKEN_BACK {
+        if is_returning && self.rules_version() >= REJOINING_CITY_CAN_LEAVE {
             return Ok(());
         }
         same("city that is out", "none", self.city_out())
     }
 
-    fn check_promotion(&self, city: &str) -> Checked {
+    fn check_promotion(&self, city: &str) -> CheckResult {
         let Some(out) = self.out.as_ref().filter(|out| out.city == city) else { return Ok(()) };
         if !out.returning && self.rules_version() >= CITY_OUT_PROMOTES_LEARNERS {
             return Ok(());
         }
-        Err(Wrong::new("city of the node", "one whose nodes can become voters", city))
+        Err(Violation::new("city of the node", "one whose nodes can become voters", city))
     }
 
-    pub(crate) fn take(&mut self, event: &Event) -> Checked {
+    pub(crate) fn take(&mut self, event: &Event) -> CheckResult {
         let EventKind::ClusterChanged { change, node_id, city, recovery_epoch, note } = &event.what
         else {
             return Ok(());
@@ -204,7 +204,7 @@ impl Cluster {
             }
             ClusterChange::NodeAdmitted => {
                 if self.admitted.contains(node_id) {
-                    return Err(Wrong::new("node", "one never admitted before", node_id));
+                    return Err(Violation::new("node", "one never admitted before", node_id));
                 }
                 self.admitted.push(*node_id);
             }
@@ -214,7 +214,7 @@ impl Cluster {
                 same("rules put in force", format!("version {next}").as_str(), told)?;
                 if next > RULES_KNOWN {
                     let known = format!("at most {RULES_KNOWN}: audit with a later version");
-                    return Err(Wrong::new("rules that this audit knows", known, next));
+                    return Err(Violation::new("rules that this audit knows", known, next));
                 }
                 self.activations += 1;
             }

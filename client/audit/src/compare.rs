@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha256};
 use super::auditor::{Auditor, Loaded};
 use super::books::Called;
 use super::code::{CashPot, GoodsPot, HolderKind, Instrument};
-use super::finding::{Checked, Wrong, same, same_hash};
+use super::finding::{CheckResult, Violation, same, same_hash};
 use registry_core::amount::{format_fen, parse_signed_fen};
 
 /// Format tag of an account's record in [`Loaded`]'s hash.
@@ -33,7 +33,7 @@ pub(crate) struct Comparison {
 impl Comparison {
     /// Compares the next account, which must have been read at the log index that the auditor has
     /// reached.
-    pub(crate) fn account(&mut self, auditor: &Auditor, found: &Account) -> Checked {
+    pub(crate) fn account(&mut self, auditor: &Auditor, found: &Account) -> CheckResult {
         let id = found.account_id;
         same("next account on the node", self.accounts + 1, id)?;
         let audited = auditor.books.account(id)?;
@@ -47,7 +47,7 @@ impl Comparison {
         let code = <[u8; 18]>::try_from(found.uscc.as_bytes()).ok();
         if code.is_none_or(|code| !self.codes.insert(code)) {
             let what = format!("credit code of account {id}");
-            return Err(Wrong::new(what, "one that no other account has", &found.uscc));
+            return Err(Violation::new(what, "one that no other account has", &found.uscc));
         }
         self.hash_loaded(auditor, found)?;
         auditor.holders.compare(found)?;
@@ -59,7 +59,7 @@ impl Comparison {
         for holding in &found.holdings {
             let what = format!("{} of account {id}", holding.instrument);
             let code = Instrument::from_text(&holding.instrument);
-            let code = code.ok_or_else(|| Wrong::new(&what, "an instrument", "none"))?;
+            let code = code.ok_or_else(|| Violation::new(&what, "an instrument", "none"))?;
             let parts = audited.holdings.get(&code).copied().unwrap_or_default();
             let (expected, found) = (format!("{parts:?}"), format!("{:?}", parts_of(holding)));
             same(format!("tonnes in each part, {what}"), expected, found)?;
@@ -72,7 +72,7 @@ impl Comparison {
             if listed > 1 || (listed == 0 && *parts != [0; 6]) {
                 let expected = format!("{parts:?}");
                 let found = format!("listed {listed} times");
-                return Err(Wrong::new(format!("{code} of account {id}"), expected, found));
+                return Err(Violation::new(format!("{code} of account {id}"), expected, found));
             }
         }
         for balance in &found.cash {
@@ -86,19 +86,23 @@ impl Comparison {
             let listed = found.cash.iter().filter(|cash| u64::from(cash.bank_id) == *bank).count();
             if listed > 1 || (listed == 0 && *parts != [0; 2]) {
                 let (expected, found) = (format!("{parts:?}"), format!("listed {listed} times"));
-                return Err(Wrong::new(format!("fen of account {id} at {bank}"), expected, found));
+                return Err(Violation::new(
+                    format!("fen of account {id} at {bank}"),
+                    expected,
+                    found,
+                ));
             }
         }
         Ok(())
     }
 
     /// Checks, after the last page, that no account is missing.
-    pub(crate) fn finish(&self, auditor: &Auditor) -> Checked {
+    pub(crate) fn finish(&self, auditor: &Auditor) -> CheckResult {
         same("accounts on the node", auditor.books.account_count(), self.accounts)
     }
 
     /// Adds an imported account to its batch's hash, and checks the hash at the end of the batch.
-    fn hash_loaded(&mut self, auditor: &Auditor, found: &Account) -> Checked {
+    fn hash_loaded(&mut self, auditor: &Auditor, found: &Account) -> CheckResult {
         let Some(Loaded { first, count, sha256 }) = auditor.loaded.get(self.loads) else {
             return Ok(());
         };
@@ -124,7 +128,7 @@ impl Comparison {
 
 impl Auditor {
     /// Compares the node's complete list of banks with the books.
-    pub(crate) fn compare_banks(&self, found: &[Bank]) -> Checked {
+    pub(crate) fn compare_banks(&self, found: &[Bank]) -> CheckResult {
         same("settlement banks on the node", self.books.banks.len(), found.len())?;
         for ((id, books), bank) in self.books.banks.iter().zip(found) {
             let what = |of: &str| format!("{of} of bank {id}");
@@ -146,7 +150,7 @@ impl Auditor {
     }
 
     /// Compares each bank's control accounts and last reported balance with the books.
-    pub(crate) fn compare_reconciled(&self, found: &[Reconciliation]) -> Checked {
+    pub(crate) fn compare_reconciled(&self, found: &[Reconciliation]) -> CheckResult {
         same("banks that are reconciled", self.books.banks.len(), found.len())?;
         for ((id, books), bank) in self.books.banks.iter().zip(found) {
             same("bank that is reconciled", *id, bank.bank_id.into())?;
@@ -172,11 +176,11 @@ impl Auditor {
     }
 
     /// Compares the node's complete list of instruments with the books.
-    pub(crate) fn compare_instruments(&self, found: &[WireInstrument]) -> Checked {
+    pub(crate) fn compare_instruments(&self, found: &[WireInstrument]) -> CheckResult {
         same("instruments on the node", self.books.instruments.len(), found.len())?;
         for (code, books) in &self.books.instruments {
             let Some(wire) = found.iter().find(|wire| wire.instrument == code.to_string()) else {
-                return Err(Wrong::new("instruments on the node", code, "not among them"));
+                return Err(Violation::new("instruments on the node", code, "not among them"));
             };
             let issued = books.issued_pot_tonnes.saturating_neg();
             same(format!("tonnes issued of {code}"), issued, wire.issued_tco2e)?;
@@ -226,6 +230,6 @@ fn parts_of(holding: &Holding) -> [i64; 6] {
     ]
 }
 
-fn fen(what: &str, text: &str) -> Checked<i64> {
-    parse_signed_fen(text).map_err(|error| Wrong::new(what, "an amount", error))
+fn fen(what: &str, text: &str) -> CheckResult<i64> {
+    parse_signed_fen(text).map_err(|error| Violation::new(what, "an amount", error))
 }

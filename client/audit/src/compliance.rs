@@ -27,10 +27,10 @@ pub(crate) use self::reorganisation::{is_published, publication_of};
 use self::surrender::Application;
 pub(crate) use self::surrender::set_aside;
 use super::books::Books;
-use super::cluster::WHOLE_MARKET;
+use super::cluster::RULES_V9;
 use super::code::{AllocationKind, Date, HolderKind, Instrument, Sector, TransferCause};
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 use super::goods::in_account;
 use super::kept::kept;
 use super::posting::Posting;
@@ -105,15 +105,15 @@ impl Compliance {
         books: &Books,
         open_day: Option<Date>,
         in_force: InForce<'_>,
-    ) -> Checked {
-        given_freely(event, books)?;
+    ) -> CheckResult {
+        check_voluntary_outflow(event, books)?;
         self.note_timing(event, in_force.today);
         match &event.what {
             EventKind::ProvinceAssigned { account, province, .. } => {
                 books.account(*account)?;
                 if books.kind(*account) == Some(HolderKind::Person) {
                     let what = format!("province of account {account}");
-                    return Err(Wrong::new(what, "none", province));
+                    return Err(Violation::new(what, "none", province));
                 }
                 self.provinces.insert(*account, *province);
                 Ok(())
@@ -129,7 +129,7 @@ impl Compliance {
                     Some(before) => {
                         let what = format!("emissions of account {account} in {year}");
                         let found = format!("entry {} as well", before.emissions);
-                        Err(Wrong::new(what, "recorded once", found))
+                        Err(Violation::new(what, "recorded once", found))
                     }
                 }
             }
@@ -140,7 +140,7 @@ impl Compliance {
                 let counts = of_account.find(|(_, owed)| owed.emissions == *corrects);
                 let expected = format!("an entry of account {account} that counts");
                 let (_, owed) =
-                    counts.ok_or_else(|| Wrong::new("corrected entry", expected, corrects))?;
+                    counts.ok_or_else(|| Violation::new("corrected entry", expected, corrects))?;
                 (owed.emissions, owed.tonnes) = (*emissions, *tonnes);
                 Ok(())
             }
@@ -179,13 +179,13 @@ impl Compliance {
         after: u64,
         found: &[Obligation],
         is_last: bool,
-    ) -> Checked {
+    ) -> CheckResult {
         let mut owed = self.owed.range((year, after + 1)..=(year, u64::MAX));
         for line in found {
             let account = line.account_id;
             let what = format!("obligation of {year}");
             let Some(((_, expected), owed)) = owed.next() else {
-                return Err(Wrong::new(what, "no more accounts", account));
+                return Err(Violation::new(what, "no more accounts", account));
             };
             same(format!("account of the next {what}"), *expected, account)?;
             let listed = format!(
@@ -204,14 +204,14 @@ impl Compliance {
         match owed.next().filter(|_| is_last) {
             None => Ok(()),
             Some(((_, account), _)) => {
-                Err(Wrong::new(format!("obligations of {year}"), account, "not among them"))
+                Err(Violation::new(format!("obligations of {year}"), account, "not among them"))
             }
         }
     }
 
-    pub(crate) fn province_of(&self, account: u64) -> Checked<u8> {
+    pub(crate) fn province_of(&self, account: u64) -> CheckResult<u8> {
         let what = format!("province of account {account}");
-        let missing = || Wrong::new(what, "one that was assigned", "none");
+        let missing = || Violation::new(what, "one that was assigned", "none");
         self.provinces.get(&account).copied().ok_or_else(missing)
     }
 
@@ -221,7 +221,7 @@ impl Compliance {
         books: &Books,
         open_day: Option<Date>,
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let EventKind::CarriedOver { carry_over, sold_from, sold_to, net_sold, .. } = &event.what
         else {
             return Ok(());
@@ -230,19 +230,19 @@ impl Compliance {
         let ((account, from, burned), Some((_, to, _))) =
             (goods_of(&event.postings)?, in_account(event.postings.get(2..).unwrap_or_default()))
         else {
-            return Err(Wrong::new("postings", "what was minted", "none"));
+            return Err(Violation::new("postings", "what was minted", "none"));
         };
         in_force.check_usable(from)?;
         let later = from.vintage().zip(to.vintage()).filter(|(old, new)| old < new);
         let Some((_, vintage)) = later else {
-            return Err(Wrong::new("vintage", format!("one later than {from}"), to));
+            return Err(Violation::new("vintage", format!("one later than {from}"), to));
         };
         if let Some(day) = open_day.filter(|day| (sold_from..=sold_to).contains(&day)) {
-            return Err(Wrong::new("days whose trades count", "final", day));
+            return Err(Violation::new("days whose trades count", "final", day));
         }
         let sold = books.net_sold(account, vintage, *sold_from, *sold_to);
         same(format!("tonnes that account {account} sold net"), sold, (*net_sold).into())?;
-        if in_force.rules_version >= WHOLE_MARKET {
+        if in_force.rules_version >= RULES_V9 {
             self.check_may_carry(account, vintage, books, in_force)?;
             self.check_within_limit((account, to), burned.saturating_neg())?;
         }
@@ -254,12 +254,12 @@ impl Compliance {
             return Ok(());
         }
         let what = format!("tonnes that account {account} carried over into {to}");
-        Err(Wrong::new(what, format!("at most {limit}"), *carried))
+        Err(Violation::new(what, format!("at most {limit}"), *carried))
     }
 }
 
 /// Checks that a frozen account makes no voluntary outflow.
-fn given_freely(event: &Event, books: &Books) -> Checked {
+fn check_voluntary_outflow(event: &Event, books: &Books) -> CheckResult {
     let by_will = match &event.what {
         EventKind::SurrenderApplied { .. }
         | EventKind::HelpGiven { .. }
@@ -274,7 +274,7 @@ fn given_freely(event: &Event, books: &Books) -> Checked {
 
 /// Checks that a province does not allocate from a frozen account. A recall is compulsory, so it is
 /// exempt.
-pub(crate) fn allocated_freely(event: &Event, books: &Books) -> Checked {
+pub(crate) fn check_allocation_not_frozen(event: &Event, books: &Books) -> CheckResult {
     match &event.what {
         EventKind::Allocated { allocated, .. } if *allocated != AllocationKind::Recall => {
             books.must_be_free(&given(event))
@@ -290,17 +290,17 @@ fn given(event: &Event) -> Vec<Posting> {
     event.postings.iter().filter(gives).copied().collect()
 }
 
-fn next(what: &str, last: &mut u64, number: u64) -> Checked {
+fn next(what: &str, last: &mut u64, number: u64) -> CheckResult {
     same(format!("number of a new {what}"), *last + 1, number)?;
     *last = number;
     Ok(())
 }
 
-fn not_negative(tonnes: i64) -> Checked {
-    if tonnes >= 0 { Ok(()) } else { Err(Wrong::new("verified tonnes", "0 or more", tonnes)) }
+fn not_negative(tonnes: i64) -> CheckResult {
+    if tonnes >= 0 { Ok(()) } else { Err(Violation::new("verified tonnes", "0 or more", tonnes)) }
 }
 
-fn goods_of(postings: &[Posting]) -> Checked<(u64, Instrument, i64)> {
-    let missing = || Wrong::new("postings", "tonnes of an account", "none");
+fn goods_of(postings: &[Posting]) -> CheckResult<(u64, Instrument, i64)> {
+    let missing = || Violation::new("postings", "tonnes of an account", "none");
     in_account(postings).ok_or_else(missing)
 }

@@ -28,7 +28,7 @@ use crate::awaited::Awaited;
 use crate::cluster::FURTHER_CONTROLS;
 use crate::code::{HolderKind, Instrument, beijing_days};
 use crate::event::{Event, EventKind};
-use crate::finding::Checked;
+use crate::finding::CheckResult;
 use crate::kept::kept;
 
 /// The state of the financial controls, derived from the events.
@@ -68,7 +68,7 @@ impl Auditor {
         &mut self,
         event: &Event,
         awaited: Option<&Awaited>,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         match &event.what {
             EventKind::Reversed { reversed, .. } => self.reverse(event, *reversed)?,
             EventKind::ExcessReturned { surrender, account, .. } => {

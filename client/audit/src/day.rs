@@ -6,7 +6,7 @@ use std::fmt;
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{Date, Instrument, TradeStatus};
 use super::day_trades::hashed;
-use super::finding::{Checked, Wrong, between, same};
+use super::finding::{CheckResult, Violation, between, same};
 use super::kept::kept_variants;
 use super::trade::TradeLine;
 use registry_core::formats::{FormatError, TradesHasher};
@@ -146,12 +146,12 @@ impl Wire for Day {
 }
 
 /// Creates the finding for a trade or date that has no canonical encoding.
-pub(crate) fn no_bytes(error: FormatError) -> Wrong {
-    Wrong::new("trade", "one that has canonical bytes", error)
+pub(crate) fn unencodable(error: FormatError) -> Violation {
+    Violation::new("trade", "one that has canonical bytes", error)
 }
 
 impl Day {
-    pub(crate) fn new(date: Date, topup_window_ms: i64) -> Checked<Self> {
+    pub(crate) fn new(date: Date, topup_window_ms: i64) -> CheckResult<Self> {
         Ok(Self {
             date,
             state: State::Open,
@@ -162,7 +162,7 @@ impl Day {
             slots: Vec::new(),
             places: HashMap::new(),
             chunks: 0,
-            stream: TradesHasher::new(&date.to_string()).map_err(no_bytes)?,
+            stream: TradesHasher::new(&date.to_string()).map_err(unencodable)?,
             cursor: 0,
             held: 0,
             clearing_sha256: [0; 32],
@@ -172,30 +172,30 @@ impl Day {
     }
 
     /// Checks that the day is not suspended and is in one of the `needed` states.
-    pub(crate) fn must_be(&self, needed: &[State]) -> Checked {
+    pub(crate) fn must_be(&self, needed: &[State]) -> CheckResult {
         let what = format!("state of {}", self.date);
         let named = || needed.iter().map(State::to_string).collect::<Vec<String>>().join(" or ");
         if self.suspended {
-            return Err(Wrong::new(what, named(), format!("{} but SUSPENDED", self.state)));
+            return Err(Violation::new(what, named(), format!("{} but SUSPENDED", self.state)));
         }
         match needed.contains(&self.state) {
             true => Ok(()),
-            false => Err(Wrong::new(what, named(), self.state)),
+            false => Err(Violation::new(what, named(), self.state)),
         }
     }
 
-    pub(crate) fn step(&mut self, needed: &[State], next: State) -> Checked {
+    pub(crate) fn step(&mut self, needed: &[State], next: State) -> CheckResult {
         self.must_be(needed)?;
         self.state = next;
         Ok(())
     }
 
-    pub(crate) fn cleared(&mut self, clearing_sha256: [u8; 32]) -> Checked {
+    pub(crate) fn cleared(&mut self, clearing_sha256: [u8; 32]) -> CheckResult {
         self.clearing_sha256 = clearing_sha256;
         self.step(&[State::Closed], State::Cleared)
     }
 
-    pub(crate) fn confirmed(&mut self) -> Checked {
+    pub(crate) fn confirmed(&mut self) -> CheckResult {
         self.step(&[State::Cleared], State::Confirmed)?;
         if self.slots.is_empty() {
             // An empty day has nothing to deliver, so no delivery event will follow.
@@ -204,11 +204,11 @@ impl Day {
         Ok(())
     }
 
-    pub(crate) fn disputed(&mut self, of_exchange: &[u8; 32]) -> Checked {
+    pub(crate) fn disputed(&mut self, of_exchange: &[u8; 32]) -> CheckResult {
         self.step(&[State::Cleared], State::Disputed)?;
         match *of_exchange == self.clearing_sha256 {
             false => Ok(()),
-            true => Err(Wrong::new(
+            true => Err(Violation::new(
                 "exchange's clearing hash",
                 "different from the registry's",
                 "the same",
@@ -217,7 +217,7 @@ impl Day {
     }
 
     /// Records that delivery of all trades has been attempted, and starts the top-up window.
-    pub(crate) fn all_tried(&mut self, ledger_time_ms: i64) {
+    pub(crate) fn finish_first_attempts(&mut self, ledger_time_ms: i64) {
         self.state = State::Delivered;
         self.begin_topups(ledger_time_ms);
     }
@@ -231,7 +231,7 @@ impl Day {
         now_ms: i64,
         deadline_ms: i64,
         parties: &[u64],
-    ) -> Checked {
+    ) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         // An empty day has no event that marks the start of its window.
         let latest = self.topup_deadline_ms.map_or(i64::MAX, |current| current.saturating_sub(1));
@@ -259,20 +259,20 @@ impl Day {
         !self.suspended && matches!(self.state, State::Confirmed | State::Delivered)
     }
 
-    fn must_not_hold_trades(&self) -> Checked {
+    fn must_not_hold_trades(&self) -> CheckResult {
         same(format!("held trades of {}", self.date), 0, self.held)
     }
 
-    pub(crate) fn issue_statements(&mut self) -> Checked {
+    pub(crate) fn issue_statements(&mut self) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         self.must_not_hold_trades()?;
         match std::mem::replace(&mut self.statements_issued, true) {
             false => Ok(()),
-            true => Err(Wrong::new("statements", "issued once", "issued again")),
+            true => Err(Violation::new("statements", "issued once", "issued again")),
         }
     }
 
-    pub(crate) fn object(&mut self, account: u64) -> Checked {
+    pub(crate) fn object(&mut self, account: u64) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         same("statements issued before an objection", true, self.statements_issued)?;
         let traded = |slot: &Slot| {
@@ -280,11 +280,11 @@ impl Day {
                 && [slot.trade.buyer, slot.trade.seller].contains(&account)
         };
         if !self.slots.iter().any(traded) {
-            return Err(Wrong::new("objection", "of an account that traded", account));
+            return Err(Violation::new("objection", "of an account that traded", account));
         }
         match self.objections.insert(account) {
             true => Ok(()),
-            false => Err(Wrong::new(
+            false => Err(Violation::new(
                 format!("objections of account {account}"),
                 "at most one unresolved",
                 "two",
@@ -292,18 +292,18 @@ impl Day {
         }
     }
 
-    pub(crate) fn answer(&mut self, account: u64) -> Checked {
+    pub(crate) fn answer(&mut self, account: u64) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         match self.objections.remove(&account) {
             true => Ok(()),
             false => {
-                Err(Wrong::new("answer", "to an open objection", format!("account {account}")))
+                Err(Violation::new("answer", "to an open objection", format!("account {account}")))
             }
         }
     }
 
     /// Checks that the day may become final.
-    pub(crate) fn finish(&self) -> Checked {
+    pub(crate) fn finish(&self) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         self.must_not_hold_trades()?;
         same("statements issued before the day is final", true, self.statements_issued)?;
@@ -312,7 +312,7 @@ impl Day {
 
     /// Suspends the day. If `topups_wait` is set, a top-up window that has not yet ended is
     /// stopped, and restarts when the day resumes.
-    pub(crate) fn suspend(&mut self, ledger_time_ms: i64, topups_wait: bool) -> Checked {
+    pub(crate) fn suspend(&mut self, ledger_time_ms: i64, topups_wait: bool) -> CheckResult {
         same(format!("{} suspended", self.date), false, self.suspended)?;
         self.suspended = true;
         if topups_wait && self.held > 0 {
@@ -321,7 +321,7 @@ impl Day {
         Ok(())
     }
 
-    pub(crate) fn resume(&mut self, ledger_time_ms: i64) -> Checked {
+    pub(crate) fn resume(&mut self, ledger_time_ms: i64) -> CheckResult {
         same(format!("{} suspended", self.date), true, self.suspended)?;
         self.suspended = false;
         if self.state == State::Delivered && self.held > 0 && self.topup_deadline_ms.is_none() {

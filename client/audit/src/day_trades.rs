@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use super::books::Books;
 use super::code::{Instrument, TradeStatus, TradeWay};
-use super::day::{Day, Slot, State, no_bytes};
+use super::day::{Day, Slot, State, unencodable};
 use super::defaults::DefaultTerms;
-use super::finding::{Checked, Wrong, same, same_hash};
+use super::finding::{CheckResult, Violation, same, same_hash};
 use super::trade::TradeLine;
 use registry_core::formats::{ClearingHasher, TradeTotals, TradesHasher};
 
@@ -19,7 +19,7 @@ impl Day {
         first: u64,
         sha256: &[u8; 32],
         trades: &[TradeLine],
-    ) -> Checked {
+    ) -> CheckResult {
         self.must_be(&[State::Open])?;
         same("number of the chunk", self.chunks + 1, chunk)?;
         let hasher = hashed(self.stream.clone(), trades.iter())?;
@@ -35,7 +35,7 @@ impl Day {
         sha256: &[u8; 32],
         trades: &[TradeLine],
         books: &mut Books,
-    ) -> Checked {
+    ) -> CheckResult {
         self.must_be(&[State::Open])?;
         let hasher = hashed(self.new_hasher()?, trades.iter())?;
         same_hash("trades_sha256 of the single trades", &hasher.finish(), sha256)?;
@@ -43,26 +43,26 @@ impl Day {
         trades.iter().try_for_each(|trade| books.deliver(trade))
     }
 
-    fn append(&mut self, first: u64, trades: &[TradeLine], immediate: bool) -> Checked {
+    fn append(&mut self, first: u64, trades: &[TradeLine], immediate: bool) -> CheckResult {
         same("place of the first trade", self.slots.len() as u64 + 1, first)?;
         let mark = if immediate { TradeStatus::Delivered } else { TradeStatus::Accepted };
         for trade in trades {
             if self.places.insert(trade.number, self.slots.len()).is_some() {
                 let what = format!("trades of {} with number {}", self.date, trade.number);
-                return Err(Wrong::new(what, "one", "two"));
+                return Err(Violation::new(what, "one", "two"));
             }
             self.slots.push(Slot { trade: *trade, mark, immediate });
         }
         Ok(())
     }
 
-    fn new_hasher(&self) -> Checked<TradesHasher> {
-        TradesHasher::new(&self.date.to_string()).map_err(no_bytes)
+    fn new_hasher(&self) -> CheckResult<TradesHasher> {
+        TradesHasher::new(&self.date.to_string()).map_err(unencodable)
     }
 
     /// Checks the exchange's manifest against the hash and totals of the streamed trades that are
     /// not voided.
-    pub(crate) fn close(&mut self, totals: TradeTotals, sha256: &[u8; 32]) -> Checked {
+    pub(crate) fn close(&mut self, totals: TradeTotals, sha256: &[u8; 32]) -> CheckResult {
         self.step(&[State::Open, State::Disputed], State::Closed)?;
         let counted = |slot: &&Slot| !slot.immediate && slot.mark != TradeStatus::Voided;
         let stream = self.slots.iter().filter(counted).map(|slot| &slot.trade);
@@ -76,7 +76,7 @@ impl Day {
 
     /// Checks each closing price: the volume-weighted average of the instrument's listed trades,
     /// rounded half up to the fen, or the previous close if it had no listed trade.
-    pub(crate) fn check_closes(&self, closes: &[(Instrument, i64)]) -> Checked {
+    pub(crate) fn check_closes(&self, closes: &[(Instrument, i64)]) -> CheckResult {
         let mut listed: BTreeMap<Instrument, (i128, i128)> = BTreeMap::new();
         let counted =
             |slot: &&Slot| slot.trade.way == TradeWay::Listed && slot.mark != TradeStatus::Voided;
@@ -99,24 +99,24 @@ impl Day {
     }
 
     /// Checks the clearing hash, which covers all trades that are not voided.
-    pub(crate) fn clear(&mut self, sha256: &[u8; 32]) -> Checked {
+    pub(crate) fn clear(&mut self, sha256: &[u8; 32]) -> CheckResult {
         self.must_be(&[State::Closed])?;
-        let mut hasher = ClearingHasher::new(&self.date.to_string()).map_err(no_bytes)?;
+        let mut hasher = ClearingHasher::new(&self.date.to_string()).map_err(unencodable)?;
         for slot in self.slots.iter().filter(|slot| slot.mark != TradeStatus::Voided) {
-            hasher.add_read(&slot.trade.to_hash()).map_err(no_bytes)?;
+            hasher.add_read(&slot.trade.to_hash()).map_err(unencodable)?;
         }
         same_hash("clearing_sha256", &hasher.finish(), sha256)?;
         self.cleared(*sha256)
     }
 
-    pub(crate) fn amend(&mut self, before: &TradeLine, after: Option<&TradeLine>) -> Checked {
+    pub(crate) fn amend(&mut self, before: &TradeLine, after: Option<&TradeLine>) -> CheckResult {
         self.must_be(&[State::Disputed])?;
         let what = format!("amended trade {}", before.number);
         let slot = self.slot_mut(before.number)?;
         same(format!("state of {what}"), TradeStatus::Accepted, slot.mark)?;
         if slot.trade != *before {
             let (is, said) = (format!("{:?}", slot.trade), format!("{before:?}"));
-            return Err(Wrong::new(format!("{what} before"), is, said));
+            return Err(Violation::new(format!("{what} before"), is, said));
         }
         match after {
             None => slot.mark = TradeStatus::Voided,
@@ -128,9 +128,9 @@ impl Day {
         Ok(())
     }
 
-    fn slot_mut(&mut self, number: u64) -> Checked<&mut Slot> {
+    fn slot_mut(&mut self, number: u64) -> CheckResult<&mut Slot> {
         let found = self.places.get(&number).and_then(|place| self.slots.get_mut(*place));
-        found.ok_or_else(|| Wrong::new("trade number", format!("one of {}", self.date), number))
+        found.ok_or_else(|| Violation::new("trade number", format!("one of {}", self.date), number))
     }
 
     /// Audits the first delivery attempt of the next `count` trades. Returns the number delivered.
@@ -141,12 +141,12 @@ impl Day {
         held: &[(u64, TradeStatus)],
         ledger_time_ms: i64,
         books: &mut Books,
-    ) -> Checked<u64> {
+    ) -> CheckResult<u64> {
         self.must_be(&[State::Confirmed])?;
         same("position where delivery continues", self.cursor + 1, first)?;
         let (last, all) = (self.cursor.saturating_add(count), self.slots.len() as u64);
         if count == 0 || last > all {
-            return Err(Wrong::new("places delivered", format!("some up to {all}"), last));
+            return Err(Violation::new("places delivered", format!("some up to {all}"), last));
         }
         let tried = usize::try_from(self.cursor).unwrap_or(usize::MAX);
         let (mut held, mut delivered) = (held.iter().copied().peekable(), 0);
@@ -167,17 +167,17 @@ impl Day {
                 (_, None) => {}
                 (before, Some(mark)) => {
                     let what = format!("state of trade {} before it is {mark}", slot.trade.number);
-                    return Err(Wrong::new(what, TradeStatus::Accepted, before));
+                    return Err(Violation::new(what, TradeStatus::Accepted, before));
                 }
             }
         }
         if let Some((place, _)) = held.next() {
             let expected = format!("ascending, from {first} to {last}");
-            return Err(Wrong::new("places of held trades", expected, place));
+            return Err(Violation::new("places of held trades", expected, place));
         }
         self.cursor = last;
         if last == all {
-            self.all_tried(ledger_time_ms);
+            self.finish_first_attempts(ledger_time_ms);
         }
         Ok(delivered)
     }
@@ -192,7 +192,7 @@ impl Day {
         ledger_time_ms: i64,
         books: &mut Books,
         default: Option<&DefaultTerms>,
-    ) -> Checked<u64> {
+    ) -> CheckResult<u64> {
         self.must_be(&[State::Delivered])?;
         let late = self.overdue_since_ms(ledger_time_ms).is_some();
         let (mut ended, mut delivered) = (0, 0);
@@ -200,12 +200,12 @@ impl Day {
             let slot = self.slot_mut(*number)?;
             if !slot.mark.is_held() {
                 let what = format!("state of trade {number} before it is tried again");
-                return Err(Wrong::new(what, "held", slot.mark));
+                return Err(Violation::new(what, "held", slot.mark));
             }
             let ends = mark.is_failed();
             if ends != late && (ends || default.is_none()) {
                 let expected = if late { "failed after the deadline" } else { "not failed yet" };
-                return Err(Wrong::new(format!("held trade {number}"), expected, mark));
+                return Err(Violation::new(format!("held trade {number}"), expected, mark));
             }
             match (mark, slot.mark, default) {
                 (TradeStatus::Delivered, ..) => {
@@ -219,7 +219,7 @@ impl Day {
                 (mark, before, _) if before.failed() == Some(*mark) => {}
                 (_, before, _) => {
                     let what = format!("result of trade {number}, which is {before}");
-                    return Err(Wrong::new(what, "delivered, held, or failed for that", mark));
+                    return Err(Violation::new(what, "delivered, held, or failed for that", mark));
                 }
             }
             slot.mark = *mark;
@@ -232,7 +232,7 @@ impl Day {
 
 impl Day {
     /// Delivers a held trade after the reserve has paid the buyer's shortfall.
-    pub(crate) fn cover(&mut self, number: u64, books: &mut Books) -> Checked {
+    pub(crate) fn cover(&mut self, number: u64, books: &mut Books) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         let slot = self.slot_mut(number)?;
         let what = format!("state of trade {number} before the reserve pays");
@@ -262,18 +262,18 @@ impl Day {
     }
 
     /// Returns the day's trade with this number.
-    pub(crate) fn trade(&mut self, number: u64) -> Checked<TradeLine> {
+    pub(crate) fn trade(&mut self, number: u64) -> CheckResult<TradeLine> {
         Ok(self.slot_mut(number)?.trade)
     }
 }
 
 /// Checks that a held trade really cannot deliver, and for the stated reason.
-fn must_be_short(books: &Books, trade: &TradeLine, mark: TradeStatus) -> Checked {
+fn must_be_short(books: &Books, trade: &TradeLine, mark: TradeStatus) -> CheckResult {
     match books.short_leg(trade) {
         Some(short) if short == mark => Ok(()),
         short => {
             let is = short.map_or("covered on both sides".to_owned(), |short| short.to_string());
-            Err(Wrong::new(format!("trade {}", trade.number), is, mark))
+            Err(Violation::new(format!("trade {}", trade.number), is, mark))
         }
     }
 }
@@ -281,9 +281,9 @@ fn must_be_short(books: &Books, trade: &TradeLine, mark: TradeStatus) -> Checked
 pub(crate) fn hashed<'t>(
     mut hasher: TradesHasher,
     trades: impl Iterator<Item = &'t TradeLine>,
-) -> Checked<TradesHasher> {
+) -> CheckResult<TradesHasher> {
     for trade in trades {
-        hasher.add_read(&trade.to_hash()).map_err(no_bytes)?;
+        hasher.add_read(&trade.to_hash()).map_err(unencodable)?;
     }
     Ok(hasher)
 }

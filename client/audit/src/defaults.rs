@@ -7,18 +7,18 @@ use crate::actors::{by_officer_or, principal};
 use crate::auditor::Auditor;
 use crate::awaited::{Awaited, approval_of};
 use crate::books::Books;
-use crate::cluster::{OUTFLOWS_GATED, WHOLE_MARKET};
+use crate::cluster::{OUTFLOWS_GATED, RULES_V9};
 use crate::code::{
     CashPot, Date, ParameterName as Name, PositionPart, RestrictionScope, TradeStatus, beijing_days,
 };
 use crate::controls::CreditTerms;
 use crate::day::State;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::goods::passed;
 use crate::parameters::Source;
 use crate::posting::Posting;
-use crate::postings::must_come_to;
+use crate::postings::check_net_postings;
 use crate::trade::TradeLine;
 
 /// The document stated when the reserve lends automatically on a default, without maker-checker.
@@ -130,19 +130,21 @@ impl DefaultTerms {
         trade: &TradeLine,
         (before, mark): (TradeStatus, TradeStatus),
         books: &Books,
-    ) -> Checked {
+    ) -> CheckResult {
         let what = format!("held trade {}", trade.number);
         let Some(short) = books.short_leg(trade) else {
-            return Err(Wrong::new(what, "delivered: it lacks nothing", mark));
+            return Err(Violation::new(what, "delivered: it lacks nothing", mark));
         };
         let cash = (books.shortfall(trade) > 0).then_some(TradeStatus::HeldForCash);
         let mut reasons = [before, short].into_iter().chain(cash);
         if !reasons.any(|held| held == mark || held.failed() == Some(mark)) {
-            return Err(Wrong::new(what, format!("{short}, or failed for that"), mark));
+            return Err(Violation::new(what, format!("{short}, or failed for that"), mark));
         }
         match self.outcome(trade, books) {
-            Outcome::Waits if mark.is_failed() => Err(Wrong::new(what, "still held", mark)),
-            Outcome::Covered { .. } if mark.is_failed() => Err(Wrong::new(what, "covered", mark)),
+            Outcome::Waits if mark.is_failed() => Err(Violation::new(what, "still held", mark)),
+            Outcome::Covered { .. } if mark.is_failed() => {
+                Err(Violation::new(what, "covered", mark))
+            }
             _ => Ok(()),
         }
     }
@@ -152,7 +154,7 @@ impl Auditor {
     /// Returns the default terms, or `None` under older rules or before the top-up window has
     /// ended.
     fn default_terms(&self, now_ms: i64) -> Option<DefaultTerms> {
-        let day = self.day.as_ref().filter(|_| self.cluster.rules_version() >= WHOLE_MARKET)?;
+        let day = self.day.as_ref().filter(|_| self.cluster.rules_version() >= RULES_V9)?;
         let waited_ms = now_ms.saturating_sub(day.overdue_since_ms(now_ms)?);
         let (parameters, today) = (&self.parameters, beijing_days(now_ms));
         let restrictions_bind = self.cluster.rules_version() >= OUTFLOWS_GATED;
@@ -186,7 +188,7 @@ impl Auditor {
         event: &Event,
         date: Date,
         number: u64,
-    ) -> Checked<(TradeLine, Drawn, Drawn)> {
+    ) -> CheckResult<(TradeLine, Drawn, Drawn)> {
         let day = self.day(date)?;
         day.must_be(&[State::Delivered])?;
         let trade = day.trade(number)?;
@@ -198,8 +200,8 @@ impl Auditor {
             .map(|terms| terms.outcome(&trade, &self.books))
         {
             Some(Outcome::Covered { tonnes, fen }) => Ok((trade, tonnes, fen)),
-            Some(Outcome::Fails) => Err(Wrong::new(what, "none: it fails", "one")),
-            Some(Outcome::Waits) | None => Err(Wrong::new(what, "none yet", "one")),
+            Some(Outcome::Fails) => Err(Violation::new(what, "none: it fails", "one")),
+            Some(Outcome::Waits) | None => Err(Violation::new(what, "none yet", "one")),
         }
     }
 
@@ -209,7 +211,7 @@ impl Auditor {
         &mut self,
         event: &Event,
         awaited: Option<&Awaited>,
-    ) -> Checked<(u64, Option<Awaited>)> {
+    ) -> CheckResult<(u64, Option<Awaited>)> {
         let EventKind::HeldTradesTried { date, results } = &event.what else {
             return Ok((0, None));
         };
@@ -232,7 +234,7 @@ impl Auditor {
         }
     }
 
-    pub(crate) fn cover_tonnes(&mut self, event: &Event) -> Checked<Vec<Awaited>> {
+    pub(crate) fn cover_tonnes(&mut self, event: &Event) -> CheckResult<Vec<Awaited>> {
         let EventKind::TonnesCovered { date, trade: number, seller, instrument, owed } = event.what
         else {
             return Ok(Vec::new());
@@ -251,7 +253,7 @@ impl Auditor {
             )
         };
         let drawn = [from(seller, tonnes.own), from(keeper.unwrap_or(seller), tonnes.reserve)];
-        must_come_to(event, drawn.as_flattened())?;
+        check_net_postings(event, drawn.as_flattened())?;
         let expected = self.dues.tonnes_owed(seller, instrument).saturating_add(tonnes.reserve);
         same(format!("{instrument} that account {seller} owes the reserve"), expected, owed)?;
         self.dues.owe_tonnes(seller, instrument, owed);
@@ -264,7 +266,7 @@ impl Auditor {
         &mut self,
         event: &Event,
         just_held: Option<&JustHeld>,
-    ) -> Checked<Option<Awaited>> {
+    ) -> CheckResult<Option<Awaited>> {
         let EventKind::ReserveToppedUp { date, trade: number } = event.what else {
             return Ok(None);
         };
@@ -275,7 +277,7 @@ impl Auditor {
             Posting::CashPot { bank: trade.buyer_bank.into(), pot: CashPot::Reserve, fen: fen.own };
         match event.postings.contains(&line) {
             true => Ok(Some(Awaited::Lending { trade: number, topped_up: true })),
-            false => Err(Wrong::new(
+            false => Err(Violation::new(
                 "fees that go into the reserve",
                 format!("{line:?}"),
                 format!("{:?}", event.postings),
@@ -290,12 +292,12 @@ impl Auditor {
         event: &Event,
         awaited: Option<&Awaited>,
         just_held: Option<&JustHeld>,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         let EventKind::ReserveUsed { date, trade, document, .. } = &event.what else {
             return Ok(Vec::new());
         };
         let rules_version = self.cluster.rules_version();
-        let is_in_default = rules_version >= WHOLE_MARKET
+        let is_in_default = rules_version >= RULES_V9
             && document == BY_DEFAULT
             && (awaited.is_some() || just_held == Some(&JustHeld::of(event, *trade)));
         if awaited.is_some() {
@@ -315,18 +317,21 @@ impl Auditor {
         Ok(security.into_iter().chain(approval).collect())
     }
 
-    pub(crate) fn return_tonnes(&mut self, event: &Event) -> Checked<Vec<Awaited>> {
+    pub(crate) fn return_tonnes(&mut self, event: &Event) -> CheckResult<Vec<Awaited>> {
         let EventKind::TonnesReturned { account, instrument, owed } = event.what else {
             return Ok(Vec::new());
         };
-        by_officer_or(principal(event, WHOLE_MARKET), &[account])?;
+        by_officer_or(principal(event, RULES_V9), &[account])?;
         self.books.must_not_be_frozen(account)?;
         let before = self.dues.tonnes_owed(account, instrument);
         between(format!("{instrument} that account {account} still owes"), (0, before - 1), owed)?;
         let keeper = self.parameters.reserve_account(beijing_days(event.ledger_time_ms));
-        let keeper = keeper.ok_or_else(|| Wrong::new("reserve account", "one", "none"))?;
+        let keeper = keeper.ok_or_else(|| Violation::new("reserve account", "one", "none"))?;
         let part = PositionPart::Registered;
-        must_come_to(event, &passed(instrument, (account, part), (keeper, part), before - owed))?;
+        check_net_postings(
+            event,
+            &passed(instrument, (account, part), (keeper, part), before - owed),
+        )?;
         self.dues.owe_tonnes(account, instrument, owed);
         Ok(self.unlocks_if_repaid(account, instrument))
     }

@@ -9,7 +9,7 @@ use super::books::Books;
 use super::code::{CashPart, Instrument};
 use super::controls::Security;
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same, same_page};
+use super::finding::{CheckResult, Violation, same, same_page};
 use super::kept::kept;
 use super::posting::Posting;
 use super::trade::TradeLine;
@@ -43,7 +43,7 @@ kept!(Dues: withdrawals, asked, claims; added tonnes);
 
 impl Dues {
     /// Audits a withdrawal or repayment event. The form of its postings has already been checked.
-    pub(crate) fn take(&mut self, event: &Event) -> Checked {
+    pub(crate) fn take(&mut self, event: &Event) -> CheckResult {
         match &event.what {
             EventKind::WithdrawalRequested { withdrawal } => {
                 same("number of a new withdrawal", self.asked + 1, *withdrawal)?;
@@ -54,7 +54,8 @@ impl Dues {
             }
             EventKind::WithdrawalConfirmed { withdrawal }
             | EventKind::WithdrawalRejected { withdrawal, .. } => {
-                let not_open = || Wrong::new("withdrawal", "one that awaits its bank", withdrawal);
+                let not_open =
+                    || Violation::new("withdrawal", "one that awaits its bank", withdrawal);
                 let asked = self.withdrawals.remove(withdrawal).ok_or_else(not_open)?;
                 let (account, bank, fen) = asked.money;
                 let ended = money(event, CashPart::PendingOut)?;
@@ -70,7 +71,7 @@ impl Dues {
     }
 
     /// Checks that the reserve pays exactly the buyer's shortfall, and records the debt.
-    pub(crate) fn lend(&mut self, event: &Event, trade: &TradeLine, shortfall: i64) -> Checked {
+    pub(crate) fn lend(&mut self, event: &Event, trade: &TradeLine, shortfall: i64) -> CheckResult {
         let EventKind::ReserveUsed { claim_fen, .. } = &event.what else { return Ok(()) };
         let (account, bank, fen) = money(event, CashPart::Available)?;
         same("account that the reserve pays for", trade.buyer, account)?;
@@ -121,7 +122,7 @@ impl Dues {
         };
     }
 
-    pub(crate) fn owe(&mut self, who: (u64, u64), more_fen: i64, claim_fen: i64) -> Checked {
+    pub(crate) fn owe(&mut self, who: (u64, u64), more_fen: i64, claim_fen: i64) -> CheckResult {
         let before = self.claims.remove(&who).unwrap_or_default();
         let owed = before.saturating_add(more_fen);
         let what = format!("fen that account {} owes the reserve of bank {}", who.0, who.1);
@@ -129,7 +130,7 @@ impl Dues {
         if owed > 0 {
             self.claims.insert(who, owed);
         }
-        if owed < 0 { Err(Wrong::new(what, "0 or more", owed)) } else { Ok(()) }
+        if owed < 0 { Err(Violation::new(what, "0 or more", owed)) } else { Ok(()) }
     }
 
     /// Compares one page of a node's open withdrawals. The page starts after the number `after`. If
@@ -139,7 +140,7 @@ impl Dues {
         after: u64,
         found: &[Withdrawal],
         is_last: bool,
-    ) -> Checked {
+    ) -> CheckResult {
         let expected = self.withdrawals.range(after.saturating_add(1)..).map(|(id, asked)| {
             let (account_id, bank, fen) = asked.money;
             Withdrawal {
@@ -161,7 +162,7 @@ impl Dues {
         after: (u64, u64),
         found: &[ReserveClaim],
         is_last: bool,
-    ) -> Checked {
+    ) -> CheckResult {
         let behind = (Bound::Excluded(after), Bound::Unbounded);
         let expected = self.claims.range(behind).map(|(debt @ (account_id, bank), fen)| {
             let security = securities.get(debt);
@@ -178,10 +179,10 @@ impl Dues {
     }
 }
 
-fn money(event: &Event, wanted: CashPart) -> Checked<Money> {
+fn money(event: &Event, wanted: CashPart) -> CheckResult<Money> {
     let in_part = event.postings.iter().find_map(|posting| match *posting {
         Posting::Cash { account, bank, part, fen } if part == wanted => Some((account, bank, fen)),
         _ => None,
     });
-    in_part.ok_or_else(|| Wrong::new("postings", format!("money {wanted}"), "none"))
+    in_part.ok_or_else(|| Violation::new("postings", format!("money {wanted}"), "none"))
 }

@@ -6,7 +6,7 @@ use registry_proto::registry::freeze_target::Target;
 use super::auditor::Auditor;
 use super::books::Books;
 use super::code::FreePart;
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 use super::freezes::Freeze;
 use super::pledges::{Pledge, Stage};
 use super::terms::{FreezeTarget, OtherTonnes, PledgeTerms};
@@ -30,7 +30,7 @@ impl Auditor {
         &self,
         compared: u64,
         found: &[wire::PledgeWithValue],
-    ) -> Checked<u64> {
+    ) -> CheckResult<u64> {
         let mut id = compared;
         for with_value in found {
             id += 1;
@@ -38,7 +38,7 @@ impl Auditor {
             same("next pledge on the node", id, found.pledge_id)?;
             let place = usize::try_from(id - 1).unwrap_or(usize::MAX);
             let Some(pledge) = self.pledges.all.get(place) else {
-                return Err(Wrong::new("pledges on the node", self.pledges.all.len(), id));
+                return Err(Violation::new("pledges on the node", self.pledges.all.len(), id));
             };
             let (what, expected) = (format!("pledge {id}"), listed(pledge));
             same_fields!(what, expected, found;
@@ -54,7 +54,7 @@ impl Auditor {
     }
 
     /// Checks, after the last page, that no pledge is missing.
-    pub(crate) fn all_pledges(&self, compared: u64) -> Checked {
+    pub(crate) fn all_pledges(&self, compared: u64) -> CheckResult {
         same("pledges on the node", self.pledges.all.len() as u64, compared)
     }
 
@@ -65,11 +65,11 @@ impl Auditor {
         after: u64,
         found: &[wire::Freeze],
         is_last: bool,
-    ) -> Checked {
-        let mut standing = self.freezes.standing_after(after);
+    ) -> CheckResult {
+        let mut standing = self.freezes.active_after(after);
         for found in found {
             let Some((id, freeze)) = standing.next() else {
-                return Err(Wrong::new("freezes on the node", "no more", found.freeze_id));
+                return Err(Violation::new("freezes on the node", "no more", found.freeze_id));
             };
             same("next freeze on the node", *id, found.freeze_id)?;
             let (what, expected) = (format!("freeze {id}"), listed_freeze(*id, freeze));
@@ -80,7 +80,7 @@ impl Auditor {
         }
         match standing.next().filter(|_| is_last) {
             None => Ok(()),
-            Some((id, _)) => Err(Wrong::new("freezes on the node", id, "not among them")),
+            Some((id, _)) => Err(Violation::new("freezes on the node", id, "not among them")),
         }
     }
 }

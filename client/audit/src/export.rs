@@ -11,13 +11,13 @@ use registry_proto::registry::{Consistency, GetJournalReply};
 use sha2::{Digest as _, Sha256};
 
 use super::feed::Feed;
-use super::pages::Told;
+use super::pages::FetchedEvent;
 use registry_core::error::ClientError;
 
 use crate::bytes::Wire as _;
 use crate::export_file::EVENT;
 use crate::export_file::{FORMAT, MAGIC, SHA256, STATEMENT, Statement, TRADES};
-use crate::finding::{AuditError, Wrong};
+use crate::finding::{AuditError, Violation};
 use crate::registry::Registry;
 use crate::trade::{TradeLine, TradeRange};
 
@@ -55,10 +55,10 @@ pub async fn export(
     loop {
         let journal = feed.journal().await?;
         let log_index = journal.stamp.unwrap_or_default().log_index;
-        while let Some(Told { wire, event, trades }) = feed.next_through(log_index).await? {
+        while let Some(FetchedEvent { wire, event, trades }) = feed.next_through(log_index).await? {
             file.event(&wire.canonical)?;
             let event = event.map_err(|error| {
-                Wrong::new("canonical bytes", "an event", error).at(wire.event, "")
+                Violation::new("canonical bytes", "an event", error).at(wire.event, "")
             })?;
             if let Some(range) = event.trades_named() {
                 let trades = trades?;

@@ -8,7 +8,7 @@ use super::auditor::{AuditCounts, Auditor};
 use super::bytes::{DecodeError, Reader};
 use super::checkpoint::Checkpoint;
 use super::event::Event;
-use super::finding::{AuditError, Checked, same, same_hash};
+use super::finding::{AuditError, CheckResult, same, same_hash};
 use super::originals::Originals;
 use super::trade::{TradeLine, TradeRange};
 
@@ -122,7 +122,7 @@ pub fn audit_file(
     }
 }
 
-fn compare(auditor: &Auditor, statement: &Statement) -> Checked {
+fn compare(auditor: &Auditor, statement: &Statement) -> CheckResult {
     same("events that the node had", statement.event_count, auditor.event_count())?;
     same_hash("root that the node had", &statement.root_sha256, &auditor.root())?;
     auditor.check_complete()

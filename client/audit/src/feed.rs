@@ -9,12 +9,12 @@ use registry_proto::registry::{
     EventFilter, GetJournalReply, GetJournalRequest, ListEventsRequest,
 };
 
-use super::pages::{Pages, Source, Told};
+use super::pages::{FetchedEvent, Pages, Source};
 use registry_core::error::ClientError;
 
 use crate::code::Date;
 use crate::event::{Event, EventKind};
-use crate::finding::{AuditError, Finding, Wrong};
+use crate::finding::{AuditError, Finding, Violation};
 use crate::originals::Originals;
 use crate::registry::Registry;
 use crate::trade::{TradeLine, TradeRange};
@@ -26,7 +26,7 @@ const PAGE_SIZE: u32 = 1_000;
 pub(super) struct Feed {
     source: Source,
     pages: Pages,
-    ready: VecDeque<Told>,
+    ready: VecDeque<FetchedEvent>,
     /// The log index up to which every event has been made available to `pages`.
     complete_at: u64,
     originals: Originals,
@@ -67,7 +67,7 @@ impl Feed {
     pub(super) async fn next_through(
         &mut self,
         log_index: u64,
-    ) -> Result<Option<Told>, AuditError> {
+    ) -> Result<Option<FetchedEvent>, AuditError> {
         while self.ready.is_empty() {
             if let Some(page) = self.pages.next().await? {
                 self.ready.extend(page);
@@ -87,7 +87,7 @@ impl Feed {
         while let Some(page) = self.pages.next().await? {
             self.ready.extend(page);
         }
-        let amends = |told: &Told| {
+        let amends = |told: &FetchedEvent| {
             told.event
                 .as_ref()
                 .is_ok_and(|event| matches!(event.what, EventKind::TradeAmended { .. }))
@@ -145,5 +145,5 @@ impl Feed {
 }
 
 fn unreadable(event: u64, error: super::DecodeError) -> Finding {
-    Wrong::new("canonical bytes", "an event", error).at(event, "")
+    Violation::new("canonical bytes", "an event", error).at(event, "")
 }

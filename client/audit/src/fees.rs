@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::code::{CashPot, Date, TradeStatus};
 use crate::day::Day;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::kept::kept;
 use crate::parameters::WHOLE_BP;
 use crate::posting::Posting;
@@ -80,13 +80,13 @@ impl Fees {
 
     /// Audits a charge of trading fees. The caller has checked that the day is final, and the form
     /// of the postings.
-    pub(crate) fn charge(&mut self, event: &Event) -> Checked {
+    pub(crate) fn charge(&mut self, event: &Event) -> CheckResult {
         let EventKind::TradingFeesCharged { account, through, fen } = event.what else {
             return Ok(());
         };
         let what = format!("trading fees of account {account}");
         if let Some(paid) = self.charged.insert(account, through).filter(|paid| *paid >= through) {
-            return Err(Wrong::new(what, format!("of days after {paid}"), through));
+            return Err(Violation::new(what, format!("of days after {paid}"), through));
         }
         let days = self.due_fen.range(..=(account, through)).rev();
         let days: Vec<_> = days.map(|(key, _)| *key).take_while(|(of, _)| *of == account).collect();
@@ -96,7 +96,7 @@ impl Fees {
             self.turnover_fen.remove(key);
         }
         if (due - i128::from(fen)).abs() > tolerance {
-            return Err(Wrong::new(format!("{what}, fen"), due, fen));
+            return Err(Violation::new(format!("{what}, fen"), due, fen));
         }
         event.postings.iter().try_for_each(|posting| match *posting {
             Posting::Cash { account: payer, .. } => same("payer of trading fees", account, payer),

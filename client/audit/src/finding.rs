@@ -41,13 +41,13 @@ pub fn kind_name(kind: &str) -> String {
 
 /// A finding that is not yet attributed to an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Wrong {
+pub(crate) struct Violation {
     pub(crate) what: String,
     pub(crate) expected: String,
     pub(crate) found: String,
 }
 
-impl Wrong {
+impl Violation {
     pub(crate) fn new(
         what: impl Into<String>,
         expected: impl fmt::Display,
@@ -63,17 +63,17 @@ impl Wrong {
 }
 
 /// The result of an audit check.
-pub(crate) type Checked<T = ()> = Result<T, Wrong>;
+pub(crate) type CheckResult<T = ()> = Result<T, Violation>;
 
 /// Checks that two values are equal.
 pub(crate) fn same<T: PartialEq + fmt::Display>(
     what: impl Into<String>,
     expected: T,
     found: T,
-) -> Checked {
+) -> CheckResult {
     match expected == found {
         true => Ok(()),
-        false => Err(Wrong::new(what, expected, found)),
+        false => Err(Violation::new(what, expected, found)),
     }
 }
 
@@ -82,15 +82,15 @@ pub(crate) fn between<T: PartialOrd + fmt::Display>(
     what: impl Into<String>,
     (least, most): (T, T),
     found: T,
-) -> Checked {
+) -> CheckResult {
     match least <= found && found <= most {
         true => Ok(()),
-        false => Err(Wrong::new(what, format!("{least} to {most}"), found)),
+        false => Err(Violation::new(what, format!("{least} to {most}"), found)),
     }
 }
 
 /// Checks that two hashes are equal.
-pub(crate) fn same_hash(what: impl Into<String>, expected: &[u8], found: &[u8]) -> Checked {
+pub(crate) fn same_hash(what: impl Into<String>, expected: &[u8], found: &[u8]) -> CheckResult {
     same(what, registry_core::ids::hex(expected), registry_core::ids::hex(found))
 }
 
@@ -101,19 +101,19 @@ pub(crate) fn same_page<T: PartialEq + fmt::Debug>(
     mut expected: impl Iterator<Item = T>,
     found: &[T],
     is_last: bool,
-) -> Checked {
+) -> CheckResult {
     for found in found {
         match expected.next() {
             Some(expected) if expected == *found => {}
             Some(expected) => {
-                return Err(Wrong::new(what, format!("{expected:?}"), format!("{found:?}")));
+                return Err(Violation::new(what, format!("{expected:?}"), format!("{found:?}")));
             }
-            None => return Err(Wrong::new(what, "no more", format!("{found:?}"))),
+            None => return Err(Violation::new(what, "no more", format!("{found:?}"))),
         }
     }
     match expected.next().filter(|_| is_last) {
         None => Ok(()),
-        Some(missing) => Err(Wrong::new(what, format!("{missing:?}"), "not among them")),
+        Some(missing) => Err(Violation::new(what, format!("{missing:?}"), "not among them")),
     }
 }
 

@@ -13,7 +13,7 @@ use super::books::Books;
 use super::cluster::FREEZES_HAVE_TERMS;
 use super::code::{CashPart, Date, Instrument, PositionPart};
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, between, same};
+use super::finding::{CheckResult, Violation, between, same};
 use super::kept::kept;
 use super::pledges::{Pledges, must_post};
 use super::posting::{Posting, money_set_aside};
@@ -59,7 +59,7 @@ impl Auditor {
         &mut self,
         event: &Event,
         awaited: Option<&Awaited>,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         match &event.what {
             EventKind::Frozen { .. } => return self.impose_freeze(event),
             EventKind::FreezeLifted { freeze, account, stayed, .. } => {
@@ -92,7 +92,7 @@ impl Auditor {
         Ok(Vec::new())
     }
 
-    fn impose_freeze(&mut self, event: &Event) -> Checked<Vec<Awaited>> {
+    fn impose_freeze(&mut self, event: &Event) -> CheckResult<Vec<Awaited>> {
         let EventKind::Frozen { freeze, target, account, court, document, stayed } = &event.what
         else {
             return Ok(Vec::new());
@@ -120,8 +120,8 @@ impl Auditor {
         event: &Event,
         (freeze, account): (u64, u64),
         stayed: &[PledgeParties],
-    ) -> Checked<Vec<Awaited>> {
-        let none = || Wrong::new("freeze", "one that is in force", freeze);
+    ) -> CheckResult<Vec<Awaited>> {
+        let none = || Violation::new("freeze", "one that is in force", freeze);
         let ended = self.freezes.standing.remove(&freeze).ok_or_else(none)?;
         same("whose freeze is lifted", ended.account, account)?;
         let (ours, said) = (format!("{:?}", ended.stayed), format!("{stayed:?}"));
@@ -183,26 +183,26 @@ impl Freeze {
 }
 
 impl Freezes {
-    fn get_mut(&mut self, (freeze, account): (u64, u64)) -> Checked<&mut Freeze> {
-        let none = || Wrong::new("freeze", "one that is in force", freeze);
+    fn get_mut(&mut self, (freeze, account): (u64, u64)) -> CheckResult<&mut Freeze> {
+        let none = || Violation::new("freeze", "one that is in force", freeze);
         let found = self.standing.get_mut(&freeze).ok_or_else(none)?;
         same("account of the freeze", found.account, account)?;
         Ok(found)
     }
 
     /// Returns the active freezes with numbers greater than `after`.
-    pub(crate) fn standing_after(&self, after: u64) -> impl Iterator<Item = (&u64, &Freeze)> {
+    pub(crate) fn active_after(&self, after: u64) -> impl Iterator<Item = (&u64, &Freeze)> {
         self.standing.range(after.saturating_add(1)..)
     }
 
     /// Audits the transfer of frozen allowances to another account. Allowances that came from
     /// `registered` are taken first.
-    fn execute(&mut self, event: &Event, freeze: u64, account: u64, books: &Books) -> Checked {
-        let none = || Wrong::new("freeze", "one that is in force", freeze);
+    fn execute(&mut self, event: &Event, freeze: u64, account: u64, books: &Books) -> CheckResult {
+        let none = || Violation::new("freeze", "one that is in force", freeze);
         let standing = self.standing.get_mut(&freeze).ok_or_else(none)?;
         same("whose freeze is executed", standing.account, account)?;
         let FreezeTarget::Tonnes { instrument, .. } = standing.target else {
-            return Err(Wrong::new(
+            return Err(Violation::new(
                 "target of the freeze",
                 "tonnes",
                 format!("{:?}", standing.target),
@@ -210,7 +210,7 @@ impl Freezes {
         };
         let Some(Posting::Goods { account: to, tonnes, .. }) = event.postings.last().copied()
         else {
-            return Err(Wrong::new("postings", "tonnes for the receiver", "none"));
+            return Err(Violation::new("postings", "tonnes for the receiver", "none"));
         };
         books.account(to)?;
         same("a receiver that is not the holder", true, to != account)?;
@@ -237,7 +237,7 @@ impl Freezes {
         sign: i64,
         books: &mut Books,
         pledges: &mut Pledges,
-    ) -> Checked {
+    ) -> CheckResult {
         for parties in &freeze.stayed {
             let pledge = pledges.get_mut(parties.pledge)?;
             pledge.stays = pledge.stays.saturating_add_signed(sign);
@@ -255,7 +255,7 @@ impl Freezes {
     }
 
     /// Checks, after booking, that each changed frozen position equals the total held by freezes.
-    pub(crate) fn check_held(&self, event: &Event, books: &Books) -> Checked {
+    pub(crate) fn check_held(&self, event: &Event, books: &Books) -> CheckResult {
         event.postings.iter().try_for_each(|posting| match *posting {
             Posting::Goods { account, instrument, part: PositionPart::Frozen, .. } => {
                 let held = self.held.get(&(account, instrument)).copied().unwrap_or_default();
@@ -275,7 +275,7 @@ fn imposed(
     queueable: i64,
     books: &Books,
     pledges: &Pledges,
-) -> Checked<Freeze> {
+) -> CheckResult<Freeze> {
     books.account(account)?;
     let mut freeze = Freeze {
         account,
@@ -296,7 +296,7 @@ fn imposed(
         FreezeTarget::Pledge { pledge } => {
             let pledge = pledges.get(pledge)?;
             same("account of the freeze", pledge.parties.pledgor, account)?;
-            same("an active pledge", true, pledge.is_recognised())?;
+            same("an active pledge", true, pledge.is_active())?;
             freeze.stayed.push(pledge.parties);
         }
         FreezeTarget::Tonnes { account: of, instrument, tonnes } => {
@@ -310,12 +310,12 @@ fn imposed(
                     || pledge.other.is_some_and(|other| other.instrument == instrument);
                 if reached < tonnes && offered {
                     let what = format!("offer of pledge {id} before pledges are stayed");
-                    return Err(Wrong::new(what, "ended", "open"));
+                    return Err(Violation::new(what, "ended", "open"));
                 }
             }
             for id in pledges.by_pledgor.get(&account).into_iter().flatten() {
                 let pledge = pledges.get(*id)?;
-                if reached < tonnes && pledge.is_recognised() && pledge.instrument == instrument {
+                if reached < tonnes && pledge.is_active() && pledge.instrument == instrument {
                     reached = reached.saturating_add(pledge.tonnes);
                     freeze.stayed.push(pledge.parties);
                 }

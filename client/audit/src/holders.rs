@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 
 use self::closure::Closure;
 pub(crate) use self::consent::check_consent;
-pub(crate) use self::deeds::Deed;
 use self::deeds::Limited;
+pub(crate) use self::deeds::LimitedOperation;
 use self::restrictions::Restriction;
 use super::kept::kept;
 

@@ -6,7 +6,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::code::VoucherState;
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same, same_hash};
+use super::finding::{CheckResult, Violation, same, same_hash};
 use super::kept::kept;
 use registry_core::amount::format_fen;
 
@@ -73,28 +73,28 @@ pub(crate) struct Version {
     vouchers: usize,
 }
 
-fn plus(what: &str, grams: i64, more: i64) -> Checked<i64> {
-    let wrong = || Wrong::new(what, "a sum of 64 bits", format!("{grams} and {more}"));
+fn plus(what: &str, grams: i64, more: i64) -> CheckResult<i64> {
+    let wrong = || Violation::new(what, "a sum of 64 bits", format!("{grams} and {more}"));
     grams.checked_add(more).ok_or_else(wrong)
 }
 
-fn positive(what: &str, number: i64) -> Checked {
-    if number > 0 { Ok(()) } else { Err(Wrong::new(what, "more than 0", number)) }
+fn positive(what: &str, number: i64) -> CheckResult {
+    if number > 0 { Ok(()) } else { Err(Violation::new(what, "more than 0", number)) }
 }
 
-fn at_most(what: String, most: i64, found: i64) -> Checked {
-    if found <= most { Ok(()) } else { Err(Wrong::new(what, format!("{most} or less"), found)) }
+fn at_most(what: String, most: i64, found: i64) -> CheckResult {
+    if found <= most { Ok(()) } else { Err(Violation::new(what, format!("{most} or less"), found)) }
 }
 
 /// Checks that the actor is the platform, because only the platform acts for its persons.
-fn by_itself(platform: &PlatformBooks, event: &Event) -> Checked {
+fn by_platform(platform: &PlatformBooks, event: &Event) -> CheckResult {
     same("actor", &format!("platform/{}", platform.name), &event.actor)
 }
 
 impl Persons {
     /// Audits an event about inclusive credits. `bank_exists` returns whether a bank has been
     /// admitted.
-    pub(crate) fn take(&mut self, event: &Event, bank_exists: impl Fn(u64) -> bool) -> Checked {
+    pub(crate) fn take(&mut self, event: &Event, bank_exists: impl Fn(u64) -> bool) -> CheckResult {
         match &event.what {
             EventKind::InclusiveQuotaGranted { platform, name, grams, .. } => {
                 self.grant(*platform, name, *grams)
@@ -102,7 +102,7 @@ impl Persons {
             EventKind::InclusiveAccountsOpened { platform, first, count, owners_sha256 } => {
                 same("number of a person's new account", self.accounts + 1, *first)?;
                 let books = self.platform(*platform)?;
-                by_itself(books, event)?;
+                by_platform(books, event)?;
                 books.accounts += count;
                 self.accounts += count;
                 let (last, sha256) = (self.accounts, *owners_sha256);
@@ -111,7 +111,7 @@ impl Persons {
             }
             EventKind::InclusiveCredited { platform, batch, count, grams, .. } => {
                 let books = self.platform(*platform)?;
-                by_itself(books, event)?;
+                by_platform(books, event)?;
                 same("number of the batch", books.last_batch + 1, *batch)?;
                 positive("grams of the batch", *grams)?;
                 // Every line credits at least one gram.
@@ -145,7 +145,7 @@ impl Persons {
         }
     }
 
-    fn grant(&mut self, platform: u64, name: &str, grams: i64) -> Checked {
+    fn grant(&mut self, platform: u64, name: &str, grams: i64) -> CheckResult {
         positive("grams of the quota", grams)?;
         if platform == self.platforms.len() as u64 + 1 {
             let known = self.platforms.iter().any(|books| books.name == name);
@@ -158,7 +158,7 @@ impl Persons {
         Ok(())
     }
 
-    fn issue(&mut self, event: &Event) -> Checked {
+    fn issue(&mut self, event: &Event) -> CheckResult {
         let EventKind::VoucherIssued {
             voucher,
             account,
@@ -175,7 +175,7 @@ impl Persons {
         let of = self.platform_of(account)?;
         same(format!("platform of account {account}"), of, platform)?;
         let books = self.platform(platform)?;
-        by_itself(books, event)?;
+        by_platform(books, event)?;
         positive("grams of the voucher", grams)?;
         same("grams that do not make a whole fen", 0, grams % GRAMS_PER_FEN)?;
         same("fen of the voucher", grams / GRAMS_PER_FEN, fen)?;
@@ -198,28 +198,28 @@ impl Persons {
         Ok(())
     }
 
-    fn platform(&mut self, platform: u64) -> Checked<&mut PlatformBooks> {
+    fn platform(&mut self, platform: u64) -> CheckResult<&mut PlatformBooks> {
         let known = format!("one of {}", self.platforms.len());
         let place = platform.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let books = place.and_then(|place| self.platforms.get_mut(place));
-        books.ok_or_else(|| Wrong::new("platform", known, platform))
+        books.ok_or_else(|| Violation::new("platform", known, platform))
     }
 
-    fn open_voucher(&mut self, voucher: u64) -> Checked<&mut VoucherBooks> {
+    fn open_voucher(&mut self, voucher: u64) -> CheckResult<&mut VoucherBooks> {
         let place = voucher.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let books = place.and_then(|place| self.vouchers.get_mut(place));
         let open = books.filter(|books| books.mark == VoucherState::Issued);
-        open.ok_or_else(|| Wrong::new("voucher", "one that is open", voucher))
+        open.ok_or_else(|| Violation::new("voucher", "one that is open", voucher))
     }
 
-    fn opening_of(&self, account: u64) -> Checked<&Opened> {
+    fn opening_of(&self, account: u64) -> CheckResult<&Opened> {
         let place = self.opened.partition_point(|opened| opened.last < account);
         let found = self.opened.get(place).filter(|opened| opened.first <= account);
         let known = || format!("one of {}", self.accounts);
-        found.ok_or_else(|| Wrong::new("account of a person", known(), account))
+        found.ok_or_else(|| Violation::new("account of a person", known(), account))
     }
 
-    fn platform_of(&self, account: u64) -> Checked<u64> {
+    fn platform_of(&self, account: u64) -> CheckResult<u64> {
         Ok(self.opening_of(account)?.platform)
     }
 
@@ -233,7 +233,7 @@ impl Persons {
     }
 
     /// Compares the node's complete list of platforms with the books.
-    pub(crate) fn compare_platforms(&self, found: &[wire::Platform]) -> Checked {
+    pub(crate) fn compare_platforms(&self, found: &[wire::Platform]) -> CheckResult {
         same("platforms on the node", self.platforms.len(), found.len())?;
         for ((id, books), platform) in (1_u32..).zip(&self.platforms).zip(found) {
             let what = |of: &str| format!("{of} of platform {id}");
@@ -250,7 +250,11 @@ impl Persons {
 
     /// Compares the page of a node's vouchers that follows the first `compared` vouchers. Returns
     /// the new total compared.
-    pub(crate) fn compare_vouchers(&self, compared: u64, found: &[wire::Voucher]) -> Checked<u64> {
+    pub(crate) fn compare_vouchers(
+        &self,
+        compared: u64,
+        found: &[wire::Voucher],
+    ) -> CheckResult<u64> {
         let mut id = compared;
         for voucher in found {
             id += 1;
@@ -259,7 +263,7 @@ impl Persons {
                 .ok()
                 .and_then(|_| self.vouchers.get(usize::try_from(id - 1).unwrap_or(usize::MAX)));
             let Some(books) = books else {
-                return Err(Wrong::new("vouchers on the node", self.vouchers.len(), id));
+                return Err(Violation::new("vouchers on the node", self.vouchers.len(), id));
             };
             let expected = wire::Voucher {
                 voucher_id: voucher.voucher_id,
@@ -279,7 +283,7 @@ impl Persons {
     }
 
     /// Checks, after the last page, that no voucher is missing.
-    pub(crate) fn all_vouchers(&self, compared: u64) -> Checked {
+    pub(crate) fn all_vouchers(&self, compared: u64) -> CheckResult {
         same("vouchers on the node", self.vouchers.len() as u64, compared)
     }
 }
@@ -300,7 +304,11 @@ impl PersonsCompared {
     }
 
     /// Compares the next account, and checks that its owner is the person for whom it was opened.
-    pub(crate) fn account(&mut self, persons: &Persons, found: &wire::InclusiveAccount) -> Checked {
+    pub(crate) fn account(
+        &mut self,
+        persons: &Persons,
+        found: &wire::InclusiveAccount,
+    ) -> CheckResult {
         let id = u64::from(found.inclusive_account_id);
         same("next account of a person on the node", self.accounts + 1, id)?;
         self.accounts = id;
@@ -309,7 +317,7 @@ impl PersonsCompared {
         same(what, opened.platform, found.platform_id.into())?;
         let grams = found.balance_grams;
         if grams < 0 {
-            return Err(Wrong::new(format!("grams of account {id}"), "0 or more", grams));
+            return Err(Violation::new(format!("grams of account {id}"), "0 or more", grams));
         }
         let place = usize::try_from(opened.platform - 1).unwrap_or(usize::MAX);
         self.held.resize(self.held.len().max(persons.platform_count()), 0);
@@ -326,13 +334,13 @@ impl PersonsCompared {
     }
 
     /// Checks that no account is missing.
-    pub(crate) fn finish(&self, persons: &Persons) -> Checked {
+    pub(crate) fn finish(&self, persons: &Persons) -> CheckResult {
         same("accounts of persons on the node", persons.accounts, self.accounts)
     }
 
     /// Checks that each platform's balances equal the grams credited minus the grams burned. This
     /// holds only if nothing was credited or burned while the accounts were read.
-    pub(crate) fn check_sums(&self, persons: &Persons) -> Checked {
+    pub(crate) fn check_sums(&self, persons: &Persons) -> CheckResult {
         for (books, held) in persons.platforms.iter().zip(&self.held) {
             let due = i128::from(books.credited_grams) - i128::from(books.burned_grams);
             same(format!("grams of the persons of {}", books.name), due, *held)?;

@@ -22,7 +22,7 @@ use crate::bytes::{DecodeError, Reader, Wire};
 use crate::code::{Date, ParameterName};
 use crate::compliance::Compliance;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same, same_page};
+use crate::finding::{CheckResult, Violation, same, same_page};
 use crate::kept::kept;
 
 #[derive(Clone, Debug, Default)]
@@ -180,17 +180,17 @@ impl Auditor {
         mut compared: u64,
         found: &[T],
         is_last: bool,
-    ) -> Checked<u64> {
+    ) -> CheckResult<u64> {
         let made = self.events_of(T::MADE_BY);
         for found in found {
             compared += 1;
             match T::rows(&self.lists).get(compared) {
                 Some(row) if row == found => {}
                 Some(row) => {
-                    return Err(Wrong::new(T::LIST, format!("{row:?}"), format!("{found:?}")));
+                    return Err(Violation::new(T::LIST, format!("{row:?}"), format!("{found:?}")));
                 }
                 None if compared <= made => same(T::LIST, compared, found.number())?,
-                None => return Err(Wrong::new(T::LIST, "no more", format!("{found:?}"))),
+                None => return Err(Violation::new(T::LIST, "no more", format!("{found:?}"))),
             }
         }
         if is_last {
@@ -201,7 +201,12 @@ impl Auditor {
 
     /// Compares a node's consents for the accounts after `after`, up to and including `through`.
     /// Skipped if these books have not recorded every consent event.
-    pub(crate) fn compare_consents(&self, after: u64, through: u64, found: &[Consent]) -> Checked {
+    pub(crate) fn compare_consents(
+        &self,
+        after: u64,
+        through: u64,
+        found: &[Consent],
+    ) -> CheckResult {
         if self.lists.consents_set < self.events_of(&["ConsentSet"]) {
             return Ok(());
         }

@@ -9,7 +9,7 @@ use registry_proto::registry::{
 use std::sync::Arc;
 
 use super::feed::Feed;
-use super::pages::Told;
+use super::pages::FetchedEvent;
 use registry_core::error::ClientError;
 
 use crate::auditor::{AuditCounts, Auditor};
@@ -17,7 +17,7 @@ use crate::checkpoint::Checkpoint;
 use crate::cluster::FINANCIAL_CONTROLS;
 use crate::compare::Comparison;
 use crate::event::Event;
-use crate::finding::{AuditError, Checked, Finding, Wrong, same, same_hash};
+use crate::finding::{AuditError, CheckResult, Finding, Violation, same, same_hash};
 use crate::inclusive::PersonsCompared;
 use crate::registry::Registry;
 use crate::state::AuditState;
@@ -399,12 +399,15 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         Ok((accounts, false))
     }
 
-    async fn take(&mut self, Told { wire, event, trades }: Told) -> Result<(), AuditError> {
+    async fn take(
+        &mut self,
+        FetchedEvent { wire, event, trades }: FetchedEvent,
+    ) -> Result<(), AuditError> {
         let event = self.auditor.read_as(&wire.canonical, event)?;
-        self.check(as_listed(&event, &wire))?;
+        self.check(check_listed_fields(&event, &wire))?;
         let mut trades = trades?;
         if let Some(range) = event.trades_named() {
-            self.as_accepted(&event, range, &mut trades).await?;
+            self.restore_accepted_trades(&event, range, &mut trades).await?;
         }
         self.auditor.take(&wire.canonical, &event, &trades)?;
         (self.on_progress)(event.number, self.total.max(event.number));
@@ -412,7 +415,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
     }
 
     /// Restores an event's trades to their form at acceptance, by undoing later amendments.
-    async fn as_accepted(
+    async fn restore_accepted_trades(
         &mut self,
         event: &Event,
         range: TradeRange,
@@ -461,13 +464,13 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
     }
 
     /// Attributes a finding about the node's state to the last event audited.
-    fn check<T>(&self, checked: Checked<T>) -> Result<T, Finding> {
+    fn check<T>(&self, checked: CheckResult<T>) -> Result<T, Finding> {
         checked.map_err(|wrong| wrong.at(self.auditor.event_count(), "as the node has it"))
     }
 }
 
 /// Checks that the decoded fields that the node lists with an event match its canonical bytes.
-fn as_listed(event: &Event, wire: &WireEvent) -> Checked {
+fn check_listed_fields(event: &Event, wire: &WireEvent) -> CheckResult {
     same("listed number", event.number, wire.event)?;
     same("listed log index", event.log_index, wire.log_index)?;
     same("listed ledger time, ms", event.ledger_time_ms, wire.ledger_time_ms)?;
@@ -475,6 +478,6 @@ fn as_listed(event: &Event, wire: &WireEvent) -> Checked {
     same("listed postings", event.postings.len(), wire.postings.len())?;
     match wire.what {
         Some(_) => Ok(()),
-        None => Err(Wrong::new("listed content", event.what.name(), "none")),
+        None => Err(Violation::new("listed content", event.what.name(), "none")),
     }
 }

@@ -7,11 +7,11 @@ use crate::actors::{by_firm, is_of_firm, is_officer};
 use crate::books::Books;
 use crate::code::{HolderKind, Instrument, PositionPart};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::goods::passed;
 use crate::kept::kept;
 use crate::posting::Posting;
-use crate::postings::must_come_to;
+use crate::postings::check_net_postings;
 use crate::terms::LockParties;
 
 #[derive(Clone, Debug, Default)]
@@ -34,7 +34,7 @@ struct Lock {
 kept!(Lock: parties, instrument, tonnes, is_accepted);
 
 impl Locks {
-    pub(crate) fn take(&mut self, event: &Event, books: &Books) -> Checked {
+    pub(crate) fn take(&mut self, event: &Event, books: &Books) -> CheckResult {
         match event.what {
             EventKind::LockOffered { parties, instrument, tonnes, .. } => {
                 let LockParties { lock, holder, house } = parties;
@@ -48,7 +48,7 @@ impl Locks {
                     .insert(lock, Lock { parties, instrument, tonnes, is_accepted: false });
                 let (from, to) =
                     ((holder, PositionPart::Registered), (holder, PositionPart::PendingOut));
-                must_come_to(event, &passed(instrument, from, to, tonnes))
+                check_net_postings(event, &passed(instrument, from, to, tonnes))
             }
             EventKind::LockAccepted { parties } => {
                 by_house(event, parties)?;
@@ -73,7 +73,7 @@ impl Locks {
                 self.get(parties)?.must_be_accepted(true)?;
                 let mut accounts = event.postings.iter().filter_map(Posting::account);
                 let none = || {
-                    Wrong::new(
+                    Violation::new(
                         "receiver of the tonnes of a lock",
                         "an account other than the holder",
                         "none",
@@ -97,20 +97,26 @@ impl Locks {
         self.standing.values().map(|lock| (lock.parties.holder, lock.instrument, lock.tonnes))
     }
 
-    fn get(&mut self, parties: LockParties) -> Checked<&mut Lock> {
+    fn get(&mut self, parties: LockParties) -> CheckResult<&mut Lock> {
         let found = self.standing.get_mut(&parties.lock).filter(|lock| lock.parties == parties);
         found.ok_or_else(|| {
-            Wrong::new("lock", "one of these parties that holds tonnes", format!("{parties:?}"))
+            Violation::new("lock", "one of these parties that holds tonnes", format!("{parties:?}"))
         })
     }
 
     /// Moves all of a lock's tonnes except `left` to the receiver's registered part.
-    fn give(&mut self, event: &Event, parties: LockParties, left: i64, receiver: u64) -> Checked {
+    fn give(
+        &mut self,
+        event: &Event,
+        parties: LockParties,
+        left: i64,
+        receiver: u64,
+    ) -> CheckResult {
         let lock = self.get(parties)?;
         between(format!("tonnes left of lock {}", parties.lock), (0, lock.tonnes - 1), left)?;
         let (from, to) =
             ((parties.holder, PositionPart::PendingOut), (receiver, PositionPart::Registered));
-        must_come_to(event, &passed(lock.instrument, from, to, lock.tonnes - left))?;
+        check_net_postings(event, &passed(lock.instrument, from, to, lock.tonnes - left))?;
         lock.tonnes = left;
         if left == 0 {
             self.standing.remove(&parties.lock);
@@ -120,11 +126,11 @@ impl Locks {
 }
 
 impl Lock {
-    fn must_be_accepted(&self, expected: bool) -> Checked {
+    fn must_be_accepted(&self, expected: bool) -> CheckResult {
         same(format!("whether lock {} is accepted", self.parties.lock), expected, self.is_accepted)
     }
 }
 
-fn by_house(event: &Event, parties: LockParties) -> Checked {
+fn by_house(event: &Event, parties: LockParties) -> CheckResult {
     same("actor", &format!("clearing/{}", parties.house), &event.actor)
 }

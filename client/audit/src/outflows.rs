@@ -7,13 +7,13 @@ use crate::cluster::OUTFLOWS_GATED;
 use crate::code::{CashPart, Date, HolderKind, PositionPart, RestrictionScope as Scope, Shortage};
 use crate::day::Day;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong};
+use crate::finding::{CheckResult, Violation};
 use crate::posting::Posting;
 use crate::trade::TradeLine;
 
 impl Auditor {
     /// Checks an event before it changes the books.
-    pub(crate) fn check_outflow(&self, event: &Event) -> Checked {
+    pub(crate) fn check_outflow(&self, event: &Event) -> CheckResult {
         let unrestricted = |account, scope| self.holders.check_free(account, &[scope], i64::MAX);
         match &event.what {
             EventKind::PledgeAccepted { parties }
@@ -33,7 +33,7 @@ impl Auditor {
     }
 
     /// Checks that a provincial account sells only in its own auctions.
-    pub(crate) fn check_sellers(&self, date: Date, trades: &[TradeLine]) -> Checked {
+    pub(crate) fn check_sellers(&self, date: Date, trades: &[TradeLine]) -> CheckResult {
         if self.cluster.rules_version() < OUTFLOWS_GATED {
             return Ok(());
         }
@@ -41,12 +41,14 @@ impl Auditor {
         ordinary.try_for_each(|trade| self.check_not_provincial(trade.seller))
     }
 
-    fn check_not_provincial(&self, seller: u64) -> Checked {
+    fn check_not_provincial(&self, seller: u64) -> CheckResult {
         // The events do not reveal the kind of an imported account until it allocates.
         let is_provincial = self.books.kind(seller) == Some(HolderKind::Province)
             || self.compliance.allocators.contains(&seller);
         match is_provincial {
-            true => Err(Wrong::new(format!("kind of account {seller}"), "a firm", "a province")),
+            true => {
+                Err(Violation::new(format!("kind of account {seller}"), "a firm", "a province"))
+            }
             false => Ok(()),
         }
     }

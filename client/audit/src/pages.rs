@@ -20,7 +20,7 @@ use crate::registry::Registry;
 use crate::trade::{TradeLine, TradeRange};
 
 /// Maximum number of pages in flight.
-const PAGES_AHEAD: usize = 8;
+const MAX_PAGES_IN_FLIGHT: usize = 8;
 /// Maximum number of events or trades that a node returns in one page.
 const PAGE_SIZE: u64 = 1_000;
 /// Maximum number of trades that the events of one page may refer to. A page ends before the event
@@ -30,7 +30,7 @@ const TRADES_PER_PAGE: u64 = 8_192;
 /// An event as listed by the node, with its decoded form and the current form of the trades that it
 /// refers to.
 #[derive(Debug)]
-pub(super) struct Told {
+pub(super) struct FetchedEvent {
     pub(super) wire: WireEvent,
     pub(super) event: Result<Event, DecodeError>,
     pub(super) trades: Result<Vec<TradeLine>, AuditError>,
@@ -55,7 +55,7 @@ pub(super) struct Pages {
 /// index.
 #[derive(Debug)]
 struct Page {
-    events: Vec<Told>,
+    events: Vec<FetchedEvent>,
     reached: u64,
     until: u64,
     log_index: u64,
@@ -74,8 +74,8 @@ impl Pages {
     }
 
     /// Returns the next page, or `None` when all known events have been returned.
-    pub(super) async fn next(&mut self) -> Result<Option<Vec<Told>>, AuditError> {
-        while self.asked < self.last && self.coming.len() < PAGES_AHEAD {
+    pub(super) async fn next(&mut self) -> Result<Option<Vec<FetchedEvent>>, AuditError> {
+        while self.asked < self.last && self.coming.len() < MAX_PAGES_IN_FLIGHT {
             let until = self.last.min(self.asked + self.size);
             self.coming.push_back(self.source.ask(self.asked, until));
             self.asked = until;
@@ -144,14 +144,14 @@ impl Source {
                 break;
             }
             (reached, named) = (wire.event, named + trades);
-            events.push(Told { wire, event, trades: Ok(Vec::new()) });
+            events.push(FetchedEvent { wire, event, trades: Ok(Vec::new()) });
         }
         self.add_trades(&mut events).await;
         Ok(Page { events, reached, until, log_index })
     }
 
     /// Fetches the trades that the events refer to. Consecutive ranges are fetched together.
-    async fn add_trades(&self, events: &mut [Told]) {
+    async fn add_trades(&self, events: &mut [FetchedEvent]) {
         let ranges: Vec<_> = events
             .iter()
             .enumerate()

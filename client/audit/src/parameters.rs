@@ -15,7 +15,7 @@ use self::value::Value;
 pub(crate) use self::value::read_hours;
 use super::code::{Date, Instrument, ParameterName as Name, Sector, TradeWay, beijing_days};
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 use super::kept::kept;
 
 /// 100 per cent, in basis points.
@@ -31,21 +31,21 @@ const ALL: Scope = (None, None);
 type Rows<T> = BTreeMap<(Name, Scope, i64), T>;
 
 /// An inclusive range: its first and last value.
-pub(crate) type Stretch = (i64, i64);
+pub(crate) type InclusiveSpan = (i64, i64);
 
 /// The parameter rows entered so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Parameters {
     entered: u64,
     numbers: Rows<i64>,
-    stretches: Rows<Vec<Stretch>>,
+    stretches: Rows<Vec<InclusiveSpan>>,
 }
 
 kept!(Parameters: entered, numbers, stretches);
 
 impl Parameters {
     /// Checks and records a row. `last_opened` is the last settlement day that was opened.
-    pub(crate) fn take(&mut self, event: &Event, last_opened: Option<Date>) -> Checked {
+    pub(crate) fn take(&mut self, event: &Event, last_opened: Option<Date>) -> CheckResult {
         let EventKind::ParameterSet {
             parameter, name, instrument, year, value, valid_from, ..
         } = &event.what
@@ -54,7 +54,11 @@ impl Parameters {
         };
         same("number of a new parameter", self.entered + 1, *parameter)?;
         if *parameter > MAX_ROWS {
-            return Err(Wrong::new("rows of parameters", format!("at most {MAX_ROWS}"), parameter));
+            return Err(Violation::new(
+                "rows of parameters",
+                format!("at most {MAX_ROWS}"),
+                parameter,
+            ));
         }
         let scope = (*instrument, *year);
         check_scope(*name, scope)?;
@@ -69,7 +73,11 @@ impl Parameters {
             }
             None => {
                 let expected = "one within its range, in canonical form";
-                return Err(Wrong::new(format!("value of {name}"), expected, format!("{value:?}")));
+                return Err(Violation::new(
+                    format!("value of {name}"),
+                    expected,
+                    format!("{value:?}"),
+                ));
             }
         }
         self.entered = *parameter;
@@ -91,7 +99,7 @@ impl Parameters {
     }
 
     /// Returns the trading hours, as ranges of seconds of the day in Beijing.
-    pub(crate) fn hours(&self, way: TradeWay, of: Instrument, day: i64) -> &[Stretch] {
+    pub(crate) fn hours(&self, way: TradeWay, of: Instrument, day: i64) -> &[InclusiveSpan] {
         let name = match way {
             TradeWay::Listed => Name::ListedHours,
             TradeWay::Block | TradeWay::Auction => Name::BlockHours,
@@ -130,7 +138,7 @@ impl Parameters {
     }
 
     /// Returns the range of vintages that can be surrendered for `year` today.
-    pub(crate) fn vintages(&self, year: u64, today: i64) -> Stretch {
+    pub(crate) fn vintages(&self, year: u64, today: i64) -> InclusiveSpan {
         let (name, default) = match (self.is_in_arrears(year, today), year) {
             (true, ..=2024) => (Name::ArrearsVintages, (2019, 2026)),
             (true, _) => (Name::ArrearsVintages, (2025, 2099)),
@@ -139,7 +147,7 @@ impl Parameters {
             (false, _) => (Name::Vintages, (2025, year.max(2026).cast_signed())),
         };
         let entered = self.stretches(name, (None, Some(year)), today);
-        entered.and_then(<[Stretch]>::first).copied().unwrap_or(default)
+        entered.and_then(<[InclusiveSpan]>::first).copied().unwrap_or(default)
     }
 
     /// Returns the maximum pre-allocation, as a share of a firm's latest verified emissions.
@@ -175,7 +183,7 @@ impl Parameters {
     }
 
     /// Checks that no repo is offered or opened while repos are switched off.
-    pub(crate) fn check_repo(&self, event: &Event) -> Checked {
+    pub(crate) fn check_repo(&self, event: &Event) -> CheckResult {
         if !matches!(event.what, EventKind::RepoProposed { .. } | EventKind::RepoOpened { .. }) {
             return Ok(());
         }
@@ -197,7 +205,7 @@ impl Parameters {
         standing(&self.numbers, name, scope, day).copied()
     }
 
-    fn stretches(&self, name: Name, scope: Scope, day: i64) -> Option<&[Stretch]> {
+    fn stretches(&self, name: Name, scope: Scope, day: i64) -> Option<&[InclusiveSpan]> {
         standing(&self.stretches, name, scope, day).map(Vec::as_slice)
     }
 }
@@ -208,7 +216,7 @@ pub(crate) fn share_rounded_down(tonnes: i128, share_bp: i64) -> i128 {
 }
 
 /// Returns whether any of the ranges contains `at`.
-pub(crate) fn within(stretches: &[Stretch], at: i64) -> bool {
+pub(crate) fn within(stretches: &[InclusiveSpan], at: i64) -> bool {
     stretches.iter().any(|(first, last)| (*first..=*last).contains(&at))
 }
 
@@ -219,7 +227,7 @@ fn standing<T>(rows: &Rows<T>, name: Name, scope: Scope, day: i64) -> Option<&T>
     last(scope).or_else(|| last(ALL)).map(|(_, value)| value)
 }
 
-fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
+fn check_scope(name: Name, (instrument, year): Scope) -> CheckResult {
     let (expected, fits) = match name {
         Name::ListedBand
         | Name::BlockBand
@@ -268,12 +276,12 @@ fn check_scope(name: Name, (instrument, year): Scope) -> Checked {
     let named = instrument.map(|of| of.to_string()).into_iter();
     let named: Vec<String> = named.chain(year.map(|year| year.to_string())).collect();
     let found = if named.is_empty() { "all".to_owned() } else { named.join(" and ") };
-    Err(Wrong::new(format!("scope of {name}"), expected, found))
+    Err(Violation::new(format!("scope of {name}"), expected, found))
 }
 
 /// Checks that a row does not take effect on a past day or on a settlement day that was already
 /// opened.
-fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64) -> Checked {
+fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64) -> CheckResult {
     let goes_by_trade_date = name <= Name::ClosedDays
         || matches!(
             name,
@@ -284,5 +292,5 @@ fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64
         _ if !goes_by_trade_date && from.days() < today => "today or later".to_owned(),
         _ => return Ok(()),
     };
-    Err(Wrong::new(format!("first day of {name}"), expected, from))
+    Err(Violation::new(format!("first day of {name}"), expected, from))
 }

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::auditor::Auditor;
-use crate::cluster::WHOLE_MARKET;
+use crate::cluster::RULES_V9;
 use crate::code::{Date, Instrument, TradeStatus, TradeWay};
 use crate::day::{Day, State};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::kept::kept;
 use crate::terms::EarlierTotals;
 
@@ -34,7 +34,7 @@ pub(crate) struct PastDays {
 kept!(PastDays: first, finals, traders, listed, objections, unanswered);
 
 impl PastDays {
-    pub(crate) fn open(&mut self, date: Date, is_first: bool) -> Checked {
+    pub(crate) fn open(&mut self, date: Date, is_first: bool) -> CheckResult {
         let what = format!("objections without an answer when {date} opens");
         same(what, 0, self.unanswered.len())?;
         self.objections.clear();
@@ -58,13 +58,13 @@ impl PastDays {
     }
 
     /// Checks that earlier trading totals are not negative and end before the registry's first day.
-    pub(crate) fn check_totals(&self, totals: &EarlierTotals) -> Checked {
+    pub(crate) fn check_totals(&self, totals: &EarlierTotals) -> CheckResult {
         for (tonnes, fen) in [totals.listed, totals.block, totals.auction] {
             between("earlier tonnes and fen", (0, i64::MAX), tonnes.min(fen))?;
         }
         match self.first.filter(|first| *first <= totals.through) {
             None => Ok(()),
-            Some(first) => Err(Wrong::new(
+            Some(first) => Err(Violation::new(
                 "last day of earlier totals",
                 format!("one before {first}"),
                 totals.through,
@@ -75,8 +75,8 @@ impl PastDays {
 
 impl Auditor {
     /// Audits an objection or its resolution.
-    pub(crate) fn objection(&mut self, date: Date, account: u64, is_raised: bool) -> Checked {
-        let goes_on = self.cluster.rules_version() >= WHOLE_MARKET;
+    pub(crate) fn objection(&mut self, date: Date, account: u64, is_raised: bool) -> CheckResult {
+        let goes_on = self.cluster.rules_version() >= RULES_V9;
         let what = format!("objections of account {account}");
         if goes_on && self.day.is_none() && self.last_date == Some(date) {
             let past = &mut self.past_days;
@@ -88,10 +88,10 @@ impl Auditor {
                 );
             }
             if past.traders.as_ref().is_some_and(|traders| !traders.contains(&account)) {
-                return Err(Wrong::new("objection", "of an account that traded", account));
+                return Err(Violation::new("objection", "of an account that traded", account));
             }
             if !past.unanswered.insert(account) {
-                return Err(Wrong::new(what, "at most one unresolved", "two"));
+                return Err(Violation::new(what, "at most one unresolved", "two"));
             }
         } else if is_raised {
             self.day(date)?.object(account)?;
@@ -103,7 +103,7 @@ impl Auditor {
         if goes_on { between(what, (1, MAX_OBJECTIONS), *raised) } else { Ok(()) }
     }
 
-    pub(crate) fn must_be_final(&self, date: Date) -> Checked {
+    pub(crate) fn must_be_final(&self, date: Date) -> CheckResult {
         let PastDays { first, finals, .. } = &self.past_days;
         let is_unknown = first.is_none()
             && self.last_date.is_some_and(|last| date <= last)
@@ -127,7 +127,7 @@ impl Auditor {
     }
 
     /// Checks that none of the days whose sales count for a carry-over can still be opened.
-    pub(crate) fn check_sold_days(&self, from: Date, to: Date) -> Checked {
+    pub(crate) fn check_sold_days(&self, from: Date, to: Date) -> CheckResult {
         same(
             format!("whether a day up to {to} can still be opened"),
             false,
@@ -136,7 +136,7 @@ impl Auditor {
     }
 
     /// Sets the previous close for the open day only. The instrument's last close does not change.
-    pub(crate) fn set_previous_close(&mut self, event: &Event) -> Checked {
+    pub(crate) fn set_previous_close(&mut self, event: &Event) -> CheckResult {
         let EventKind::PreviousCloseSet { date, instrument, price_fen, .. } = event.what else {
             return Ok(());
         };
@@ -151,7 +151,7 @@ impl Auditor {
         let is_traded = day.trades(|_| true).any(|trade| trade.instrument == instrument);
         same(format!("whether {instrument} returns after a gap"), true, has_gap && !is_traded)?;
         between("previous close, fen", (1, i64::MAX), price_fen)?;
-        let unknown = || Wrong::new("instrument", "one that was registered", instrument);
+        let unknown = || Violation::new("instrument", "one that was registered", instrument);
         *day.last_closes_fen.get_mut(&instrument).ok_or_else(unknown)? = price_fen;
         Ok(())
     }

@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::code::CashPot;
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 use super::kept::kept;
 use super::posting::Posting;
 
@@ -73,10 +73,10 @@ impl Payments {
     }
 
     /// Audits the reference of the payment in the previous event.
-    pub(crate) fn refer(&mut self, event: &Event, bank: u64, reference: &str) -> Checked {
+    pub(crate) fn refer(&mut self, event: &Event, bank: u64, reference: &str) -> CheckResult {
         let what = format!("payment {reference} of bank {bank}");
         let Some(last) = self.last.take() else {
-            return Err(Wrong::new(
+            return Err(Violation::new(
                 what,
                 "directly after the event that booked it",
                 "after another event",
@@ -97,7 +97,9 @@ impl Payments {
                 self.waiting_fen.insert(payment, suspense_fen);
                 Ok(())
             }
-            (Done::Came { .. }, Some(_)) => Err(Wrong::new(what, "booked once", "booked again")),
+            (Done::Came { .. }, Some(_)) => {
+                Err(Violation::new(what, "booked once", "booked again"))
+            }
             (Done::Left { fen }, Some(waiting)) if *waiting >= fen => {
                 let left = waiting - fen;
                 self.waiting_fen.insert(payment, left);
@@ -105,7 +107,7 @@ impl Payments {
             }
             (Done::Left { fen }, waiting) => {
                 let waiting = waiting.copied().unwrap_or_default();
-                Err(Wrong::new(
+                Err(Violation::new(
                     format!("fen of {what} in suspense"),
                     format!("{fen} or more"),
                     waiting,

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use super::actors::{is_officer, principal};
 use super::awaited::Awaited;
 use super::books::Books;
-use super::cluster::{ACCOUNTS_LIVE, OUTFLOWS_GATED};
+use super::cluster::{ACCOUNT_LIFECYCLE, OUTFLOWS_GATED};
 use super::code::{Date, FreePart, Instrument, PositionPart, beijing_days};
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 use super::kept::{kept, kept_variants};
 use super::posting::Posting;
 use super::terms::{OtherTonnes, PledgeParties, PledgeTerms};
@@ -96,7 +96,7 @@ impl Pledge {
         matches!(self.stage, Stage::Proposed | Stage::Accepted)
     }
 
-    pub(crate) fn is_recognised(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         matches!(
             self.stage,
             Stage::Active | Stage::MarginCall | Stage::Defaulted | Stage::Enforcing
@@ -154,46 +154,46 @@ pub(crate) fn moved(
     vec![line(from, -tonnes), line(to, tonnes)]
 }
 
-fn holds(what: &str, holds: bool) -> Checked {
+fn holds(what: &str, holds: bool) -> CheckResult {
     same(what, true, holds)
 }
 
-pub(crate) fn must_post(event: &Event, expected: &[Posting]) -> Checked {
+pub(crate) fn must_post(event: &Event, expected: &[Posting]) -> CheckResult {
     match event.postings == expected {
         true => Ok(()),
         false => {
             let found = format!("{:?}", event.postings);
-            Err(Wrong::new("postings", format!("{expected:?}"), found))
+            Err(Violation::new("postings", format!("{expected:?}"), found))
         }
     }
 }
 
 impl Pledges {
-    pub(crate) fn get(&self, pledge: u64) -> Checked<&Pledge> {
+    pub(crate) fn get(&self, pledge: u64) -> CheckResult<&Pledge> {
         let place = pledge.checked_sub(1).and_then(|place| usize::try_from(place).ok());
-        let known = || Wrong::new("pledge", "one that was proposed", pledge);
+        let known = || Violation::new("pledge", "one that was proposed", pledge);
         place.and_then(|place| self.all.get(place)).ok_or_else(known)
     }
 
-    pub(crate) fn get_mut(&mut self, pledge: u64) -> Checked<&mut Pledge> {
+    pub(crate) fn get_mut(&mut self, pledge: u64) -> CheckResult<&mut Pledge> {
         self.get(pledge)?;
         let place = usize::try_from(pledge - 1).unwrap_or(usize::MAX);
         Ok(&mut self.all[place])
     }
 
     /// Returns the pledge, after checking that it has these parties and is in one of `stages`.
-    fn in_stage(&mut self, parties: &PledgeParties, stages: &[Stage]) -> Checked<&mut Pledge> {
+    fn in_stage(&mut self, parties: &PledgeParties, stages: &[Stage]) -> CheckResult<&mut Pledge> {
         let pledge = self.get_mut(parties.pledge)?;
         let what = format!("pledge {}", parties.pledge);
         if pledge.parties != *parties {
             let (is, said) = (format!("{:?}", pledge.parties), format!("{parties:?}"));
-            return Err(Wrong::new(format!("parties of {what}"), is, said));
+            return Err(Violation::new(format!("parties of {what}"), is, said));
         }
         match stages.contains(&pledge.stage) {
             true => Ok(pledge),
             false => {
                 let (needed, is) = (format!("{stages:?}"), format!("{:?}", pledge.stage));
-                Err(Wrong::new(format!("state of {what}"), needed, is))
+                Err(Violation::new(format!("state of {what}"), needed, is))
             }
         }
     }
@@ -206,7 +206,7 @@ impl Pledges {
         awaited: Option<&Awaited>,
         books: &Books,
         rules_version: u32,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         let follows = self.change(event, awaited, books, rules_version)?;
         // A sale and its proceeds count as one change, so only the proceeds raise the version.
         if let Some(parties) = changed(&event.what) {
@@ -217,7 +217,7 @@ impl Pledges {
     }
 
     /// Checks that a pledge is not accepted or activated after its loan's maturity date.
-    pub(crate) fn check_maturity(&self, event: &Event) -> Checked {
+    pub(crate) fn check_maturity(&self, event: &Event) -> CheckResult {
         let (EventKind::PledgeAccepted { parties } | EventKind::PledgeActivated { parties, .. }) =
             &event.what
         else {
@@ -233,7 +233,7 @@ impl Pledges {
         awaited: Option<&Awaited>,
         books: &Books,
         rules_version: u32,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         const RUNNING: [Stage; 2] = [Stage::Active, Stage::MarginCall];
         let now_ms = event.ledger_time_ms;
         let principal = principal(event, rules_version);
@@ -325,13 +325,13 @@ impl Pledges {
             }
             EventKind::PledgeEnforcing { parties, .. } => {
                 let pledge = self.in_stage(parties, &[Stage::Defaulted])?;
-                unstayed(pledge)?;
+                check_not_stayed(pledge)?;
                 pledge.stage = Stage::Enforcing;
                 must_post(event, &[])?;
             }
             EventKind::PledgedSold { parties, trade, tonnes, left, .. } => {
                 let pledge = self.in_stage(parties, &[Stage::Enforcing])?;
-                unstayed(pledge)?;
+                check_not_stayed(pledge)?;
                 holds("tonnes sold", *tonnes > 0)?;
                 same("tonnes left", pledge.tonnes.saturating_sub(*tonnes), *left)?;
                 holds("no more sold than pledged", *left >= 0)?;
@@ -362,7 +362,7 @@ impl Pledges {
             }
             EventKind::SubstitutionOffered { parties, other } => {
                 by("firm", parties.pledgor)?;
-                self.offer_other(event, parties, other, books)?;
+                self.offer_substitute(event, parties, other, books)?;
             }
             EventKind::Substituted { parties, instrument, tonnes } => {
                 by("bank", parties.pledgee)?;
@@ -370,7 +370,7 @@ impl Pledges {
             }
             EventKind::SubstitutionEnded { parties } => {
                 let pledge = self.in_stage(parties, &RUNNING)?;
-                let none = || Wrong::new("substitute collateral on offer", "some", "none");
+                let none = || Violation::new("substitute collateral on offer", "some", "none");
                 let other = pledge.other.take().ok_or_else(none)?;
                 let way = (PositionPart::Pledged, other.from.into());
                 must_post(event, &moved(parties.pledgor, other.instrument, way, other.tonnes))?;
@@ -390,7 +390,7 @@ impl Pledges {
         Ok(Vec::new())
     }
 
-    fn propose(&mut self, event: &Event, principal: &str, books: &Books) -> Checked {
+    fn propose(&mut self, event: &Event, principal: &str, books: &Books) -> CheckResult {
         let EventKind::PledgeProposed {
             pledge: id,
             pledgor,
@@ -424,7 +424,7 @@ impl Pledges {
         self.check_usable(event, *instrument, terms.maturity)?;
         let covered = covers(terms, *tonnes, terms.reference_price_fen);
         holds("a loan within its share of the value", covered)?;
-        check_life(event, *expires_at_ms)?;
+        check_offer_lifetime(event, *expires_at_ms)?;
         let way = (PositionPart::from(*from), PositionPart::Pledged);
         must_post(event, &moved(*pledgor, *instrument, way, *tonnes))?;
         self.all.push(Pledge {
@@ -457,11 +457,12 @@ impl Pledges {
         (tonnes, left): (i64, i64),
         books: &Books,
         rules_version: u32,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         let stages = [Stage::Active, Stage::MarginCall, Stage::Defaulted, Stage::Enforcing];
-        let releasable = if rules_version >= ACCOUNTS_LIVE { &stages[..] } else { &stages[..3] };
+        let releasable =
+            if rules_version >= ACCOUNT_LIFECYCLE { &stages[..] } else { &stages[..3] };
         let pledge = self.in_stage(parties, releasable)?;
-        unstayed(pledge)?;
+        check_not_stayed(pledge)?;
         holds("tonnes released", tonnes > 0)?;
         same("tonnes left", pledge.tonnes.saturating_sub(tonnes), left)?;
         holds("no more released than pledged", left >= 0)?;
@@ -481,17 +482,17 @@ impl Pledges {
         Ok(follows)
     }
 
-    fn offer_other(
+    fn offer_substitute(
         &mut self,
         event: &Event,
         parties: &PledgeParties,
         other: &OtherTonnes,
         books: &Books,
-    ) -> Checked {
+    ) -> CheckResult {
         let maturity = self.get(parties.pledge)?.terms.maturity;
         self.check_usable(event, other.instrument, maturity)?;
         let pledge = self.in_stage(parties, &[Stage::Active, Stage::MarginCall])?;
-        unstayed(pledge)?;
+        check_not_stayed(pledge)?;
         unfrozen(books, parties.pledgor)?;
         holds("no substitute collateral on offer", pledge.other.is_none())?;
         holds("tonnes of substitute collateral", other.tonnes > 0)?;
@@ -504,7 +505,7 @@ impl Pledges {
         check_lines(event, books, other.instrument, &lines)?;
         let covered = pledge.covered_by(other.tonnes, other.reference_price_fen);
         holds("a loan that is still covered", covered)?;
-        check_life(event, other.expires_at_ms)?;
+        check_offer_lifetime(event, other.expires_at_ms)?;
         pledge.other = Some(*other);
         let way = (other.from.into(), PositionPart::Pledged);
         must_post(event, &moved(parties.pledgor, other.instrument, way, other.tonnes))?;
@@ -518,11 +519,11 @@ impl Pledges {
         parties: &PledgeParties,
         (instrument, tonnes): (Instrument, i64),
         books: &Books,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         let pledge = self.in_stage(parties, &[Stage::Active, Stage::MarginCall])?;
-        unstayed(pledge)?;
+        check_not_stayed(pledge)?;
         unfrozen(books, parties.pledgor)?;
-        let none = || Wrong::new("substitute collateral on offer", "some", "none");
+        let none = || Violation::new("substitute collateral on offer", "some", "none");
         let other = pledge.other.take().ok_or_else(none)?;
         holds("acceptance in time", event.ledger_time_ms < other.expires_at_ms)?;
         let close_fen = fresh_close(event, books, other.instrument)?;
@@ -548,7 +549,7 @@ impl Pledges {
         &self,
         (parties, tonnes): (&PledgeParties, i64),
         trade: &TradeLine,
-    ) -> Checked<Awaited> {
+    ) -> CheckResult<Awaited> {
         let pledge = self.get(parties.pledge)?;
         same("seller of pledged tonnes", parties.pledgor, trade.seller)?;
         same("bank that the sale is paid at", parties.pledgee, trade.seller_bank.into())?;
@@ -580,7 +581,7 @@ impl Pledges {
 
     /// Checks, after booking, that each changed pledged position equals the total held by pledges,
     /// offers and securities.
-    pub(crate) fn check_held(&self, event: &Event, books: &Books) -> Checked {
+    pub(crate) fn check_held(&self, event: &Event, books: &Books) -> CheckResult {
         event.postings.iter().try_for_each(|posting| match *posting {
             Posting::Goods { account, instrument, part: PositionPart::Pledged, .. } => {
                 let held = self.held.get(&(account, instrument)).copied().unwrap_or_default();
@@ -593,7 +594,7 @@ impl Pledges {
 
     /// Checks that the instrument is usable until the loan's maturity, or until the day of the
     /// event if the loan is overdue.
-    fn check_usable(&self, event: &Event, instrument: Instrument, maturity: Date) -> Checked {
+    fn check_usable(&self, event: &Event, instrument: Instrument, maturity: Date) -> CheckResult {
         let needed = maturity.days().max(beijing_days(event.ledger_time_ms));
         let until = self.usable_until.get(&instrument);
         holds("usable until maturity", until.is_none_or(|until| until.days() >= needed))
@@ -625,7 +626,12 @@ fn margin_at(pledge: &Pledge, price_fen: i64) -> Option<Awaited> {
 }
 
 /// Checks the price stated in a margin call or a cure.
-fn at_watched_price(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -> Checked {
+fn at_watched_price(
+    books: &Books,
+    instrument: Instrument,
+    price_fen: i64,
+    date: Date,
+) -> CheckResult {
     let Some((day, fen)) = books.strict_day.and(books.margin_prices.get(&instrument)) else {
         return at_close(books, instrument, price_fen, date);
     };
@@ -663,16 +669,16 @@ fn is_party(principal: &str, parties: &PledgeParties) -> bool {
         || principal == format!("bank/{}", parties.pledgee)
 }
 
-fn unfrozen(books: &Books, account: u64) -> Checked {
+fn unfrozen(books: &Books, account: u64) -> CheckResult {
     same(format!("account {account} frozen"), false, books.is_frozen(account))
 }
 
-fn unstayed(pledge: &Pledge) -> Checked {
+fn check_not_stayed(pledge: &Pledge) -> CheckResult {
     same(format!("court stays of pledge {}", pledge.parties.pledge), 0, pledge.stays)
 }
 
 /// Checks that a price and its date are those of the last settled close.
-fn at_close(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -> Checked {
+fn at_close(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -> CheckResult {
     let known = books.instruments.get(&instrument).copied().unwrap_or_default();
     same(format!("last close of {instrument}, fen"), known.last_close_fen, price_fen)?;
     let expected = known.last_close_date.map_or("none".to_owned(), |date| date.to_string());
@@ -680,7 +686,7 @@ fn at_close(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -
 }
 
 /// Returns the last settled close, which must be at most `PRICE_LIFE_DAYS` old.
-fn fresh_close(event: &Event, books: &Books, instrument: Instrument) -> Checked<i64> {
+fn fresh_close(event: &Event, books: &Books, instrument: Instrument) -> CheckResult<i64> {
     let known = books.instruments.get(&instrument).copied().unwrap_or_default();
     let today = beijing_days(event.ledger_time_ms);
     let fresh = known.last_close_date.is_some_and(|date| today - date.days() <= PRICE_LIFE_DAYS);
@@ -688,7 +694,7 @@ fn fresh_close(event: &Event, books: &Books, instrument: Instrument) -> Checked<
     Ok(known.last_close_fen)
 }
 
-fn check_lines(event: &Event, books: &Books, instrument: Instrument, lines: &Lines) -> Checked {
+fn check_lines(event: &Event, books: &Books, instrument: Instrument, lines: &Lines) -> CheckResult {
     at_close(books, instrument, lines.reference_fen, lines.date)?;
     fresh_close(event, books, instrument)?;
     let in_order = 0 < lines.disposal_fen
@@ -698,7 +704,7 @@ fn check_lines(event: &Event, books: &Books, instrument: Instrument, lines: &Lin
 }
 
 /// Checks that an offer is valid for between 1 ms and 30 days.
-fn check_life(event: &Event, expires_at_ms: i64) -> Checked {
+fn check_offer_lifetime(event: &Event, expires_at_ms: i64) -> CheckResult {
     let life = expires_at_ms.saturating_sub(event.ledger_time_ms);
     holds("an offer of 30 days at most", (1..=30 * DAY_MS).contains(&life))
 }

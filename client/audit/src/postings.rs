@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 
 use super::code::{CashPart, CashPot, GoodsPot, PositionPart};
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 use super::goods;
 use super::posting::Posting;
 
 /// Checks an event's postings, without reference to the books.
-pub(crate) fn check(event: &Event) -> Checked {
+pub(crate) fn check(event: &Event) -> CheckResult {
     sums_are_zero(&event.postings)?;
     let fits = fits(event);
     match fits {
         true => Ok(()),
-        false => Err(Wrong::new(
+        false => Err(Violation::new(
             "postings",
             format!("those of a {}", event.what.name()),
             format!("{:?}", event.postings),
@@ -24,7 +24,7 @@ pub(crate) fn check(event: &Event) -> Checked {
 
 /// Checks that the postings have the same net effect on every position as `expected`. Used where
 /// the format does not specify their order.
-pub(crate) fn must_come_to(event: &Event, expected: &[Posting]) -> Checked {
+pub(crate) fn check_net_postings(event: &Event, expected: &[Posting]) -> CheckResult {
     let sums = |postings: &[Posting]| {
         let mut sums = BTreeMap::new();
         for posting in postings {
@@ -38,13 +38,15 @@ pub(crate) fn must_come_to(event: &Event, expected: &[Posting]) -> Checked {
     };
     match sums(&event.postings).is_some_and(|found| Some(found) == sums(expected)) {
         true => Ok(()),
-        false => {
-            Err(Wrong::new("postings", format!("{expected:?}"), format!("{:?}", event.postings)))
-        }
+        false => Err(Violation::new(
+            "postings",
+            format!("{expected:?}"),
+            format!("{:?}", event.postings),
+        )),
     }
 }
 
-fn sums_are_zero(postings: &[Posting]) -> Checked {
+fn sums_are_zero(postings: &[Posting]) -> CheckResult {
     let (mut goods, mut money) = (BTreeMap::new(), BTreeMap::new());
     let mut interbank = 0;
     for posting in postings {

@@ -11,7 +11,7 @@ pub(crate) use signatures::Signatures;
 
 use crate::actors::by_role;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::kept::kept;
 
 /// The text of each policy, by the number of the event that set it.
@@ -22,12 +22,12 @@ pub(crate) struct Policies {
 
 kept!(Policies: texts);
 
-fn policy(text: &str) -> Checked<Policy> {
-    text.parse().map_err(|why| Wrong::new("text", "a policy", why))
+fn policy(text: &str) -> CheckResult<Policy> {
+    text.parse().map_err(|why| Violation::new("text", "a policy", why))
 }
 
 impl Policies {
-    pub(crate) fn take(&mut self, event: &Event) -> Checked {
+    pub(crate) fn take(&mut self, event: &Event) -> CheckResult {
         match &event.what {
             EventKind::PolicySet { policy: text } => {
                 policy(text)?;
@@ -42,13 +42,13 @@ impl Policies {
         }
     }
 
-    fn check_handover(&self, policy_event: u64, checkpoint: &str, now: u64) -> Checked {
+    fn check_handover(&self, policy_event: u64, checkpoint: &str, now: u64) -> CheckResult {
         let before = self.texts.range(..policy_event).next_back();
         let Some((_, before)) = before.filter(|_| self.texts.contains_key(&policy_event)) else {
-            return Err(Wrong::new("event", "a policy that follows another", policy_event));
+            return Err(Violation::new("event", "a policy that follows another", policy_event));
         };
         let unsigned =
-            |why: String| Wrong::new("checkpoint", "signed under the policy before", why);
+            |why: String| Violation::new("checkpoint", "signed under the policy before", why);
         let signed =
             checkpoint.parse::<SignedCheckpoint>().map_err(|why| unsigned(why.to_string()))?;
         policy(before)?.check(&signed).map_err(|why| unsigned(why.to_string()))?;

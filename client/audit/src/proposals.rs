@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::actors::{firm_of, is_officer};
 use super::awaited::Awaited;
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 
 /// The open proposals, each with its maker and its expiry time.
 #[derive(Clone, Debug, Default)]
@@ -21,9 +21,9 @@ super::kept::kept!(Proposals: open, made; added contents);
 impl Proposals {
     /// Checks an approval against the operation that it executed. `awaited` is the approval that
     /// the operation required.
-    pub(crate) fn approve(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
+    pub(crate) fn approve(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
         let EventKind::Approved { maker, .. } = &event.what else { return Ok(()) };
-        let Some(awaited) = awaited else { return self.approve_what_stands(event) };
+        let Some(awaited) = awaited else { return self.approve_no_op(event) };
         self.take(event)?;
         let checker = &event.actor;
         let is_province = |province: u8| *maker == format!("province/{province}");
@@ -84,12 +84,12 @@ impl Proposals {
 
     /// Checks that a firm declines only proposals for its own account, which the firm or an officer
     /// must have made.
-    pub(crate) fn check_decliner(&self, proposal: u64, decliner: &str) -> Checked {
+    pub(crate) fn check_decliner(&self, proposal: u64, decliner: &str) -> CheckResult {
         match (self.open.get(&proposal), firm_of(decliner)) {
             (Some((maker, _)), Some(firm))
                 if !is_officer(maker) && firm_of(maker) != Some(firm) =>
             {
-                Err(Wrong::new("first person", format!("{firm} or an officer"), maker))
+                Err(Violation::new("first person", format!("{firm} or an officer"), maker))
             }
             _ => Ok(()),
         }
@@ -97,18 +97,18 @@ impl Proposals {
 
     /// Accepts operators' approval of a cluster change that changed nothing, and so has no event.
     /// An example is moving the right to fail over to the city that already has it.
-    fn approve_what_stands(&mut self, event: &Event) -> Checked {
+    fn approve_no_op(&mut self, event: &Event) -> CheckResult {
         let of_operators = |maker: &str| [maker, &event.actor].map(is_operator) == [true; 2];
         match &event.what {
             EventKind::Approved { maker, .. } if of_operators(maker) => self.take(event),
             _ => {
                 let expected = "the event of what was approved";
-                Err(Wrong::new("event before an approval", expected, "nothing"))
+                Err(Violation::new("event before an approval", expected, "nothing"))
             }
         }
     }
 
-    pub(crate) fn take(&mut self, event: &Event) -> Checked {
+    pub(crate) fn take(&mut self, event: &Event) -> CheckResult {
         match &event.what {
             EventKind::Proposed { proposal, expires_at_ms, content_sha256 } => {
                 same("number of a new proposal", self.made + 1, *proposal)?;
@@ -142,24 +142,24 @@ impl Proposals {
         }
     }
 
-    fn end(&mut self, proposal: u64) -> Checked<(String, i64)> {
-        let not_open = || Wrong::new("proposal", "one that is open", proposal);
+    fn end(&mut self, proposal: u64) -> CheckResult<(String, i64)> {
+        let not_open = || Violation::new("proposal", "one that is open", proposal);
         self.contents.remove(&proposal);
         self.open.remove(&proposal).ok_or_else(not_open)
     }
 }
 
-fn other_person(maker: &str, event: &Event) -> Checked {
+fn other_person(maker: &str, event: &Event) -> CheckResult {
     match maker == event.actor {
         false => Ok(()),
-        true => Err(Wrong::new("second person", format!("someone other than {maker}"), maker)),
+        true => Err(Violation::new("second person", format!("someone other than {maker}"), maker)),
     }
 }
 
-fn an_officer(what: &str, actor: &str) -> Checked {
+fn an_officer(what: &str, actor: &str) -> CheckResult {
     match is_officer(actor) {
         true => Ok(()),
-        false => Err(Wrong::new(what, "an officer of the registry", actor)),
+        false => Err(Violation::new(what, "an officer of the registry", actor)),
     }
 }
 
@@ -167,17 +167,17 @@ fn is_operator(actor: &str) -> bool {
     actor.starts_with("operator/")
 }
 
-fn an_operator(what: &str, actor: &str) -> Checked {
+fn an_operator(what: &str, actor: &str) -> CheckResult {
     match is_operator(actor) {
         true => Ok(()),
-        false => Err(Wrong::new(what, "an operator", actor)),
+        false => Err(Violation::new(what, "an operator", actor)),
     }
 }
 
-fn in_time(expires_at_ms: i64, event: &Event) -> Checked {
+fn in_time(expires_at_ms: i64, event: &Event) -> CheckResult {
     let expected = format!("before {expires_at_ms}");
     match event.ledger_time_ms < expires_at_ms {
         true => Ok(()),
-        false => Err(Wrong::new("ledger time, ms", expected, event.ledger_time_ms)),
+        false => Err(Violation::new("ledger time, ms", expected, event.ledger_time_ms)),
     }
 }

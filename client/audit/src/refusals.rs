@@ -6,7 +6,7 @@ use crate::cluster::OUTFLOWS_GATED;
 use crate::code::{Date, HolderKind, Instrument, ParameterName, beijing_days};
 use crate::day::{Day, State};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::outflows::needed_for_trades;
 use crate::posting::Posting;
 
@@ -15,13 +15,13 @@ pub(crate) const FIRST_VINTAGE: u64 = 2019;
 
 impl Auditor {
     /// Checks an event before it changes any of the books.
-    pub(crate) fn check_not_refused(&self, event: &Event) -> Checked {
+    pub(crate) fn check_not_refused(&self, event: &Event) -> CheckResult {
         let today = beijing_days(event.ledger_time_ms);
         match &event.what {
             EventKind::InstrumentRegistered { instrument, .. }
                 if instrument.vintage() == Some(FIRST_VINTAGE) =>
             {
-                Err(Wrong::new("instrument", "CEA-2020, of which 2019 is part", instrument))
+                Err(Violation::new("instrument", "CEA-2020, of which 2019 is part", instrument))
             }
             EventKind::Issued { .. } | EventKind::AccountsLoaded { .. }
                 if self.parameters.has_bridge(today) =>
@@ -76,7 +76,7 @@ impl Auditor {
     }
 
     /// Checks, after an event is booked, that it left enough for the account's undelivered trades.
-    pub(crate) fn check_deliverable(&self, event: &Event) -> Checked {
+    pub(crate) fn check_deliverable(&self, event: &Event) -> CheckResult {
         let is_bound = matches!(
             event.what,
             EventKind::HoldingMoved {}
@@ -110,7 +110,7 @@ impl Auditor {
             let needed = needed_for_trades(day, posting);
             if needed > left.into() {
                 let what = format!("what account {account} keeps for trades that wait");
-                return Err(Wrong::new(what, format!("{needed} or more"), left));
+                return Err(Violation::new(what, format!("{needed} or more"), left));
             }
         }
         Ok(())
@@ -122,10 +122,10 @@ impl Auditor {
         self.day.as_ref().filter(|day| Some(day.date) == closed_on)
     }
 
-    fn check_usable_on(&self, instrument: Instrument, date: Date) -> Checked {
+    fn check_usable_on(&self, instrument: Instrument, date: Date) -> CheckResult {
         match self.pledges.usable_until.get(&instrument).filter(|until| **until < date) {
             None => Ok(()),
-            Some(until) => Err(Wrong::new(
+            Some(until) => Err(Violation::new(
                 format!("last usable day of {instrument}"),
                 format!("{date} or later"),
                 until,

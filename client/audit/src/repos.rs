@@ -5,7 +5,7 @@ use registry_proto::registry as wire;
 use super::bytes::{DecodeError, Reader, Wire};
 use super::code::{CashPart, CashPot, Date, Instrument, PositionPart, RepoState, Shortage};
 use super::event::{Event, EventKind};
-use super::finding::{Checked, Wrong, same};
+use super::finding::{CheckResult, Violation, same};
 use super::posting::Posting;
 use registry_core::amount::format_fen;
 
@@ -128,7 +128,7 @@ impl Repos {
         principal: &str,
         return_ahead: bool,
         short_of: impl Fn(&[Posting]) -> Option<Shortage>,
-    ) -> Checked {
+    ) -> CheckResult {
         let now = event.ledger_time_ms;
         match &event.what {
             EventKind::RepoProposed { repo, terms, expires_at_ms } => {
@@ -242,10 +242,10 @@ impl Repos {
         repo: u64,
         mark: RepoState,
         parties: (u64, u64),
-    ) -> Checked<&mut RepoBooks> {
+    ) -> CheckResult<&mut RepoBooks> {
         let place = repo.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let books = place.and_then(|place| self.0.get_mut(place));
-        let books = books.ok_or_else(|| Wrong::new("repo", "one that was proposed", repo))?;
+        let books = books.ok_or_else(|| Violation::new("repo", "one that was proposed", repo))?;
         same(format!("state of repo {repo}"), mark, books.mark)?;
         let of = (books.terms.seller, books.terms.buyer);
         same(format!("parties of repo {repo}"), format!("{of:?}"), format!("{parties:?}"))?;
@@ -254,14 +254,14 @@ impl Repos {
 
     /// Compares the page of a node's repos that follows the first `compared` repos. Returns the new
     /// total compared.
-    pub(crate) fn compare(&self, compared: u64, found: &[wire::Repo]) -> Checked<u64> {
+    pub(crate) fn compare(&self, compared: u64, found: &[wire::Repo]) -> CheckResult<u64> {
         let mut id = compared;
         for repo in found {
             id += 1;
             same("next repo on the node", id, repo.repo_id)?;
             let place = usize::try_from(id - 1).unwrap_or(usize::MAX);
             let Some(books) = self.0.get(place) else {
-                return Err(Wrong::new("repos on the node", self.0.len(), id));
+                return Err(Violation::new("repos on the node", self.0.len(), id));
             };
             let (expected, found) = (format!("{:?}", books.listed(id)), format!("{repo:?}"));
             same(format!("repo {id}"), expected, found)?;
@@ -270,7 +270,7 @@ impl Repos {
     }
 
     /// Checks, after the last page, that no repo is missing.
-    pub(crate) fn all(&self, compared: u64) -> Checked {
+    pub(crate) fn all(&self, compared: u64) -> CheckResult {
         same("repos on the node", self.0.len() as u64, compared)
     }
 }
@@ -310,7 +310,7 @@ impl RepoBooks {
     }
 }
 
-fn check_terms(terms: &RepoTerms, now: i64) -> Checked {
+fn check_terms(terms: &RepoTerms, now: i64) -> CheckResult {
     same("whether seller and buyer differ", true, terms.seller != terms.buyer)?;
     let positive = terms.tonnes > 0
         && terms.opening_fen().is_some_and(|fen| fen > 0)
@@ -319,27 +319,29 @@ fn check_terms(terms: &RepoTerms, now: i64) -> Checked {
     same("whether the return is to come", true, now < terms.deadline_ms())
 }
 
-fn by_firm(principal: &str, firms: &[u64]) -> Checked {
+fn by_firm(principal: &str, firms: &[u64]) -> CheckResult {
     let allowed: Vec<String> = firms.iter().map(|firm| format!("firm/{firm}")).collect();
     match allowed.iter().any(|firm| firm == principal) {
         true => Ok(()),
-        false => Err(Wrong::new("actor", allowed.join(" or "), principal)),
+        false => Err(Violation::new("actor", allowed.join(" or "), principal)),
     }
 }
 
-fn same_postings(repo: u64, expected: &[Posting], event: &Event) -> Checked {
+fn same_postings(repo: u64, expected: &[Posting], event: &Event) -> CheckResult {
     let (expected, found) = (format!("{expected:?}"), format!("{:?}", event.postings));
     same(format!("postings of repo {repo}"), expected, found)
 }
 
-fn must_be_covered(repo: u64, short_of: Option<Shortage>) -> Checked {
+fn must_be_covered(repo: u64, short_of: Option<Shortage>) -> CheckResult {
     match short_of {
         None => Ok(()),
-        Some(short) => Err(Wrong::new(format!("leg of repo {repo}"), "one that can move", short)),
+        Some(short) => {
+            Err(Violation::new(format!("leg of repo {repo}"), "one that can move", short))
+        }
     }
 }
 
-fn must_be_short(repo: u64, said: Shortage, is: Option<Shortage>) -> Checked {
+fn must_be_short(repo: u64, said: Shortage, is: Option<Shortage>) -> CheckResult {
     let is = is.map_or("nothing".to_owned(), |short| short.to_string());
     same(format!("what repo {repo} is short of"), is, said.to_string())
 }

@@ -4,8 +4,8 @@ use std::ops::RangeInclusive;
 
 use super::code::{Instrument, TradeWay};
 use super::day::Day;
-use super::finding::{Checked, Wrong};
-use super::parameters::{Parameters, Stretch, WHOLE_BP, within};
+use super::finding::{CheckResult, Violation};
+use super::parameters::{InclusiveSpan, Parameters, WHOLE_BP, within};
 use super::trade::TradeLine;
 
 const DAY_SECONDS: i64 = 86_400;
@@ -15,7 +15,7 @@ struct Limits<'p> {
     of: (Instrument, TradeWay),
     price_fen: RangeInclusive<i64>,
     tonnes: RangeInclusive<i64>,
-    hours: &'p [Stretch],
+    hours: &'p [InclusiveSpan],
 }
 
 /// Checks trades against their day's limits. Auction trades are skipped, because their notice
@@ -23,7 +23,7 @@ struct Limits<'p> {
 ///
 /// Limits are looked up once for all trades that share them, so each trade costs only a few
 /// comparisons.
-pub(crate) fn check(day: &Day, parameters: &Parameters, trades: &[TradeLine]) -> Checked {
+pub(crate) fn check(day: &Day, parameters: &Parameters, trades: &[TradeLine]) -> CheckResult {
     let midnight_ms = day.date.midnight_ms();
     let mut known: Vec<Limits<'_>> = Vec::new();
     for trade in trades.iter().filter(|trade| trade.way != TradeWay::Auction) {
@@ -54,10 +54,10 @@ impl<'p> Limits<'p> {
         Self { of, price_fen, tonnes, hours: parameters.hours(way, instrument, date) }
     }
 
-    fn check(&self, trade: &TradeLine, midnight_ms: i64) -> Checked {
+    fn check(&self, trade: &TradeLine, midnight_ms: i64) -> CheckResult {
         let wrong = |what: &str, expected: String, found: i64| {
             let what = format!("{what} of {} trade {}", trade.way, trade.number);
-            Err(Wrong::new(what, expected, found))
+            Err(Violation::new(what, expected, found))
         };
         if !self.price_fen.contains(&trade.price_fen) {
             let expected = format!("{} to {} fen", self.price_fen.start(), self.price_fen.end());

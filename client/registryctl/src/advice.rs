@@ -8,7 +8,7 @@ use crate::task::Task;
 
 /// The kind of command and the caller's role, which together select the advice.
 #[derive(Clone, Debug)]
-pub(crate) struct Asked {
+pub(crate) struct AdviceContext {
     pub(crate) task: Task,
     /// The caller's role, or empty if it is unknown.
     pub(crate) role: String,
@@ -19,7 +19,7 @@ pub(crate) struct Asked {
 /// A request id that was rejected through the log was never applied and never will be. A request id
 /// that did not reach the log may belong to an earlier attempt that was applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Refused {
+pub(crate) enum RejectionPoint {
     BeforeTheLog,
     ByTheLog,
 }
@@ -29,7 +29,7 @@ pub(crate) enum Refused {
 const DENIED: &str = "{role} may not call {rpc}";
 
 /// Returns one sentence of advice for a failed call.
-pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
+pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
     match error {
         ClientError::Rejected(rejected)
             if rejected.reason == "POSITION_AHEAD" && rejected.field == "after_event" =>
@@ -43,8 +43,8 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
             // Only a rejection that went through the log has a log index. It is stored under the
             // request id.
             let refused = match rejected.metadata.contains_key("log_index") {
-                true => Refused::ByTheLog,
-                false => Refused::BeforeTheLog,
+                true => RejectionPoint::ByTheLog,
+                false => RejectionPoint::BeforeTheLog,
             };
             for_reason(&rejected.reason, refused, asked).to_owned()
         }
@@ -62,7 +62,7 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
                 .to_owned()
         }
         error if error.is_not_known_here() => {
-            for_reason("NOT_KNOWN_HERE", Refused::BeforeTheLog, asked).to_owned()
+            for_reason("NOT_KNOWN_HERE", RejectionPoint::BeforeTheLog, asked).to_owned()
         }
         ClientError::Unavailable { .. } if asked.task.has_several_steps() => {
             "earlier steps may have been applied; run the same command again, and it continues \
@@ -87,7 +87,7 @@ pub(crate) fn for_error(error: &ClientError, asked: &Asked) -> String {
 }
 
 /// Returns advice on how to resolve the unknown outcome of the write with this request id.
-pub(crate) fn unknown(request_id: &str, asked: &Asked) -> String {
+pub(crate) fn unknown(request_id: &str, asked: &AdviceContext) -> String {
     match asked.task {
         Task::Submit => match request_id.split_once(":chunk:") {
             Some((run, _)) => format!(
@@ -114,7 +114,7 @@ pub(crate) fn unknown(request_id: &str, asked: &Asked) -> String {
     }
 }
 
-impl Asked {
+impl AdviceContext {
     /// Returns whether the caller has one of these roles, or an unknown role.
     fn may(&self, roles: &[&str]) -> bool {
         self.role.is_empty() || roles.contains(&self.role.as_str())
@@ -137,7 +137,11 @@ const DAYS: &[&str] = &["registry", "exchange", "auditor"];
 const ASK_REGISTRY: &str = "ask the registry";
 const ASK_REGISTRY_TO_DO_IT: &str = "the registry must do this step first";
 
-pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'static str {
+pub(crate) fn for_reason(
+    reason: &str,
+    refused: RejectionPoint,
+    asked: &AdviceContext,
+) -> &'static str {
     match reason {
         "FIELD_MISSING" | "NOT_A_DECIMAL" | "TOO_MANY_DECIMALS" | "NOT_POSITIVE"
         | "OUT_OF_RANGE" | "TOO_LONG" | "BAD_CHARACTER" | "BAD_DATE" | "CHECK_CHARACTER"
@@ -326,7 +330,7 @@ pub(crate) fn for_reason(reason: &str, refused: Refused, asked: &Asked) -> &'sta
 }
 
 /// Returns advice for rejections about an account's limits, restrictions and closure.
-fn about_accounts(reason: &str, asked: &Asked) -> Option<&'static str> {
+fn about_accounts(reason: &str, asked: &AdviceContext) -> Option<&'static str> {
     let of_account = |advice| asked.either(&["registry", "auditor", "firm"], advice, ASK_REGISTRY);
     Some(match reason {
         // An earlier attempt at this same operation may have used up the limit.
@@ -354,21 +358,21 @@ fn about_accounts(reason: &str, asked: &Asked) -> Option<&'static str> {
     })
 }
 
-fn malformed(task: Task, refused: Refused) -> &'static str {
+fn malformed(task: Task, refused: RejectionPoint) -> &'static str {
     match (task, refused) {
         (Task::Read | Task::Prices | Task::Deliver | Task::Import, _) => "correct the named field",
-        (Task::Submit | Task::Load | Task::SettleDay, Refused::BeforeTheLog) => {
+        (Task::Submit | Task::Load | Task::SettleDay, RejectionPoint::BeforeTheLog) => {
             "correct the file and repeat the command with the same --run"
         }
-        (Task::Submit | Task::Load | Task::SettleDay, Refused::ByTheLog) => {
+        (Task::Submit | Task::Load | Task::SettleDay, RejectionPoint::ByTheLog) => {
             "correct the file and choose another --run: this run will always return the same \
              rejection"
         }
-        (Task::Write | Task::SettleTrade, Refused::BeforeTheLog) => {
+        (Task::Write | Task::SettleTrade, RejectionPoint::BeforeTheLog) => {
             "correct the named field and repeat the command, with the same --request-id if it had \
              one"
         }
-        (Task::Write | Task::SettleTrade, Refused::ByTheLog) => {
+        (Task::Write | Task::SettleTrade, RejectionPoint::ByTheLog) => {
             "correct the named field and send again under a new request id: this id will always \
              return the same rejection"
         }
@@ -389,7 +393,7 @@ macro_rules! look_first {
 
 /// Returns advice for `REQUEST_ID_REUSED`. The caller may have sent the request before, so the
 /// advice must not suggest sending it again before checking whether it was applied.
-fn reused(asked: &Asked) -> &'static str {
+fn reused(asked: &AdviceContext) -> &'static str {
     match asked.task {
         Task::Load => {
             "this --run was used with another file or other flags: continue with those; for a \
@@ -413,7 +417,7 @@ fn reused(asked: &Asked) -> &'static str {
 
 /// Returns advice for a shortage of allowances or cash. A trade that is settled immediately is
 /// never held, so it must be sent again instead of retried.
-fn short(reason: &str, asked: &Asked) -> &'static str {
+fn short(reason: &str, asked: &AdviceContext) -> &'static str {
     let goods = reason == "GOODS_SHORT";
     match (asked.task == Task::SettleTrade, goods, asked.may(REGISTRY)) {
         (true, true, _) => {
@@ -451,7 +455,7 @@ mod tests {
     ];
 
     fn hint(reason: &str, task: Task, role: &str) -> &'static str {
-        for_reason(reason, Refused::ByTheLog, &Asked { task, role: role.to_owned() })
+        for_reason(reason, RejectionPoint::ByTheLog, &AdviceContext { task, role: role.to_owned() })
     }
 
     #[test]
@@ -498,17 +502,17 @@ mod tests {
     /// out. In all other cases the hint must first name a command with which to check.
     #[test]
     fn no_hint_leads_to_booking_twice() {
-        let is_safe = |hint: &str, reason: &str, refused: Refused| {
+        let is_safe = |hint: &str, reason: &str, refused: RejectionPoint| {
             let Some(place) = asks_anew(hint) else { return true };
             let before = hint[..place].to_lowercase();
             let looks_first = before.contains("see ") && before.contains('`');
-            let is_ruled_out = refused == Refused::ByTheLog && reason != "REQUEST_ID_REUSED";
+            let is_ruled_out = refused == RejectionPoint::ByTheLog && reason != "REQUEST_ID_REUSED";
             looks_first || is_ruled_out || is_decided_by_the_log_only(reason)
         };
         for (reason, _) in reasons::all() {
             for (task, role) in TASKS.into_iter().flat_map(|task| ROLES.map(|role| (task, role))) {
-                let asked = Asked { task, role: role.to_owned() };
-                for refused in [Refused::BeforeTheLog, Refused::ByTheLog] {
+                let asked = AdviceContext { task, role: role.to_owned() };
+                for refused in [RejectionPoint::BeforeTheLog, RejectionPoint::ByTheLog] {
                     let hint = for_reason(reason, refused, &asked);
                     let told = format!("{reason} {refused:?} {task:?} {role}: {hint}");
                     assert!(is_safe(hint, reason, refused), "{told}");
@@ -517,7 +521,7 @@ mod tests {
             // The reference page cannot know where a request was rejected.
             let remedy = reasons::remedy(reason).unwrap_or_default();
             assert!(
-                is_safe(remedy, reason, Refused::BeforeTheLog),
+                is_safe(remedy, reason, RejectionPoint::BeforeTheLog),
                 "errors.md, {reason}: {remedy}"
             );
         }
@@ -531,7 +535,7 @@ mod tests {
     #[test]
     fn an_unknown_outcome_keeps_its_id() {
         for (task, role) in TASKS.into_iter().flat_map(|task| ROLES.map(|role| (task, role))) {
-            let asked = Asked { task, role: role.to_owned() };
+            let asked = AdviceContext { task, role: role.to_owned() };
             for id in ["", "a1", "a1:chunk:2021-12-16:7"] {
                 let error = ClientError::Unknown {
                     call: "deposit",
@@ -551,7 +555,7 @@ mod tests {
             request_id: "a1:chunk:2021-12-16:7".to_owned(),
             cause: "x".to_owned(),
         };
-        let asked = Asked { task: Task::Submit, role: String::new() };
+        let asked = AdviceContext { task: Task::Submit, role: String::new() };
         assert!(for_error(&error, &asked).contains("--run a1,"));
     }
 }

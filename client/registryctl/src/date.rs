@@ -20,7 +20,7 @@ pub(crate) struct Day(String);
 
 /// The settlement day for a query: the latest day or a given date.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum AskedDay {
+pub(crate) enum DaySelector {
     Latest,
     Named(Day),
 }
@@ -36,7 +36,7 @@ impl FromStr for Day {
     }
 }
 
-impl FromStr for AskedDay {
+impl FromStr for DaySelector {
     type Err = Malformed;
 
     fn from_str(text: &str) -> Result<Self, Malformed> {
@@ -147,7 +147,7 @@ impl From<&Day> for String {
     }
 }
 
-impl AskedDay {
+impl DaySelector {
     /// Returns the date, querying the registry for the latest day if none was given.
     pub(crate) async fn date(&self, global: &Global) -> Result<String> {
         self.latest_that(global, |_| true).await
@@ -296,8 +296,8 @@ mod tests {
 
     #[test]
     fn only_what_is_read_has_a_latest_day() {
-        assert_eq!("latest".parse(), Ok(AskedDay::Latest));
-        assert_eq!("2021/7/21".parse(), Ok(AskedDay::Named(Day("2021-07-21".to_owned()))));
+        assert_eq!("latest".parse(), Ok(DaySelector::Latest));
+        assert_eq!("2021/7/21".parse(), Ok(DaySelector::Named(Day("2021-07-21".to_owned()))));
         assert!("latest".parse::<Day>().is_err());
     }
 }

@@ -14,7 +14,7 @@ use registry_tables::Fault;
 use serde_json::{Value, json};
 use tonic::Code;
 
-use crate::advice::{self, Asked};
+use crate::advice::{self, AdviceContext};
 use crate::language::say;
 use crate::output::{self, Format};
 use crate::write_outcome::{Interrupted, RequestOutcome};
@@ -105,7 +105,7 @@ const BROKEN_HINT: &str = "stop all settlement; preserve the disks of all nodes 
      another node: --endpoints";
 
 /// Prints an error to standard error and returns its exit code.
-pub(crate) fn report(error: &anyhow::Error, format: Format, asked: &Asked) -> ExitCode {
+pub(crate) fn report(error: &anyhow::Error, format: Format, asked: &AdviceContext) -> ExitCode {
     output::tell(&match format {
         Format::Json => format!("{:#}", as_json(error, asked)),
         Format::Table | Format::Csv => for_people(error, asked),
@@ -141,7 +141,7 @@ fn with_reason(error: &anyhow::Error) -> String {
 
 /// Formats the error as text, followed by one line each for its location, outcome, advice and
 /// metadata.
-fn for_people(error: &anyhow::Error, asked: &Asked) -> String {
+fn for_people(error: &anyhow::Error, asked: &AdviceContext) -> String {
     let message = output::lines(&with_reason(error));
     let mut lines = vec![format!("{} {message}", output::trouble(&say("error:")))];
     if let Some(place) = error.downcast_ref::<Place>() {
@@ -167,7 +167,7 @@ fn for_people(error: &anyhow::Error, asked: &Asked) -> String {
 }
 
 /// Formats the error as one JSON object.
-pub(crate) fn as_json(error: &anyhow::Error, asked: &Asked) -> Value {
+pub(crate) fn as_json(error: &anyhow::Error, asked: &AdviceContext) -> Value {
     let mut object = json!({
         "reason": reason(error),
         "field": "",
@@ -308,7 +308,7 @@ fn uncommon(error: &anyhow::Error) -> &'static str {
     }
 }
 
-fn hint(error: &anyhow::Error, asked: &Asked) -> String {
+fn hint(error: &anyhow::Error, asked: &AdviceContext) -> String {
     if let Some(advice) = error.downcast_ref::<Advice>() {
         return advice.0.clone();
     }

@@ -72,7 +72,7 @@ fn what_no_node_knows_now_is_unavailable_and_not_refused() {
     let cause = "127.0.0.1:7123: NOT_KNOWN_HERE: this node has not heard of it".to_owned();
     let error = ClientError::Unavailable { call: "verify_pledge", write: false, cause };
     let error = anyhow::Error::from(error);
-    let told = as_json(&error, &Asked { task: Task::Read, role: "bank".to_owned() });
+    let told = as_json(&error, &AdviceContext { task: Task::Read, role: "bank".to_owned() });
     assert_eq!((&told["reason"], &told["code"]), (&json!("NOT_KNOWN_HERE"), &json!("UNAVAILABLE")));
     assert_eq!((code(&error), &told["exit_code"]), (UNAVAILABLE, &json!(4)));
     assert!(told["hint"].as_str().is_some_and(|hint| hint.contains("--stale-ok")), "{told}");
@@ -97,7 +97,7 @@ fn people_are_told_the_reason_code_once() {
 
 #[test]
 fn errors_for_programs_are_one_object() {
-    let asked = Asked { task: Task::Write, role: String::new() };
+    let asked = AdviceContext { task: Task::Write, role: String::new() };
     let told = as_json(&rejected().into(), &asked);
     assert_eq!(told["reason"], "PRICE_LIMIT");
     assert_eq!((&told["code"], &told["exit_code"]), (&json!("FAILED_PRECONDITION"), &json!(3)));
@@ -145,7 +145,7 @@ fn programs_are_told_the_cell_that_is_at_fault() {
         ]
     };
     let fault = registry_tables::read(file.as_bytes(), columns, |_| Ok(())).expect_err("a fault");
-    let asked = Asked { task: Task::Load, role: String::new() };
+    let asked = AdviceContext { task: Task::Load, role: String::new() };
     let remedy = fault.remedy();
     let told = as_json(&fault.into(), &asked);
     let cell = json!({

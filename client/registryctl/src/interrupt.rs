@@ -11,7 +11,7 @@ use registry_client::WriteTracker;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{self, SignalKind};
 
-use crate::advice::Asked;
+use crate::advice::AdviceContext;
 use crate::args::Global;
 use crate::output::{self, Format};
 use crate::{exit, write_outcome};
@@ -119,7 +119,7 @@ impl Drop for SignalReporter {
 pub(crate) fn report_signals(
     runtime: &Runtime,
     global: &Global,
-    asked: &Asked,
+    asked: &AdviceContext,
     writes: &WriteTracker,
 ) -> io::Result<SignalReporter> {
     let _context = runtime.enter();
@@ -141,7 +141,7 @@ pub(crate) fn report_signals(
     Ok(reporter)
 }
 
-fn report_within_timeout(error: anyhow::Error, format: Format, asked: Asked) {
+fn report_within_timeout(error: anyhow::Error, format: Format, asked: AdviceContext) {
     let (done, finished) = mpsc::channel();
     std::thread::spawn(move || {
         if io::stderr().is_terminal() {

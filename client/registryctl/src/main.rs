@@ -34,7 +34,7 @@ use std::process::ExitCode;
 
 use registry_client::WriteTracker;
 
-use crate::advice::Asked;
+use crate::advice::AdviceContext;
 use crate::args::Cli;
 use crate::language::Language;
 use crate::task::Task;
@@ -58,12 +58,12 @@ fn main() -> ExitCode {
     cli.global.stale_ok &= task.is_read();
     // `settle-day` uses two identities of its own, so the caller's role is irrelevant.
     let role = if task == Task::SettleDay { None } else { task::role(&cli.global) };
-    let asked = Asked { task, role: role.unwrap_or_default() };
+    let asked = AdviceContext { task, role: role.unwrap_or_default() };
     let writes = WriteTracker::default();
     match run(&cli, &asked, &writes) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            let error = cli.global.told_who_meant_the_cluster(error);
+            let error = cli.global.explain_cluster_mismatch(error);
             let request_id = cli.global.request_id.as_deref();
             let error = write_outcome::annotate(error, task, request_id, &writes.summary());
             exit::report(&error, cli.global.output, &asked)
@@ -71,7 +71,7 @@ fn main() -> ExitCode {
     }
 }
 
-fn run(cli: &Cli, asked: &Asked, writes: &WriteTracker) -> anyhow::Result<()> {
+fn run(cli: &Cli, asked: &AdviceContext, writes: &WriteTracker) -> anyhow::Result<()> {
     asked.task.check(&cli.global)?;
     output::check(cli)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;

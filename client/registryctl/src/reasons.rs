@@ -72,7 +72,7 @@ pub(crate) fn all() -> impl Iterator<Item = (&'static str, &'static Explained)> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::advice::{self, Asked, Refused};
+    use crate::advice::{self, AdviceContext, RejectionPoint};
     use crate::exit;
     use crate::task::Task;
 
@@ -81,18 +81,21 @@ mod tests {
         let table_rows = PAGE.lines().filter(|line| line.starts_with("| `")).count();
         assert!(table_rows > 100, "{table_rows} rows");
         assert_eq!(given_by_nodes(PAGE).count(), table_rows);
-        let asked = Asked { task: Task::Write, role: "registry".to_owned() };
+        let asked = AdviceContext { task: Task::Write, role: "registry".to_owned() };
         for (reason, Explained { remedy, .. }) in given_by_nodes(PAGE) {
             assert!(remedy.ends_with('.') || remedy.ends_with('`'), "{reason}: {remedy}");
-            let advice = advice::for_reason(reason, Refused::ByTheLog, &asked);
+            let advice = advice::for_reason(reason, RejectionPoint::ByTheLog, &asked);
             assert!(!advice.is_empty() && !advice.contains("registryctl explain"), "{reason}");
         }
     }
 
     #[test]
     fn what_the_page_says_is_said() {
-        assert_eq!(remedy("TOO_MANY_PROPOSALS"), Some("Approve, decline or withdraw some first."));
-        assert_eq!(remedy("NO_IDENTITY"), Some("Use one as `registryctl runbook access` says."));
+        let plain = "Approve, decline or withdraw some open proposals first.";
+        assert_eq!(remedy("TOO_MANY_PROPOSALS"), Some(plain));
+        let linked =
+            "Use a valid TLS certificate. For its requirements, see `registryctl runbook access`.";
+        assert_eq!(remedy("NO_IDENTITY"), Some(linked));
         assert_eq!(remedy("NO_SUCH_REASON"), None);
     }
 

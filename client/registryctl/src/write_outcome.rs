@@ -6,7 +6,7 @@ use std::fmt;
 use anyhow::Error;
 use registry_client::WriteSummary;
 
-use crate::advice::{self, Asked};
+use crate::advice::{self, AdviceContext};
 use crate::exit::{Advice, Alarm, Usage};
 use crate::interrupt::{self, Signal};
 use crate::task::Task;
@@ -39,7 +39,7 @@ impl fmt::Display for RequestOutcome {
 /// The error that reports an interruption. `given_id` is the value of `--request-id`.
 pub(crate) fn interrupted(
     signal: Signal,
-    asked: &Asked,
+    asked: &AdviceContext,
     given_id: Option<&str>,
     writes: &WriteSummary,
 ) -> Error {
@@ -122,8 +122,8 @@ mod tests {
     use super::*;
     use crate::exit;
 
-    fn asked(task: Task) -> Asked {
-        Asked { task, role: String::new() }
+    fn asked(task: Task) -> AdviceContext {
+        AdviceContext { task, role: String::new() }
     }
 
     fn writes(unresolved: &[&str], last_applied: Option<&str>) -> WriteSummary {

@@ -15,7 +15,7 @@ use crate::error::{ClientError, Failure, Reach, classify};
 
 /// Timeout for starting a backup. It is long because the node first hashes all files.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(3_600);
-const WAIT: Duration = Duration::from_millis(250);
+const RETRY_DELAY: Duration = Duration::from_millis(250);
 
 /// Client for backups. Requires an operator's identity.
 #[derive(Clone, Debug)]
@@ -36,8 +36,8 @@ impl BackupClient {
         &self.connector
     }
 
-    pub(super) fn patience(&self) -> Patience<'_> {
-        Patience { connector: &self.connector, deadline: self.deadline() }
+    pub(super) fn patience(&self) -> RetryDeadline<'_> {
+        RetryDeadline { connector: &self.connector, deadline: self.deadline() }
     }
 
     fn deadline(&self) -> Instant {
@@ -101,12 +101,12 @@ impl BackupClient {
 }
 
 /// The deadline for retrying calls to an unresponsive node.
-pub(super) struct Patience<'a> {
+pub(super) struct RetryDeadline<'a> {
     connector: &'a Connector,
     deadline: Instant,
 }
 
-impl Patience<'_> {
+impl RetryDeadline<'_> {
     /// Restarts the deadline after data has arrived.
     pub(super) fn progressed(&mut self) {
         self.deadline = Instant::now() + self.connector.call_timeout();
@@ -134,12 +134,12 @@ impl Patience<'_> {
                 retry.cause
             )));
         }
-        if Instant::now() + WAIT >= self.deadline {
+        if Instant::now() + RETRY_DELAY >= self.deadline {
             let cause = format!("{endpoint}: {}", retry.cause);
             return Err(ClientError::Unavailable { call, write: false, cause });
         }
         tracing::debug!(call, endpoint, cause = retry.cause, "attempt failed");
-        tokio::time::sleep(WAIT).await;
+        tokio::time::sleep(RETRY_DELAY).await;
         Ok(())
     }
 

@@ -14,7 +14,7 @@ use registry_core::backup::{
     parent, private_file, signer_of, sync_folder, verify_file,
 };
 
-use super::calls::{BackupClient, Patience};
+use super::calls::{BackupClient, RetryDeadline};
 use super::throttle::Throttle;
 use registry_core::ids::is_valid_request_id;
 use registry_core::signed::PeerAuthority;
@@ -255,7 +255,7 @@ struct Download<'a, P> {
     client: &'a BackupClient,
     endpoint: &'a str,
     throttle: Throttle,
-    patience: Patience<'a>,
+    patience: RetryDeadline<'a>,
     done: u64,
     total: u64,
     on_progress: P,

@@ -7,7 +7,7 @@ const WITHOUT_WORDS: &str = "(empty)";
 /// Replaces invisible characters and truncates to `LINE_BYTES`. A text that is already valid is
 /// returned unchanged.
 pub(super) fn line(text: &str) -> String {
-    let seen: String = text.chars().map(|c| if is_unseen(c) { ' ' } else { c }).collect();
+    let seen: String = text.chars().map(|c| if is_invisible(c) { ' ' } else { c }).collect();
     if seen.trim().is_empty() {
         return WITHOUT_WORDS.to_owned();
     }
@@ -19,7 +19,7 @@ pub(super) fn line(text: &str) -> String {
 }
 
 /// Returns whether a node would reject the character with `BAD_CHARACTER`.
-fn is_unseen(c: char) -> bool {
+fn is_invisible(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{ad}' | '\u{61c}' | '\u{180e}' | '\u{feff}')
         || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}')

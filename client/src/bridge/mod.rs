@@ -20,7 +20,7 @@ use registry_proto::registry::{
 
 use self::line::line;
 pub use self::notice::Notice;
-use self::other::NoAnswer;
+use self::other::CallFailure;
 pub use self::other::{OtherRegistry, OtherTls};
 use crate::error::ClientError;
 use crate::market::BridgeClient;
@@ -31,10 +31,10 @@ const IN_FLIGHT: usize = 16;
 const PAGE_SIZE: u32 = 1_000;
 /// Number of rounds before a rejected item or instruction is retried. Each rejection costs a log
 /// entry.
-const RESTING_ROUNDS: u64 = 12;
+const RETRY_AFTER_ROUNDS: u64 = 12;
 /// Maximum number of notices remembered for deduplication. Beyond it, a notice may be reported
 /// twice.
-const REMEMBERED: usize = 100_000;
+const REPORTED_NOTICES_LIMIT: usize = 100_000;
 
 /// Counters of a bridge's work. Work that is repeated, or that another bridge also did, counts each
 /// time.
@@ -90,7 +90,7 @@ enum Side {
 
 /// Why an item or an instruction was not completed.
 #[derive(Debug)]
-enum Setback {
+enum StepFailure {
     Refused(Notice),
     Unanswered(Side, String),
     /// Access was denied, so later rounds would fail too.
@@ -98,8 +98,8 @@ enum Setback {
 }
 
 /// Result of processing one item or instruction. Success may come with a notice to report.
-type Step = Result<Option<Notice>, Setback>;
-type Tell<'t> = &'t mut (dyn FnMut(&Notice) + Send);
+type Step = Result<Option<Notice>, StepFailure>;
+type NoticeCallback<'t> = &'t mut (dyn FnMut(&Notice) + Send);
 
 impl Bridge {
     /// Creates a bridge. `registry` must use a TLS certificate with the identity `bridge/<name>`.
@@ -146,7 +146,7 @@ impl Bridge {
         Ok(())
     }
 
-    async fn bring_items(&mut self, tell: Tell<'_>) -> Result<(), ClientError> {
+    async fn bring_items(&mut self, tell: NoticeCallback<'_>) -> Result<(), ClientError> {
         let Self { ends, memory } = self;
         let (ends, mut after) = (&*ends, 0);
         loop {
@@ -169,7 +169,7 @@ impl Bridge {
         }
     }
 
-    async fn carry_instructions(&mut self, tell: Tell<'_>) -> Result<(), ClientError> {
+    async fn carry_instructions(&mut self, tell: NoticeCallback<'_>) -> Result<(), ClientError> {
         let Self { ends, memory } = self;
         let (ends, mut after_id) = (&*ends, 0);
         loop {
@@ -206,7 +206,8 @@ impl Bridge {
 impl Ends {
     async fn bring(&self, item: OffsetItem) -> Step {
         let (reference, shown) = (item.reference.clone(), line(&item.reference));
-        let refused = |why| Setback::Refused(Notice::ItemWaits { reference: shown.clone(), why });
+        let refused =
+            |why| StepFailure::Refused(Notice::ItemWaits { reference: shown.clone(), why });
         let request = ReceiveOffsetRequest { request_id: String::new(), item: Some(item) };
         let offset = match self.registry.receive_offset(request).await {
             Ok(reply) => reply.offset.unwrap_or_default(),
@@ -229,7 +230,7 @@ impl Ends {
         let (instruction_id, reference) = (open.instruction_id, &open.reference);
         let refused = |why| {
             let reference = reference.clone();
-            Setback::Refused(Notice::InstructionWaits { instruction_id, reference, why })
+            StepFailure::Refused(Notice::InstructionWaits { instruction_id, reference, why })
         };
         let reply = match self.other.instruct(open).await {
             Ok(reply) => reply,
@@ -258,17 +259,17 @@ impl Ends {
     }
 }
 
-fn here(error: ClientError) -> Setback {
+fn here(error: ClientError) -> StepFailure {
     match error {
-        ClientError::Denied { .. } => Setback::Denied(error),
+        ClientError::Denied { .. } => StepFailure::Denied(error),
         // Use only the cause: the full message would tell the reader to retry with the request id.
-        ClientError::Unknown { cause, .. } => Setback::Unanswered(Side::Here, cause),
-        _ => Setback::Unanswered(Side::Here, error.to_string()),
+        ClientError::Unknown { cause, .. } => StepFailure::Unanswered(Side::Here, cause),
+        _ => StepFailure::Unanswered(Side::Here, error.to_string()),
     }
 }
 
-fn there(failed: &NoAnswer) -> Setback {
-    Setback::Unanswered(Side::There, failed.cause.clone())
+fn there(failed: &CallFailure) -> StepFailure {
+    StepFailure::Unanswered(Side::There, failed.cause.clone())
 }
 
 impl Memory {
@@ -281,31 +282,40 @@ impl Memory {
         self.resting.contains_key(subject)
     }
 
-    fn note(&mut self, subject: Subject, step: Step, tell: Tell<'_>) -> Result<(), ClientError> {
+    fn note(
+        &mut self,
+        subject: Subject,
+        step: Step,
+        tell: NoticeCallback<'_>,
+    ) -> Result<(), ClientError> {
         match (&step, subject) {
             (Ok(_), Subject::Item(_)) => self.report.recorded += 1,
             (Ok(_), Subject::Instruction(_)) => self.report.answered += 1,
-            (Err(Setback::Refused(_)), subject) => {
-                self.resting.insert(subject, self.round + RESTING_ROUNDS);
+            (Err(StepFailure::Refused(_)), subject) => {
+                self.resting.insert(subject, self.round + RETRY_AFTER_ROUNDS);
             }
             (Err(_), _) => {}
         }
         match step {
-            Ok(Some(notice)) => self.tell_once(notice, tell),
+            Ok(Some(notice)) => self.report_once(notice, tell),
             Ok(None) => {}
             Err(setback) => return self.failed(setback, tell),
         }
         Ok(())
     }
 
-    fn failed(&mut self, setback: Setback, tell: Tell<'_>) -> Result<(), ClientError> {
+    fn failed(
+        &mut self,
+        setback: StepFailure,
+        tell: NoticeCallback<'_>,
+    ) -> Result<(), ClientError> {
         match setback {
-            Setback::Denied(error) => return Err(error),
-            Setback::Refused(notice) => {
+            StepFailure::Denied(error) => return Err(error),
+            StepFailure::Refused(notice) => {
                 self.report.refused += 1;
-                self.tell_once(notice, tell);
+                self.report_once(notice, tell);
             }
-            Setback::Unanswered(side, cause) => {
+            StepFailure::Unanswered(side, cause) => {
                 self.report.unanswered += 1;
                 if self.failing.insert(side, self.round).is_none() {
                     tell(&match side {
@@ -318,11 +328,11 @@ impl Memory {
         Ok(())
     }
 
-    fn tell_once(&mut self, notice: Notice, tell: Tell<'_>) {
+    fn report_once(&mut self, notice: Notice, tell: NoticeCallback<'_>) {
         if self.told.contains(&notice) {
             return;
         }
-        if self.told.len() >= REMEMBERED {
+        if self.told.len() >= REPORTED_NOTICES_LIMIT {
             self.told.clear();
         }
         tell(&notice);
@@ -331,7 +341,7 @@ impl Memory {
 
     /// Reports recovery after a round without failures. Every round calls both registries, so both
     /// have responded.
-    fn end_round(&mut self, tell: Tell<'_>) {
+    fn end_round(&mut self, tell: NoticeCallback<'_>) {
         if !self.failing.is_empty() && self.failing.values().all(|round| *round < self.round) {
             self.failing.clear();
             tell(&Notice::Mended);
@@ -362,18 +372,25 @@ mod tests {
     fn what_is_refused_is_told_once_and_rests_between_two_attempts() {
         let waits = Notice::ItemWaits { reference: "F-1".to_owned(), why: "off".to_owned() };
         let (mut memory, mut told) = (Memory::default(), Vec::new());
-        for _ in 0..=2 * RESTING_ROUNDS {
-            let refused = (Subject::Item("F-1".to_owned()), Err(Setback::Refused(waits.clone())));
+        for _ in 0..=2 * RETRY_AFTER_ROUNDS {
+            let refused =
+                (Subject::Item("F-1".to_owned()), Err(StepFailure::Refused(waits.clone())));
             told.extend(round(&mut memory, vec![refused, (Subject::Instruction(1), Ok(None))]));
         }
         assert_eq!(told, [waits]);
-        assert_eq!((memory.report.refused, memory.report.answered), (3, 2 * RESTING_ROUNDS + 1));
+        assert_eq!(
+            (memory.report.refused, memory.report.answered),
+            (3, 2 * RETRY_AFTER_ROUNDS + 1)
+        );
     }
 
     #[test]
     fn an_outage_is_told_when_it_begins_and_when_it_ends() {
         let lost = |cause: &str| {
-            vec![(Subject::Instruction(1), Err(Setback::Unanswered(Side::There, cause.to_owned())))]
+            vec![(
+                Subject::Instruction(1),
+                Err(StepFailure::Unanswered(Side::There, cause.to_owned())),
+            )]
         };
         let fails = [Notice::OtherFails { cause: "reset".to_owned() }];
         let mut memory = Memory::default();

@@ -39,7 +39,7 @@ pub struct OtherRegistry {
 
 /// A failed call. Its outcome is unknown: it may have been executed, or may still be.
 #[derive(Debug)]
-pub(super) struct NoAnswer {
+pub(super) struct CallFailure {
     /// Whether the failure is specific to this item or instruction, so that waiting will not fix
     /// it.
     pub(super) is_refusal: bool,
@@ -84,12 +84,12 @@ impl OtherRegistry {
         Ok(Self { client: ReductionRegistryClient::new(endpoint.connect_lazy()), timeout })
     }
 
-    pub(super) async fn list_frozen(&self, after: u64) -> Result<ListFrozenReply, NoAnswer> {
+    pub(super) async fn list_frozen(&self, after: u64) -> Result<ListFrozenReply, CallFailure> {
         let request = ListFrozenRequest { after_sequence: after };
         self.in_time(self.client.clone().list_frozen(request)).await
     }
 
-    pub(super) async fn acknowledge(&self, reference: String) -> Result<(), NoAnswer> {
+    pub(super) async fn acknowledge(&self, reference: String) -> Result<(), CallFailure> {
         let request = AcknowledgeRequest { reference };
         self.in_time(self.client.clone().acknowledge(request)).await.map(|_| ())
     }
@@ -97,7 +97,7 @@ impl OtherRegistry {
     pub(super) async fn instruct(
         &self,
         open: &OffsetInstruction,
-    ) -> Result<InstructReply, NoAnswer> {
+    ) -> Result<InstructReply, CallFailure> {
         let request = InstructRequest {
             reference: open.reference.clone(),
             part: open.part,
@@ -110,12 +110,12 @@ impl OtherRegistry {
     async fn in_time<R>(
         &self,
         call: impl Future<Output = Result<Response<R>, Status>>,
-    ) -> Result<R, NoAnswer> {
+    ) -> Result<R, CallFailure> {
         match tokio::time::timeout(self.timeout, call).await {
             Ok(answered) => answered.map(Response::into_inner).map_err(|status| no_answer(&status)),
             Err(_) => {
                 let cause = format!("no response within {} ms", self.timeout.as_millis());
-                Err(NoAnswer { is_refusal: false, cause })
+                Err(CallFailure { is_refusal: false, cause })
             }
         }
     }
@@ -127,7 +127,7 @@ fn is_loopback(address: &str) -> bool {
     address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback())
 }
 
-fn no_answer(status: &Status) -> NoAnswer {
+fn no_answer(status: &Status) -> CallFailure {
     // A transport failure has a source error, and its status code was not chosen by the server.
     let is_refusal = status.source().is_none()
         && matches!(
@@ -139,7 +139,7 @@ fn no_answer(status: &Status) -> NoAnswer {
                 | Code::OutOfRange
         );
     let said = format!("{:?}: {}", status.code(), line(status.message()));
-    NoAnswer { is_refusal, cause: with_causes(said, status) }
+    CallFailure { is_refusal, cause: with_causes(said, status) }
 }
 
 fn with_causes(mut text: String, error: &dyn StdError) -> String {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use registry_proto::registry::{NodeRecord, VoterSet};
 
-use super::{CAUGHT_UP_ENTRIES, Check, Seen, check, names, takes_part};
+use super::{CAUGHT_UP_ENTRIES, Check, ClusterView, check, names, takes_part};
 use crate::operator::NodeStatus;
 
 /// The part of one voter set that would remain. Every commit needs a majority of each set.
@@ -46,7 +46,7 @@ impl Stopping {
 /// been requested with the digest at `at_log_index`.
 #[must_use]
 pub fn check_stop(nodes: &[NodeStatus], at_log_index: u64, stopped: &BTreeSet<u64>) -> Stopping {
-    let seen = match Seen::of(nodes) {
+    let seen = match ClusterView::of(nodes) {
         Ok(seen) => seen,
         Err(failed) => return Stopping { checks: vec![failed], left: Vec::new(), leader_id: 0 },
     };
@@ -71,7 +71,7 @@ fn enough(left: &[VotersLeft]) -> Check {
     check("voters left", passed, each.collect::<Vec<String>>().join("; "))
 }
 
-impl Seen<'_> {
+impl ClusterView<'_> {
     /// Checks that no membership change is in progress. Both joining and leaving voters may be
     /// needed until it completes.
     fn voters_stay(&self) -> Check {

@@ -14,7 +14,7 @@ pub(super) const AMOUNT_YUAN: &str = "0.01";
 /// Number of writes that are retried concurrently.
 const CALLERS: usize = 32;
 /// Call timeout for each retried write.
-const PATIENCE: Duration = Duration::from_secs(30);
+const RECHECK_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The samples that a probe recorded.
 #[derive(Clone, Debug)]
@@ -125,7 +125,7 @@ impl ProbeLog {
     /// # Errors
     /// Returns the first error, other than a rejection, that prevents a write from being checked.
     pub async fn presence(&self, registry: &RegistryClient) -> Result<Presence, ClientError> {
-        let registry = &registry.with_timeout(PATIENCE);
+        let registry = &registry.with_timeout(RECHECK_TIMEOUT);
         let acknowledged = self.writes.iter().enumerate().filter_map(|(number, sample)| {
             sample.outcome.as_ref().ok().map(|position| (number, *position))
         });

@@ -14,17 +14,17 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 /// How long the CPU thread sleeps between samples.
-const NAP: Duration = Duration::from_millis(20);
+const CPU_SAMPLE_INTERVAL: Duration = Duration::from_millis(20);
 /// How long the CPU thread spins. A thread that only woke up would be scheduled ahead of busier
 /// threads.
 const WORK: Duration = Duration::from_micros(500);
 /// How long the disk thread sleeps between samples.
-const PAUSE: Duration = Duration::from_millis(50);
+const DISK_SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
 /// Sync time beyond which the disk counts as stalled. A disk suitable for a log needs a fraction of
 /// this.
 const SYNCED_WITHIN: Duration = Duration::from_millis(50);
 /// Minimum wait that counts as a stall. Shorter waits are normal scheduling.
-const NOTABLE: Duration = Duration::from_millis(5);
+const MIN_STALL_DURATION: Duration = Duration::from_millis(5);
 
 /// Counts this process's monitors, to give their files unique names.
 static STARTED: AtomicU64 = AtomicU64::new(0);
@@ -32,7 +32,7 @@ static STARTED: AtomicU64 = AtomicU64::new(0);
 /// Monitors the machine for stalls until it is dropped.
 #[derive(Debug)]
 pub struct StallMonitor {
-    seen: Arc<Seen>,
+    seen: Arc<StallRecorder>,
     /// The threads exit when these senders are dropped.
     _running: [Sender<()>; 2],
 }
@@ -52,7 +52,7 @@ impl StallMonitor {
         let file = File::create_new(&path)?;
         // The unlinked file exists for as long as it is open.
         fs::remove_file(&path)?;
-        let seen = Arc::new(Seen::default());
+        let seen = Arc::new(StallRecorder::default());
         let (processors, disk) = (Arc::clone(&seen), Arc::clone(&seen));
         Ok(Self {
             _running: [
@@ -100,13 +100,13 @@ impl Stalls {
 
 /// The resource that a monitor thread waits for.
 #[derive(Clone, Copy)]
-enum Of {
+enum Resource {
     Processors,
     Disk,
 }
 
 #[derive(Debug, Default)]
-struct Seen(Mutex<Waits>);
+struct StallRecorder(Mutex<Waits>);
 
 #[derive(Debug, Default)]
 struct Waits {
@@ -122,12 +122,13 @@ fn waited_for_processors() -> Option<Duration> {
     told.split_whitespace().nth(1)?.parse().ok().map(Duration::from_nanos)
 }
 
-impl Seen {
+impl StallRecorder {
     fn wait_for_processors(&self, running: &Receiver<()>) {
         let Some(mut before) = waited_for_processors() else { return };
         loop {
-            self.waits().due[Of::Processors as usize] = Some(Instant::now() + NAP + WORK);
-            if running.recv_timeout(NAP) != Err(RecvTimeoutError::Timeout) {
+            self.waits().due[Resource::Processors as usize] =
+                Some(Instant::now() + CPU_SAMPLE_INTERVAL + WORK);
+            if running.recv_timeout(CPU_SAMPLE_INTERVAL) != Err(RecvTimeoutError::Timeout) {
                 return;
             }
             let began = Instant::now();
@@ -143,14 +144,14 @@ impl Seen {
 
     fn wait_for_disk(&self, running: &Receiver<()>, mut file: &File) {
         let mut write = || file.write_all(&[0; 64]).and_then(|()| file.sync_data());
-        while running.recv_timeout(PAUSE) == Err(RecvTimeoutError::Timeout) {
+        while running.recv_timeout(DISK_SAMPLE_INTERVAL) == Err(RecvTimeoutError::Timeout) {
             // A write error, such as a full disk, is not a stall.
-            let _ = self.waited(Of::Disk, SYNCED_WITHIN, &mut write);
+            let _ = self.waited(Resource::Disk, SYNCED_WITHIN, &mut write);
         }
     }
 
     /// Runs `ask`, and records any time beyond `at_most` as a stall.
-    fn waited<T>(&self, of: Of, at_most: Duration, ask: impl FnOnce() -> T) -> T {
+    fn waited<T>(&self, of: Resource, at_most: Duration, ask: impl FnOnce() -> T) -> T {
         let due = Instant::now() + at_most;
         self.waits().due[of as usize] = Some(due);
         let answer = ask();
@@ -172,7 +173,7 @@ impl Seen {
 }
 
 fn stall(due: Instant, done: Instant) -> Option<(Instant, Instant)> {
-    (done.saturating_duration_since(due) >= NOTABLE).then_some((due, done))
+    (done.saturating_duration_since(due) >= MIN_STALL_DURATION).then_some((due, done))
 }
 
 #[cfg(test)]
@@ -193,20 +194,20 @@ mod tests {
 
     #[test]
     fn who_waits_for_long_has_met_a_stall_also_while_it_lasts() {
-        let seen = Seen::default();
+        let seen = StallRecorder::default();
         let start = Instant::now();
         let at_most = Duration::from_secs(3_600);
-        assert_eq!(seen.waited(Of::Disk, at_most, || 7), 7);
+        assert_eq!(seen.waited(Resource::Disk, at_most, || 7), 7);
         assert_eq!(seen.stalls(start + at_most), Stalls::default(), "in time");
 
-        let during = seen.waited(Of::Disk, Duration::ZERO, || {
-            thread::sleep(2 * NOTABLE);
+        let during = seen.waited(Resource::Disk, Duration::ZERO, || {
+            thread::sleep(2 * MIN_STALL_DURATION);
             // The other thread is not stalled meanwhile.
-            seen.waited(Of::Processors, at_most, || ());
+            seen.waited(Resource::Processors, at_most, || ());
             seen.stalls(Instant::now())
         });
         let end = Instant::now();
-        assert!(during.within(start, end) >= 2 * NOTABLE, "{during:?}");
+        assert!(during.within(start, end) >= 2 * MIN_STALL_DURATION, "{during:?}");
         let stalls = seen.stalls(end + at_most);
         assert!(stalls.within(start, end) >= during.within(start, end), "{stalls:?}");
         assert_eq!(stalls.within(end, end + at_most), Duration::ZERO, "it is over");

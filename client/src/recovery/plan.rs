@@ -273,13 +273,13 @@ impl Survey {
         };
         let is_recorded = replies().any(recorded);
         if !is_recorded {
-            self.check_going_on(&plan)?;
+            self.check_can_continue(&plan)?;
         }
         let waits = plan.survivors.iter().any(|of| self.waits(of, &plan));
         Ok((waits || !is_recorded).then_some(plan))
     }
 
-    fn check_going_on(&self, plan: &RecoveryPlan) -> Result<(), PlanError> {
+    fn check_can_continue(&self, plan: &RecoveryPlan) -> Result<(), PlanError> {
         let takes_part = |of: &&Survivor| self.has_begun(of.node_id, plan) || self.waits(of, plan);
         let there: Vec<&Survivor> = plan.survivors.iter().filter(takes_part).collect();
         let newest = plan.survivors.iter().map(Survivor::position).max();

@@ -237,7 +237,7 @@ async fn open_banks(officers: &TwoOfficers, options: &LoadOptions) -> Result<(),
             bank_id: bank.bank_id,
             name: bank.name.to_owned(),
         };
-        if !taken_or_exists(officers.order(Order::BankOpening(request)).await, "BANK_EXISTS")
+        if !accepted_or_exists(officers.order(Order::BankOpening(request)).await, "BANK_EXISTS")
             .during(|| format!("admit bank {}", bank.bank_id))?
         {
             compare_bank(officers.maker(), bank).await?;
@@ -272,7 +272,7 @@ async fn register_instrument(
         instrument: options.instrument.clone(),
         reference_price_yuan: format_fen(options.reference_price_fen),
     };
-    if taken_or_exists(
+    if accepted_or_exists(
         officers.order(Order::InstrumentRegistration(request)).await,
         "INSTRUMENT_EXISTS",
     )
@@ -314,7 +314,10 @@ async fn compare_instrument(
 }
 
 /// Returns `true` if the request was accepted, and `false` if the record already exists.
-fn taken_or_exists<T>(outcome: Result<T, ClientError>, exists: &str) -> Result<bool, ClientError> {
+fn accepted_or_exists<T>(
+    outcome: Result<T, ClientError>,
+    exists: &str,
+) -> Result<bool, ClientError> {
     match outcome {
         Ok(_) => Ok(true),
         Err(error) if error.is_rejected_with(exists) => Ok(false),

@@ -73,7 +73,7 @@ pub(crate) struct Cut {
 
 /// Why a row cannot be parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Uncut {
+pub(crate) enum RowParseError {
     /// The row continues past the available text.
     GoesOn,
     /// The cell at this index has an opening quotation mark that is never closed.
@@ -88,7 +88,7 @@ pub(crate) fn cut(
     separator: u8,
     is_whole: bool,
     record: &mut Record,
-) -> Result<Cut, Uncut> {
+) -> Result<Cut, RowParseError> {
     let bytes = text.as_bytes();
     let is_end = |byte: &u8| *byte == separator || matches!(byte, b'\n' | b'\r');
     let (mut at, mut line_ends) = (0, 0);
@@ -100,15 +100,17 @@ pub(crate) fn cut(
             line_ends += breaks;
             at = end + blanks(&bytes[end..]);
             match bytes.get(at) {
-                Some(byte) if !is_end(byte) => return Err(Uncut::StrayQuote(record.width() - 1)),
-                None if !is_whole => return Err(Uncut::GoesOn),
+                Some(byte) if !is_end(byte) => {
+                    return Err(RowParseError::StrayQuote(record.width() - 1));
+                }
+                None if !is_whole => return Err(RowParseError::GoesOn),
                 _ => {}
             }
         } else {
             let length = match memchr::memchr3(separator, b'\n', b'\r', &bytes[at..]) {
                 Some(length) => length,
                 None if is_whole => bytes.len() - at,
-                None => return Err(Uncut::GoesOn),
+                None => return Err(RowParseError::GoesOn),
             };
             record.push(&text[at..at + length]);
             at += length;
@@ -117,7 +119,7 @@ pub(crate) fn cut(
             |bytes, is_ended| Cut { bytes, line_ends: line_ends + u64::from(is_ended), is_ended };
         match (bytes.get(at), bytes.get(at + 1)) {
             (None, _) => return Ok(cut(at, false)),
-            (Some(b'\r'), None) if !is_whole => return Err(Uncut::GoesOn),
+            (Some(b'\r'), None) if !is_whole => return Err(RowParseError::GoesOn),
             (Some(b'\r'), Some(b'\n')) => return Ok(cut(at + 2, true)),
             (Some(b'\r' | b'\n'), _) => return Ok(cut(at + 1, true)),
             (Some(_), _) => at += 1,
@@ -132,19 +134,23 @@ fn quoted(
     begin: usize,
     is_whole: bool,
     record: &mut Record,
-) -> Result<(usize, u64), Uncut> {
+) -> Result<(usize, u64), RowParseError> {
     let place = record.width();
     let mut at = begin + 1;
     loop {
         let Some(length) = text[at..].find('"') else {
-            return Err(if is_whole { Uncut::OpenQuote(place) } else { Uncut::GoesOn });
+            return Err(if is_whole {
+                RowParseError::OpenQuote(place)
+            } else {
+                RowParseError::GoesOn
+            });
         };
         record.text.push_str(&text[at..at + length]);
         at += length + 1;
         match text.as_bytes().get(at) {
             // Inside a quoted cell, two quotation marks represent one.
             Some(b'"') => record.text.push('"'),
-            None if !is_whole => return Err(Uncut::GoesOn),
+            None if !is_whole => return Err(RowParseError::GoesOn),
             _ => {
                 record.ends.push(record.text.len());
                 return Ok((at, line_ends(&text[begin..at])));
@@ -175,7 +181,7 @@ mod tests {
     use super::*;
 
     /// Parses all rows of a text, each with its line number.
-    fn rows(text: &str) -> Result<Vec<(u64, Vec<String>)>, Uncut> {
+    fn rows(text: &str) -> Result<Vec<(u64, Vec<String>)>, RowParseError> {
         let (mut rest, mut record, mut rows) = (text, Record::default(), Vec::new());
         record.line = 1;
         while !rest.is_empty() {
@@ -201,15 +207,15 @@ mod tests {
     fn quotation_marks_stand_around_a_cell_or_within_one() {
         let cells = |text| rows(text).expect("a row").remove(0).1;
         assert_eq!(cells("\"a, \"\"b\"\"\" , \"c\",d \"e\" f"), ["a, \"b\"", "c", "d \"e\" f"]);
-        assert_eq!(rows("x,\"a\"b\n"), Err(Uncut::StrayQuote(1)));
-        assert_eq!(rows("x,y,\"a\n1,2,3\n"), Err(Uncut::OpenQuote(2)));
+        assert_eq!(rows("x,\"a\"b\n"), Err(RowParseError::StrayQuote(1)));
+        assert_eq!(rows("x,y,\"a\n1,2,3\n"), Err(RowParseError::OpenQuote(2)));
     }
 
     #[test]
     fn a_row_waits_for_its_end() {
         let mut record = Record::default();
         for text in ["a,b", "a,\"b", "a,\"b\"", "a,b\r"] {
-            assert_eq!(cut(text, b',', false, &mut record), Err(Uncut::GoesOn), "{text:?}");
+            assert_eq!(cut(text, b',', false, &mut record), Err(RowParseError::GoesOn), "{text:?}");
         }
         let whole = cut("a,b\r", b',', true, &mut record);
         assert_eq!(whole, Ok(Cut { bytes: 4, line_ends: 1, is_ended: true }));

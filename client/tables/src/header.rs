@@ -74,7 +74,7 @@ impl Search {
     }
 
     /// Records a scaled unit that a text above the header declares.
-    pub(crate) fn heed(&mut self, text: &str, line: u64) {
+    pub(crate) fn record_unit(&mut self, text: &str, line: u64) {
         if self.unit_of_row.is_none() && units::is_multiple(text) {
             self.unit_of_row = Some(self.fault(Problem::Unit, line).finding(text));
         }
@@ -117,7 +117,7 @@ impl Search {
             let units = of_units.map(|(place, _)| place).collect();
             return Ok(Some(Header { places, headings, left_out, units }));
         }
-        headings.iter().for_each(|heading| self.heed(heading, record.line));
+        headings.iter().for_each(|heading| self.record_unit(heading, record.line));
         if found > 0 && self.nearest.as_ref().is_none_or(|(most, _)| found > *most) {
             let problem = Problem::MissingColumns { missing, expected: names(self.columns) };
             let fault = self.fault(problem, record.line).finding(&headings.join(", "));

@@ -44,7 +44,7 @@ pub(crate) struct Head {
 
 /// The normalized cells of a row, by column.
 #[derive(Debug, Default)]
-pub(crate) struct Spelled {
+pub(crate) struct NormalizedCells {
     text: String,
     ends: Vec<usize>,
     /// The column after the one that was last requested.
@@ -67,7 +67,7 @@ pub(crate) enum Rounded {
 pub struct Row<'a> {
     pub(crate) head: &'a Head,
     pub(crate) record: &'a Record,
-    pub(crate) cells: &'a Spelled,
+    pub(crate) cells: &'a NormalizedCells,
 }
 
 impl Row<'_> {
@@ -133,7 +133,7 @@ impl Row<'_> {
 
 impl Head {
     /// Normalizes the row's cells into `cells`, each according to its column's type.
-    pub(crate) fn spell(&self, record: &Record, cells: &mut Spelled) -> Result<(), Fault> {
+    pub(crate) fn spell(&self, record: &Record, cells: &mut NormalizedCells) -> Result<(), Fault> {
         cells.text.clear();
         cells.ends.clear();
         let units = self.header.units.iter().map(|place| record.cell(*place));
@@ -148,7 +148,7 @@ impl Head {
             let (begin, of_row) = (cells.text.len(), self.header.places[place]);
             let spelled = match record.formula(of_row) {
                 Some(_) => Err(Problem::NoResult),
-                None => self.spell_cell(&column.holds, record.cell(of_row), &mut cells.text),
+                None => self.normalize_cell(&column.holds, record.cell(of_row), &mut cells.text),
             };
             // In a row of totals, report the row itself instead of its empty or non-numeric cells.
             if let Err(problem) = spelled {
@@ -177,7 +177,7 @@ impl Head {
         }
     }
 
-    fn spell_cell(&self, holds: &Holds, cell: &str, to: &mut String) -> Result<(), Problem> {
+    fn normalize_cell(&self, holds: &Holds, cell: &str, to: &mut String) -> Result<(), Problem> {
         if words::is_not_computed(cell) {
             return Err(Problem::NotComputed);
         }

@@ -7,7 +7,7 @@ use crate::column::Column;
 use crate::fault::{Fault, Problem};
 use crate::lines::Lines;
 use crate::note::Note;
-use crate::row::{Head, Rounded, Row, Spelled};
+use crate::row::{Head, NormalizedCells, Rounded, Row};
 use crate::{text_file, workbook};
 
 /// The magic bytes of a zip file, and therefore of an xlsx workbook.
@@ -79,7 +79,7 @@ pub(crate) fn read_rows(
     mut next: impl FnMut(&mut Record) -> Result<bool, Fault>,
     take: Take<'_>,
 ) -> Result<Vec<Note>, Fault> {
-    let (mut record, mut cells) = (Record::default(), Spelled::default());
+    let (mut record, mut cells) = (Record::default(), NormalizedCells::default());
     while next(&mut record)? {
         if !record.is_blank() {
             head.spell(&record, &mut cells)?;

@@ -2,7 +2,7 @@
 
 use std::io::Read;
 
-use crate::cells::{Cut, Record, Uncut, cut, line_ends};
+use crate::cells::{Cut, Record, RowParseError, cut, line_ends};
 use crate::column::Column;
 use crate::encoding::Text;
 use crate::fault::{Fault, Problem};
@@ -110,7 +110,7 @@ impl<'r> Rows<'r> {
                 }
             }
             let row = row.unwrap_or_else(|| self.first_line());
-            search.heed(self.text[self.at..self.at + row.bytes].trim(), self.line);
+            search.record_unit(self.text[self.at..self.at + row.bytes].trim(), self.line);
             self.pass(row);
         }
         Err(search.failed())
@@ -126,13 +126,13 @@ impl<'r> Rows<'r> {
             }
             let (problem, place) = match cut(rest, self.separator, self.is_whole, record) {
                 Ok(cut) => return Ok(Some(cut)),
-                Err(Uncut::OpenQuote(place)) => (Problem::OpenQuote, place),
-                Err(Uncut::StrayQuote(place)) => (Problem::StrayQuote, place),
-                Err(Uncut::GoesOn) if rest.len() > MAX_ROW_BYTES => {
+                Err(RowParseError::OpenQuote(place)) => (Problem::OpenQuote, place),
+                Err(RowParseError::StrayQuote(place)) => (Problem::StrayQuote, place),
+                Err(RowParseError::GoesOn) if rest.len() > MAX_ROW_BYTES => {
                     let fault = Fault::in_line(Problem::LongRow, self.line);
                     return Err(NoRow::Faulty(fault, usize::MAX));
                 }
-                Err(Uncut::GoesOn) => {
+                Err(RowParseError::GoesOn) => {
                     self.fill()?;
                     continue;
                 }

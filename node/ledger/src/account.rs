@@ -1,13 +1,13 @@
 //! Accounts: one per legal entity, with its holdings and its cash.
 
-use crate::balances::{Balances, Held};
+use crate::balances::{Balances, BalancesView};
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::Outflow;
 use crate::receipt::{Holding, Receipt};
 use crate::records::{Marked, Opens, record};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::HOLDERS_CHANGE;
+use crate::rules::ACCOUNT_IDENTITY_CAN_CHANGE;
 use crate::segmented::Segmented;
 use crate::text;
 use crate::types::{AccountId, AccountKind, FreePosition, InstrumentCode, Quantity};
@@ -85,7 +85,11 @@ impl Ledger {
 
     /// Returns the balances of an open account, or a rejection that names `field`. Every rule calls
     /// this, so no rule can book to a closed account.
-    pub(crate) fn known_balances(&self, id: AccountId, field: &str) -> Result<Held<'_>, Rejection> {
+    pub(crate) fn known_balances(
+        &self,
+        id: AccountId,
+        field: &str,
+    ) -> Result<BalancesView<'_>, Rejection> {
         self.require_open(id, field)?;
         self.balances_at(id).ok_or_else(|| unknown_account(id, field))
     }
@@ -115,7 +119,7 @@ impl Ledger {
         uscc: Option<&str>,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        if self.rules_version() < HOLDERS_CHANGE {
+        if self.rules_version() < ACCOUNT_IDENTITY_CAN_CHANGE {
             let message = "names change under version 6 of the rules";
             return Err(Rejection::new(Reason::RulesVersion, "rules_version", message));
         }
@@ -213,7 +217,7 @@ impl Ledger {
         self.check_outflow(Outflow::of_move(account, instrument, from, quantity), "account_id")?;
         let available = before.free(from);
         if available < quantity {
-            return Err(short_of(account, instrument, available, quantity));
+            return Err(insufficient_holding(account, instrument, available, quantity));
         }
         let to = match from {
             FreePosition::Registered => Position::Trading,
@@ -282,7 +286,7 @@ impl From<FreePosition> for Position {
 }
 
 /// Builds the rejection for a free position that holds too few allowances.
-pub(crate) fn short_of(
+pub(crate) fn insufficient_holding(
     account: AccountId,
     instrument: InstrumentCode,
     available: Quantity,

@@ -169,7 +169,7 @@ impl Ledger {
         let mut balance = self.known_balances(account, "account_id")?.cash(bank);
         let deposited = self.known_bank(bank, "bank_id")?.books.deposited;
         positive_amount(amount)?;
-        self.room_for_deposit(amount)?;
+        self.check_deposit_fits(amount)?;
         let deposited = deposited.checked_add(amount).ok_or_else(|| overflow(FIELD))?;
         balance.available = balance.available.checked_add(amount).ok_or_else(|| overflow(FIELD))?;
 
@@ -187,7 +187,7 @@ impl Ledger {
 impl Ledger {
     /// Checks that the market's total deposits plus `amount` fit in a `Fen`. This ensures that no
     /// later transfer between accounts, control accounts or banks can overflow.
-    pub(crate) fn room_for_deposit(&self, amount: Fen) -> Result<(), Rejection> {
+    pub(crate) fn check_deposit_fits(&self, amount: Fen) -> Result<(), Rejection> {
         let sum = self
             .banks
             .iter()

@@ -389,7 +389,7 @@ impl Command {
 
 impl Ledger {
     /// Executes the entry's own command, or the command that the entry approves.
-    pub(crate) fn carry_out(
+    pub(crate) fn execute_command(
         &mut self,
         entry: &Entry,
         command: &Command,
@@ -405,7 +405,7 @@ impl Ledger {
                 "the cluster has no genesis yet; bootstrap it first",
             ));
         }
-        self.carry_out_within_limits(entry, command)
+        self.execute_within_limits(entry, command)
     }
 
     /// Calls the handler of a command.
@@ -502,24 +502,24 @@ impl Ledger {
             Command::RepayReserve { account, bank, amount } => {
                 self.repay_reserve(*account, *bank, *amount)
             }
-            Command::Pledge(command) => self.carry_out_pledge(entry, command),
-            Command::Freeze(command) => self.carry_out_freeze(command),
+            Command::Pledge(command) => self.execute_pledge_command(entry, command),
+            Command::Freeze(command) => self.execute_freeze_command(command),
             Command::SetUsableUntil { instrument, usable_until } => {
                 self.set_usable_until(*instrument, *usable_until)
             }
             Command::ReportBalance { bank, as_of, balance } => {
                 self.report_balance(&entry.actor, *bank, *as_of, *balance)
             }
-            Command::Compliance(command) => self.carry_out_compliance(command),
-            Command::Inclusive(command) => self.carry_out_inclusive(command),
-            Command::Repo(command) => self.carry_out_repo(command),
-            Command::Holder(command) => self.carry_out_holder(entry, command),
-            Command::Cluster(command) => self.carry_out_cluster(command),
-            Command::Offset(command) => self.carry_out_offset(command),
-            Command::CarryOver(command) => self.carry_out_carry_over(command),
-            Command::Lock(command) => self.carry_out_lock(command),
-            Command::Proof(command) => self.carry_out_proof(entry, command),
-            Command::Controls(command) => self.carry_out_controls(entry, command),
+            Command::Compliance(command) => self.execute_compliance_command(command),
+            Command::Inclusive(command) => self.execute_inclusive_command(command),
+            Command::Repo(command) => self.execute_repo_command(command),
+            Command::Holder(command) => self.execute_holder_command(entry, command),
+            Command::Cluster(command) => self.execute_cluster_command(command),
+            Command::Offset(command) => self.execute_offset_command(command),
+            Command::CarryOver(command) => self.execute_carry_over_command(command),
+            Command::Lock(command) => self.execute_lock_command(command),
+            Command::Proof(command) => self.execute_proof_command(entry, command),
+            Command::Controls(command) => self.execute_controls_command(entry, command),
             Command::AnnounceAuction { notice, province } => {
                 self.announce_auction(notice, *province)
             }

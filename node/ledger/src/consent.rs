@@ -10,7 +10,7 @@ use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::types::{AccountId, BankId, Date};
 
 /// Maximum duration of a consent: three years.
@@ -23,7 +23,7 @@ impl Ledger {
         bank: BankId,
         until: Option<Date>,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(REAL_MARKET)?;
+        self.require_rules(RULES_V9)?;
         self.known_balances(account, "account_id")?;
         self.known_bank(bank, "bank_id")?;
         let today = day_number(self.today());

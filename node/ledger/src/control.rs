@@ -17,7 +17,7 @@ use crate::proposals::Share;
 use crate::receipt::Receipt;
 use crate::records::{Table as _, record};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{ACCOUNTS_LIVE, ROOM_FOR_EVERY_MAKER};
+use crate::rules::{ACCOUNT_LIFECYCLE, PER_MAKER_PROPOSAL_LIMITS};
 use crate::span;
 use crate::text;
 use crate::types::{LedgerTime, ProposalId};
@@ -93,7 +93,7 @@ impl Ledger {
             );
             return Err(Rejection::new(Reason::TooManyProposals, FIELD, message));
         }
-        if self.rules_version() >= ROOM_FOR_EVERY_MAKER {
+        if self.rules_version() >= PER_MAKER_PROPOSAL_LIMITS {
             self.check_makers_share(maker, content.len(), FIELD)?;
         }
         let number = self.counters.proposals.checked_add(1).ok_or_else(|| overflow(FIELD))?;
@@ -138,7 +138,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let (proposal, command) = self.approvable(entry, approval)?;
         let (id, maker) = (proposal.id, proposal.maker.clone());
-        let receipt = self.carry_out(entry, command)?;
+        let receipt = self.execute_command(entry, command)?;
 
         self.close_proposal(id, EventKind::Approved { proposal: id, maker });
         Ok(receipt)
@@ -217,8 +217,8 @@ impl Ledger {
         if proposal.maker != actor {
             // A firm can try any proposal id, so the rejection must not reveal which other firm is
             // about to act.
-            let is_hidden =
-                self.rules_version() >= ACCOUNTS_LIVE && is_of_another_firm(actor, &proposal.maker);
+            let is_hidden = self.rules_version() >= ACCOUNT_LIFECYCLE
+                && is_of_another_firm(actor, &proposal.maker);
             let message = if is_hidden {
                 format!("{actor} did not propose this; only its maker withdraws it")
             } else {
@@ -259,7 +259,7 @@ impl Ledger {
         self.expire_offers(EXPIRED_PER_ENTRY);
         self.expire_vouchers();
         self.expire_freezes(EXPIRED_PER_ENTRY);
-        self.repos_due();
+        self.process_due_repos();
         Ok(Receipt::Done)
     }
 

@@ -9,14 +9,14 @@ use crate::digest::HashSum;
 use crate::ledger::Ledger;
 use crate::records::{Marked, corrupt_day, read_trades, trade_prefixes};
 use crate::settlement::day::Day;
-use crate::settlement::trades::Kept;
+use crate::settlement::trades::DayTrades;
 use crate::types::{Date, DayState};
 
 /// Maximum total number of trades in the cache of loaded days. A trade takes about 70 bytes.
-const AT_HAND: u64 = 1 << 17;
+const CACHED_TRADES_LIMIT: u64 = 1 << 17;
 /// Number of days that stay cached regardless of their size. A reader that crosses from one day
 /// into the next requests both alternately.
-const AT_HAND_DAYS: usize = 2;
+const MIN_CACHED_DAYS: usize = 2;
 
 /// The store that holds the records which a ledger returned from [`Ledger::take_changes`].
 pub trait StoredRecords: fmt::Debug + Send + Sync {
@@ -89,13 +89,13 @@ impl DayStore {
         let trades = |days: &VecDeque<Arc<Day>>| {
             days.iter().map(|day| day.last_sequence()).fold(0, u64::saturating_add)
         };
-        while days.len() > AT_HAND_DAYS && trades(&days) > AT_HAND {
+        while days.len() > MIN_CACHED_DAYS && trades(&days) > CACHED_TRADES_LIMIT {
             days.pop_front();
         }
     }
 
     fn read(&self, away: &Day) -> Result<Day, CorruptRecord> {
-        let (trades, records) = (Kept::none(away.date), HashSum::default());
+        let (trades, records) = (DayTrades::none(away.date), HashSum::default());
         let mut day = Day { trades, records, ..away.clone() };
         for prefix in trade_prefixes(away.date) {
             let mut read = Ok(());
@@ -117,12 +117,12 @@ impl DayStore {
 
 /// A handle to an evicted day. It allows loading the day's trades without access to the ledger.
 #[derive(Clone, Debug)]
-pub struct PutAway {
+pub struct EvictedDay {
     day: Day,
     store: DayStore,
 }
 
-impl PutAway {
+impl EvictedDay {
     /// Loads the day's trades into the cache, so that the next reader need not wait for the disk.
     ///
     /// # Errors
@@ -137,8 +137,7 @@ impl Ledger {
     /// and a later day has been opened.
     #[must_use]
     pub fn finished_days(&self) -> Vec<Date> {
-        let finished =
-            |(_, day): &(&Date, &Day)| day.state == DayState::Final && !day.is_put_away();
+        let finished = |(_, day): &(&Date, &Day)| day.state == DayState::Final && !day.is_evicted();
         // Days are evicted oldest first, so the days that are still in memory are the most recent.
         let days = self.days.iter().rev().skip(1).take_while(finished);
         days.map(|(date, _)| *date).collect()
@@ -149,21 +148,23 @@ impl Ledger {
     ///
     /// `store` must already contain all changes from [`Ledger::take_changes`] up to the day's
     /// finalization.
-    pub fn put_away(&mut self, date: Date, store: &DayStore) {
+    pub fn evict_trades(&mut self, date: Date, store: &DayStore) {
         let is_last = self.days.last_key_value().is_none_or(|(last, _)| *last == date);
         let days = self.days.open(&Marked::NOTHING);
         if let Some(day) = days.get_mut(&date).filter(|_| !is_last) {
-            day.put_away(store);
+            day.evict_trades(store);
         }
     }
 
     /// Returns a handle to the day if its trades are evicted.
     #[must_use]
-    pub fn put_away_day(&self, date: Date) -> Option<PutAway> {
+    pub fn evicted_day(&self, date: Date) -> Option<EvictedDay> {
         let day = self.days.get(&date)?;
         match &day.trades {
-            Kept::Here(_) => None,
-            Kept::Away(away) => Some(PutAway { day: day.clone(), store: away.store.clone() }),
+            DayTrades::Here(_) => None,
+            DayTrades::Away(away) => {
+                Some(EvictedDay { day: day.clone(), store: away.store.clone() })
+            }
         }
     }
 }

@@ -7,7 +7,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::text;
 use crate::types::{AccountId, Date, DayState, InstrumentCode, Price, Quantity};
 
@@ -63,7 +63,7 @@ impl Ledger {
                 format!("{instrument} is registered already"),
             ));
         }
-        if instrument.vintage() == Some(2019) && self.rules_version() >= REAL_MARKET {
+        if instrument.vintage() == Some(2019) && self.rules_version() >= RULES_V9 {
             let message = "allowances of 2019 and 2020 are one instrument; take CEA-2020";
             return Err(Rejection::new(Reason::NotIssuedHere, "instrument", message));
         }

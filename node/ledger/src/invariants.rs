@@ -93,7 +93,7 @@ impl Ledger {
             // a day opens.
             let is_indexed = match pending_in.contains(number) {
                 true => stored.has_pending_in() || self.rules_version() >= FINANCIAL_CONTROLS,
-                false => !stored.wait_for_opening(),
+                false => !stored.needs_release_on_opening(),
             };
             ensure(is_indexed, || format!("pending_in of account {number} is not indexed"))?;
             let balances = stored.on(self.days_opened());
@@ -196,7 +196,7 @@ impl Ledger {
             return Err(BrokenInvariant(format!("{what}, though closed")));
         }
         let closed = self.holders.iter().filter(|(_, holder)| holder.closure.is_some());
-        let mut kept = closed.filter_map(|(account, _)| self.what_keeps_open(account));
+        let mut kept = closed.filter_map(|(account, _)| self.closure_obstacle(account));
         kept.next().map_or(Ok(()), |what| Err(BrokenInvariant(format!("{what}, though closed"))))
     }
 
@@ -204,7 +204,7 @@ impl Ledger {
     /// and the locked proceeds, and that claims belong to known accounts and banks.
     fn check_withdrawals(&self) -> Result<(), BrokenInvariant> {
         let mut asked: BTreeMap<_, i128> = BTreeMap::new();
-        let last = self.withdrawals_asked();
+        let last = self.withdrawals_requested();
         for withdrawal in self.withdrawals.iter() {
             let number = withdrawal.number;
             ensure((1..=last).contains(&number) && withdrawal.amount.0 > 0, || {

@@ -175,7 +175,7 @@ impl Ledger {
                 let asked = request.map(|(key, of)| (key, &*of.id, self.fingerprint_of(of)));
                 let outcome = self
                     .check_procedure(&entry.actor, &entry.command)
-                    .and_then(|()| self.carry_out_signed(entry));
+                    .and_then(|()| self.execute_signed_command(entry));
                 self.note_inconsistency(&outcome);
                 let answer = self.answer(entry, outcome);
                 // Responses are not stored before the genesis, so that the same request can succeed
@@ -239,7 +239,7 @@ impl Ledger {
         for (city, _) in &genesis.cities {
             text::check_line(city, "cities")?;
         }
-        let topology = self.founded_topology(genesis)?;
+        let topology = self.initial_topology(genesis)?;
         let marked = self.mark(record::Genesis());
         *self.genesis.open(&marked) = Some(genesis.clone());
         let marked = self.mark(record::Topology());

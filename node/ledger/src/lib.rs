@@ -99,8 +99,9 @@ pub use codec::CorruptRecord;
 pub use command::Command;
 pub use compliance::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceCommand, ComplianceReceipt,
-    ComplianceYear, Emissions, EntryFilter, Giver, HELP_ASKED_LIMIT, Means, Obligation,
-    ProvinceCode, ProvinceView, Retired, Surrender, SurrenderState, TransferCause, YearStanding,
+    ComplianceYear, Emissions, EntryFilter, Giver, HELP_ASKED_LIMIT, Obligation, ProvinceCode,
+    ProvinceView, Retired, Surrender, SurrenderQuantities, SurrenderState, TransferCause,
+    YearStanding,
 };
 pub use compliance::{
     CARRY_OVERS_PER_ORDER, CarryOverApplication, CarryOverCommand, CarryOverFigures,
@@ -115,12 +116,12 @@ pub use control::{
 pub use controls::{
     ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
 };
-pub use day_store::{DayStore, PutAway, StoredRecords};
+pub use day_store::{DayStore, EvictedDay, StoredRecords};
 pub use digest::{Digest, record_hash};
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
 pub use freeze::{FREEZE_TERM_LIMIT_DAYS, Freeze, FreezeCommand, FreezeTarget, FreezeTerms};
 pub use holder::{
-    Allowance, Authority, Closure, Holder, HolderCommand, RESTRICTIONS_LIMIT, Reorganisation,
+    Authority, Closure, DailyTotals, Holder, HolderCommand, RESTRICTIONS_LIMIT, Reorganisation,
     Restricted, Restriction, Succession,
 };
 pub use inclusive::{
@@ -145,8 +146,8 @@ pub use pledge::{
     PledgeRef, PledgeState, PledgeTerms, PledgeView, Substitution, SubstitutionOffer,
 };
 pub use proof::{
-    Movement, ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole, StatementFigures,
-    ToCertify,
+    CertificateSubject, Movement, ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole,
+    StatementFigures,
 };
 pub use publication::{
     ComplianceGroup, ComplianceSummary, DailyReport, EarlierTotals, ReportLine, Volume, Volumes,
@@ -162,8 +163,8 @@ pub use repo::{
 };
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{
-    ACCOUNTS_LIVE, FEWER_RECORDS_CHANGE, FINANCIAL_CONTROLS, FIRST_RULES, FREEZES_HAVE_TERMS,
-    MARKET_RULES, PROOFS, REAL_MARKET, RULES_KNOWN,
+    ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
+    FREEZES_HAVE_TERMS, PROOFS, RULES_KNOWN, RULES_V9,
 };
 pub use search::{FoundAccounts, SearchText};
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};

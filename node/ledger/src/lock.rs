@@ -13,7 +13,7 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::records::{Table, record};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::stored::{stored_numbers, stored_struct};
 use crate::text;
 use crate::types::{AccountId, AccountKind, InstrumentCode, LedgerTime, Quantity};
@@ -86,8 +86,11 @@ stored_struct!(Lock:
     number, account, house, instrument, quantity, taken, state, reference, offered_at);
 
 impl Ledger {
-    pub(crate) fn carry_out_lock(&mut self, command: &LockCommand) -> Result<Receipt, Rejection> {
-        self.require_rules(REAL_MARKET)?;
+    pub(crate) fn execute_lock_command(
+        &mut self,
+        command: &LockCommand,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(RULES_V9)?;
         let lock = match command {
             LockCommand::Offer { account, house, instrument, quantity, reference } => {
                 self.offer_lock(*account, *house, *instrument, *quantity, reference)?

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::account::{Account, overflow};
 use crate::amount::format_yuan;
-use crate::balances::{Balances, Held};
+use crate::balances::{Balances, BalancesView};
 use crate::bank::from_outside;
 use crate::entry::{OpeningBooks, OpeningHolding};
 use crate::instrument::from_issuance;
@@ -24,7 +24,7 @@ pub const OPENING_ACCOUNTS_LIMIT: usize = 8_192;
 
 /// The validated accounts of an import request, with their totals.
 #[derive(Default)]
-struct Checked {
+struct ValidatedImport {
     accounts: Vec<(Account, Balances)>,
     issued: BTreeMap<InstrumentCode, Quantity>,
     deposited: BTreeMap<BankId, Fen>,
@@ -91,7 +91,7 @@ impl Ledger {
         Err(Rejection::new(Reason::BankMustConfirm, format!("accounts[{index}].cash"), message))
     }
 
-    fn check_books(&self, books: &[OpeningBooks]) -> Result<Checked, Rejection> {
+    fn check_books(&self, books: &[OpeningBooks]) -> Result<ValidatedImport, Rejection> {
         const FIELD: &str = "accounts";
         if books.is_empty() {
             return Err(Rejection::new(Reason::FieldMissing, FIELD, "no accounts were given"));
@@ -103,7 +103,7 @@ impl Ledger {
                 format!("{} accounts, at most {OPENING_ACCOUNTS_LIMIT} are allowed", books.len()),
             ));
         }
-        let mut checked = Checked::default();
+        let mut checked = ValidatedImport::default();
         let mut codes = BTreeSet::new();
         for (index, books) in books.iter().enumerate() {
             let inside = |refused: Rejection| refused.inside(&format!("{FIELD}[{index}]"));
@@ -136,7 +136,7 @@ impl Ledger {
     fn check_balances(
         &self,
         books: &OpeningBooks,
-        sums: &mut Checked,
+        sums: &mut ValidatedImport,
     ) -> Result<Balances, Rejection> {
         let mut balances = Balances::default();
         for (at, held) in books.holdings.iter().enumerate() {
@@ -179,7 +179,7 @@ impl Ledger {
 
     /// Checks that the import overflows neither an instrument's issued quantity nor the market's
     /// total money.
-    fn check_sums(&self, checked: &Checked) -> Result<(), Rejection> {
+    fn check_sums(&self, checked: &ValidatedImport) -> Result<(), Rejection> {
         const FIELD: &str = "accounts";
         for (code, more) in &checked.issued {
             let issued = self.instruments.get(code).map_or(Quantity(0), |known| known.issued);
@@ -196,7 +196,7 @@ impl Ledger {
 }
 
 /// Appends the postings of an account's opening balances.
-fn opening_postings(account: AccountId, balances: Held<'_>, postings: &mut Vec<Posting>) {
+fn opening_postings(account: AccountId, balances: BalancesView<'_>, postings: &mut Vec<Posting>) {
     for (instrument, holding) in balances.holdings() {
         let parts =
             [(Position::Registered, holding.registered), (Position::Trading, holding.trading)];

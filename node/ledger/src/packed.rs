@@ -4,9 +4,9 @@
 use std::borrow::Cow;
 
 /// Size of one trade's result, in bytes.
-const ITEM: usize = 9;
+const RESULT_BYTES: usize = 9;
 /// Minimum length, in bytes, at which a response is compressed.
-const LONG: usize = 256;
+const MIN_PACKED_BYTES: usize = 256;
 
 /// A byte string that may be stored compressed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,11 +20,11 @@ pub(crate) enum Bytes {
 impl Bytes {
     pub(crate) fn pack(&mut self) {
         let Self::Whole(whole) = self else { return };
-        if whole.len() < LONG {
+        if whole.len() < MIN_PACKED_BYTES {
             return;
         }
         let uneven = differences(&differences(whole));
-        let (start, mut rest) = uneven.split_at(ITEM);
+        let (start, mut rest) = uneven.split_at(RESULT_BYTES);
         let mut packed = start.to_vec();
         while let Some((byte, after)) = rest.split_first() {
             packed.push(*byte);
@@ -46,7 +46,7 @@ impl Bytes {
             Self::Whole(whole) => return Cow::Borrowed(whole),
             Self::Packed(packed) => packed,
         };
-        let (start, rest) = packed.split_at(ITEM.min(packed.len()));
+        let (start, rest) = packed.split_at(RESULT_BYTES.min(packed.len()));
         let (mut bytes, mut rest) = (start.to_vec(), rest.iter());
         while let Some(byte) = rest.next() {
             bytes.push(*byte);
@@ -60,7 +60,7 @@ impl Bytes {
         Cow::Owned(bytes)
     }
 
-    /// Returns a slice whose first [`ITEM`] bytes equal the uncompressed bytes. It is shorter only
+    /// Returns a slice whose first [`RESULT_BYTES`] bytes equal the uncompressed bytes. It is shorter only
     /// if the whole value is shorter.
     pub(crate) fn start(&self) -> &[u8] {
         match self {
@@ -71,7 +71,7 @@ impl Bytes {
 
 /// Subtracts from each byte the byte one item earlier. The first item is unchanged.
 fn differences(bytes: &[u8]) -> Vec<u8> {
-    let (first, rest) = bytes.split_at(ITEM.min(bytes.len()));
+    let (first, rest) = bytes.split_at(RESULT_BYTES.min(bytes.len()));
     let mut differences = Vec::with_capacity(bytes.len());
     differences.extend_from_slice(first);
     differences.extend(rest.iter().zip(bytes).map(|(byte, before)| byte.wrapping_sub(*before)));
@@ -80,7 +80,7 @@ fn differences(bytes: &[u8]) -> Vec<u8> {
 
 /// Undoes [`differences`].
 fn add_up(bytes: &mut [u8]) {
-    for (before, at) in (ITEM..bytes.len()).enumerate() {
+    for (before, at) in (RESULT_BYTES..bytes.len()).enumerate() {
         bytes[at] = bytes[at].wrapping_add(bytes[before]);
     }
 }
@@ -93,7 +93,10 @@ mod tests {
         let mut bytes = Bytes::Whole(whole.into());
         bytes.pack();
         assert_eq!(bytes.unpacked(), whole);
-        assert_eq!(bytes.start()[..ITEM.min(whole.len())], whole[..ITEM.min(whole.len())]);
+        assert_eq!(
+            bytes.start()[..RESULT_BYTES.min(whole.len())],
+            whole[..RESULT_BYTES.min(whole.len())]
+        );
         match bytes {
             Bytes::Whole(bytes) | Bytes::Packed(bytes) => bytes.len(),
         }
@@ -121,7 +124,7 @@ mod tests {
             state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
             (state >> 8) % below
         };
-        for length in (0..40).chain(LONG - 2..LONG + 40).chain([5_000]) {
+        for length in (0..40).chain(MIN_PACKED_BYTES - 2..MIN_PACKED_BYTES + 40).chain([5_000]) {
             for noughts in [1, 2, 20, 600] {
                 let byte = |_| if random(noughts) == 0 { random(256) as u8 } else { 0 };
                 let bytes: Vec<u8> = (0..length).map(byte).collect();

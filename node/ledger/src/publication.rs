@@ -12,7 +12,7 @@ use crate::parameters::{Percent, Weights};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
 use crate::settlement::price::divide_half_up;
 use crate::stored::stored_struct;
@@ -127,7 +127,7 @@ impl Ledger {
         &mut self,
         totals: &EarlierTotals,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(REAL_MARKET)?;
+        self.require_rules(RULES_V9)?;
         self.known_instrument(totals.instrument, "instrument")?;
         let first = self.days.keys().next().copied().unwrap_or(self.today());
         if totals.through >= first {
@@ -185,14 +185,14 @@ impl Ledger {
         }
         let Volume { quantity, amount } = total.day.all();
         let average_price = divide_half_up(amount.0.into(), quantity.0.into()).map(Price);
-        let first = self.days.values().next().filter(|first| self.lacks_earlier_totals(first));
+        let first = self.days.values().next().filter(|first| self.is_missing_earlier_totals(first));
         let counted_from = first.map(|first| first.date);
         Ok(DailyReport { date: day.date, lines, total, average_price, counted_from })
     }
 
     /// Returns whether earlier totals are missing for any allowance that existed on the first day
     /// and has a vintage before that day's year.
-    fn lacks_earlier_totals(&self, first: &Day) -> bool {
+    fn is_missing_earlier_totals(&self, first: &Day) -> bool {
         let entered: Vec<_> = self.earlier_totals.keys().map(|code| code.published()).collect();
         let year = first.date.yyyymmdd() / 10_000;
         let is_earlier =

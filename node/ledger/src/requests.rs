@@ -17,7 +17,7 @@ use crate::records::answer::{SHARED_FORMAT, StoredAnswer, head};
 use crate::records::{FORMAT, Marked, Opens, record};
 use crate::rejection::{Reason, Rejection};
 use crate::request_index::{RequestIndex, RequestKey};
-use crate::rules::FEWER_RECORDS_CHANGE;
+use crate::rules::COMPACT_RECORD_UPDATES;
 use crate::types::LedgerTime;
 
 /// How long responses are stored, in ledger time: 30 days.
@@ -159,8 +159,8 @@ impl Ledger {
         let mut written = std::mem::take(&mut self.answers.open(&Marked::NOTHING).scratch);
         written.clear();
         StoredAnswer::write(&mut written, actor, id, fingerprint, answer);
-        let shares =
-            self.rules_version() >= FEWER_RECORDS_CHANGE && written.as_slice().len() < SHORT_BYTES;
+        let shares = self.rules_version() >= COMPACT_RECORD_UPDATES
+            && written.as_slice().len() < SHORT_BYTES;
         let head = head(if shares { SHARED_FORMAT } else { FORMAT }, answer);
         let newest = self.answers.newest.as_slice();
         if !(shares && newest.len() < FULL_BYTES && newest.first_chunk() == Some(&head)) {

@@ -54,7 +54,7 @@ const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
 
 /// Since version 3, a city that is rejoining the quorum can leave again, which cancels its return.
 /// Before, it had to wait until the leader confirmed the return.
-pub(crate) const RETURN_CAN_BE_TAKEN_BACK: u32 = 3;
+pub(crate) const REJOINING_CITY_CAN_LEAVE: u32 = 3;
 
 /// Since version 3, a learner can be promoted to voter while its city is out of the quorum, unless
 /// the city is rejoining. Before, it had to wait until the city was back.
@@ -69,11 +69,11 @@ pub(crate) const FREEZE_BINDS_PROVINCES: u32 = 4;
 
 /// Since version 4, the top-up window restarts when a suspended day is resumed, unless it had
 /// already ended. Before, it kept running although nothing could be delivered.
-pub(crate) const TOPUPS_WAIT_FOR_THE_DAY: u32 = 4;
+pub(crate) const TOPUP_WINDOW_RESTARTS_ON_RESUME: u32 = 4;
 
 /// Since version 4, each maker has its own limit on open proposals, so that one maker cannot block
 /// the others.
-pub(crate) const ROOM_FOR_EVERY_MAKER: u32 = 4;
+pub(crate) const PER_MAKER_PROPOSAL_LIMITS: u32 = 4;
 
 /// Since version 4, a repo cannot open if its return leg fell due while it was on offer. Before,
 /// the buyer could earn the interest without lending.
@@ -85,7 +85,7 @@ pub(crate) const MATURITY_ENDS_OFFERS: u32 = 4;
 
 /// Since version 4, a carry-over's sales period cannot include days that can still be opened.
 /// Before, trades on such a day could change the quantity sold afterwards.
-pub(crate) const SALES_CANNOT_CHANGE: u32 = 4;
+pub(crate) const CARRY_OVER_EXCLUDES_OPENABLE_DAYS: u32 = 4;
 
 /// Since version 5, a retried request is recognized by its values. Before, it had to be written
 /// identically: `1000` and `1000.00` under one request id were different requests.
@@ -101,7 +101,7 @@ pub(crate) const SALTED_EVENTS: u32 = 5;
 
 /// Since version 6, an account's name and credit code can be changed. No log contains such a
 /// command under an earlier version.
-pub(crate) const HOLDERS_CHANGE: u32 = 6;
+pub(crate) const ACCOUNT_IDENTITY_CAN_CHANGE: u32 = 6;
 
 /// Version 7 introduced dated parameters and the rules that use them:
 ///
@@ -110,7 +110,7 @@ pub(crate) const HOLDERS_CHANGE: u32 = 6;
 /// - Another holder can surrender on a firm's behalf.
 ///
 /// Before, every parameter had its default value, and the vintages for each year were fixed.
-pub const MARKET_RULES: u32 = 7;
+pub const DATED_PARAMETERS: u32 = 7;
 
 /// Version 8 introduced the account lifecycle:
 ///
@@ -121,7 +121,7 @@ pub const MARKET_RULES: u32 = 7;
 ///
 /// Before, any of a firm's TLS certificates, or a single officer, could commit all of the firm's
 /// assets.
-pub const ACCOUNTS_LIVE: u32 = 8;
+pub const ACCOUNT_LIFECYCLE: u32 = 8;
 
 /// Since version 8, a pledge under enforcement can be paid off or released, and the enforcement may
 /// name any version of the pledge that the caller has seen. Before, only a sale could end it.
@@ -132,11 +132,11 @@ pub(crate) const ENFORCEMENT_CAN_END: u32 = 8;
 /// - auctions, offsets from the CCER registry, carry-over by application, locks and consents
 /// - the registry's cover of a settlement default
 /// - safeguards, listed in decision 4, against losing allowances or money without warning
-pub const REAL_MARKET: u32 = 9;
+pub const RULES_V9: u32 = 9;
 
 /// Since version 10, opening a day rewrites no account's record, and the short responses of one log
 /// entry share records. Only the digests show a difference.
-pub const FEWER_RECORDS_CHANGE: u32 = 10;
+pub const COMPACT_RECORD_UPDATES: u32 = 10;
 
 /// Since version 11, the ledger has signing policies for log checkpoints, proof certificates, and
 /// participants' keys and signatures.
@@ -165,7 +165,7 @@ pub const FINANCIAL_CONTROLS: u32 = 12;
 pub(crate) const BALANCES_HAVE_DATES: u32 = 12;
 
 /// Since version 12, the payments of repo legs appear in the banks' payment instructions.
-pub(crate) const REPOS_ARE_INSTRUCTED: u32 = 12;
+pub(crate) const REPO_LEGS_IN_PAYMENT_INSTRUCTIONS: u32 = 12;
 
 /// Since version 12, corrected emissions and declined applications do not make a punctual firm
 /// late, and allowances that were bought today can be surrendered.
@@ -235,8 +235,8 @@ impl Ledger {
     ///
     /// # Errors
     /// `RULES_VERSION`.
-    pub fn require_market_rules(&self) -> Result<(), Rejection> {
-        self.require_rules(MARKET_RULES)
+    pub fn require_dated_parameters(&self) -> Result<(), Rejection> {
+        self.require_rules(DATED_PARAMETERS)
     }
 
     pub(crate) fn require_rules(&self, version: u32) -> Result<(), Rejection> {

@@ -36,7 +36,7 @@ impl SearchText {
     #[must_use]
     pub fn of(text: &str) -> Option<Self> {
         let mut compared = String::new();
-        compare_as(text, &mut compared);
+        normalize_into(text, &mut compared);
         (!compared.is_empty()).then_some(Self(compared))
     }
 
@@ -47,7 +47,7 @@ impl SearchText {
 }
 
 /// Writes the normalized form of `text` into `compared`.
-fn compare_as(text: &str, compared: &mut String) {
+fn normalize_into(text: &str, compared: &mut String) {
     compared.clear();
     for letter in text.chars().filter(|letter| !is_space(*letter)).map(narrow) {
         match letter {
@@ -86,7 +86,7 @@ impl Ledger {
         for number in after.saturating_add(1)..=end {
             let id = AccountId(number);
             let Some(account) = self.account_at(id) else { break };
-            compare_as(&account.name, &mut name);
+            normalize_into(&account.name, &mut name);
             if !name.contains(&text.0) || !is_shown(id) {
                 continue;
             }

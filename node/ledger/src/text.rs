@@ -5,29 +5,29 @@ use crate::rejection::{Reason, Rejection};
 /// Maximum length of a name, document reference or reason, in bytes.
 pub(crate) const LINE_LIMIT: usize = 200;
 /// Maximum length of an objection or resolution, in bytes.
-pub(crate) const LETTER_LIMIT: usize = 1_000;
+pub(crate) const MULTILINE_LIMIT: usize = 1_000;
 /// Maximum length of a signing policy or log checkpoint, in bytes.
 const PAGE_LIMIT: usize = 16 << 10;
 
 /// Validates a single line: 1 to 200 bytes without control characters.
 pub(crate) fn check_line(text: &str, field: &str) -> Result<(), Rejection> {
-    check(text, field, LINE_LIMIT, deceives)
+    check(text, field, LINE_LIMIT, is_deceptive)
 }
 
 /// Validates a multi-line text: 1 to 1,000 bytes, with no control characters except newlines and
 /// tabs.
-pub(crate) fn check_letter(text: &str, field: &str) -> Result<(), Rejection> {
-    check(text, field, LETTER_LIMIT, |c| deceives(c) && !matches!(c, '\n' | '\t'))
+pub(crate) fn check_multiline(text: &str, field: &str) -> Result<(), Rejection> {
+    check(text, field, MULTILINE_LIMIT, |c| is_deceptive(c) && !matches!(c, '\n' | '\t'))
 }
 
-/// Like `check_letter`, with a limit of 16 KiB.
+/// Like `check_multiline`, with a limit of 16 KiB.
 pub(crate) fn check_page(text: &str, field: &str) -> Result<(), Rejection> {
-    check(text, field, PAGE_LIMIT, |c| deceives(c) && !matches!(c, '\n' | '\t'))
+    check(text, field, PAGE_LIMIT, |c| is_deceptive(c) && !matches!(c, '\n' | '\t'))
 }
 
 /// Returns whether a character is invisible or reorders the text around it (Unicode Standard Annex
 /// 9). Such characters are rejected, so that a checker sees exactly the text being approved.
-fn deceives(c: char) -> bool {
+fn is_deceptive(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{ad}' | '\u{61c}' | '\u{180e}' | '\u{feff}')
         || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}')
@@ -93,12 +93,12 @@ mod tests {
     #[test]
     fn text_is_what_its_reader_sees() {
         for good in ["司法冻结 第 7 号", "Order of 1 May — “final”", "é e\u{301}"] {
-            check_letter(good, "document").expect(good);
+            check_multiline(good, "document").expect(good);
         }
         for bad in ["a\u{202e}b", "a\u{200b}b", "a\u{2028}b", "a\u{2066}b", "\u{feff}a", "a\rb"] {
             let refused = check_line(bad, "document").expect_err(bad);
             assert_eq!((refused.reason, &*refused.field), (Reason::BadCharacter, "document"));
         }
-        check_letter("two\nlines", "text").expect("a letter");
+        check_multiline("two\nlines", "text").expect("a letter");
     }
 }

@@ -1,7 +1,7 @@
 //! The total holdings of all accounts. They are maintained incrementally, so that a query need not
 //! sum millions of accounts.
 
-use crate::balances::Held;
+use crate::balances::BalancesView;
 use crate::compliance::Retired;
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
@@ -17,11 +17,11 @@ pub(crate) struct PositionTotals {
 }
 
 impl PositionTotals {
-    pub(crate) fn add(&mut self, held: Held<'_>) {
+    pub(crate) fn add(&mut self, held: BalancesView<'_>) {
         self.change(held, i64::saturating_add);
     }
 
-    pub(crate) fn subtract(&mut self, held: Held<'_>) {
+    pub(crate) fn subtract(&mut self, held: BalancesView<'_>) {
         self.change(held, i64::saturating_sub);
     }
 
@@ -37,7 +37,7 @@ impl PositionTotals {
 
     /// Combines an account's holdings with the totals. No sum can overflow, because none exceeds
     /// the issued quantity.
-    fn change(&mut self, held: Held<'_>, with: impl Fn(i64, i64) -> i64) {
+    fn change(&mut self, held: BalancesView<'_>, with: impl Fn(i64, i64) -> i64) {
         for (code, holding) in held.holdings() {
             let known = self.by_instrument.iter().position(|(of, _)| *of == code);
             let at = known.unwrap_or_else(|| {

@@ -36,11 +36,11 @@ pub(crate) fn log_id_out(id: &LogId) -> peer::LogId {
 
 /// Exclusive upper bound for terms and log indexes, which no real cluster reaches. Openraft
 /// increments the values that it receives, and an overflow would crash the node.
-const OUT_OF_REACH: u64 = 1 << 63;
+const TERM_AND_INDEX_LIMIT: u64 = 1 << 63;
 
 fn leader_id_in(id: Option<peer::LeaderId>, what: &'static str) -> Result<LeaderId, Malformed> {
     let id = id.ok_or(malformed(what, "no leader id"))?;
-    if id.term >= OUT_OF_REACH {
+    if id.term >= TERM_AND_INDEX_LIMIT {
         return Err(malformed(what, "the term is out of range"));
     }
     Ok(LeaderId::new(id.term, id.node_id))
@@ -48,7 +48,7 @@ fn leader_id_in(id: Option<peer::LeaderId>, what: &'static str) -> Result<Leader
 
 pub(crate) fn log_id_in(id: peer::LogId) -> Result<LogId, Malformed> {
     const WHAT: &str = "log id";
-    if id.index >= OUT_OF_REACH {
+    if id.index >= TERM_AND_INDEX_LIMIT {
         return Err(malformed(WHAT, "the index is out of range"));
     }
     Ok(LogId { leader_id: leader_id_in(id.leader_id, WHAT)?, index: id.index })

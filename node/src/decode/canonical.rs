@@ -58,7 +58,7 @@ const CHUNK: &str = "registry.v1.TradeChunk";
 /// The message that has one field for each command.
 const COMMANDS: &str = "storage.v1.LogCommand";
 /// The field that holds the client's request in a command to which the node adds data.
-const ASKED: &str = "request";
+const REQUEST_FIELD: &str = "request";
 
 /// Returns the value that applies when the named field is omitted.
 fn default_of(field: &str) -> Option<i64> {
@@ -102,7 +102,7 @@ impl Messages {
         });
         let asked = |field: &FieldDescriptorProto| {
             let (_, message) = messages.get(place(type_name(field))?)?;
-            let own = message.field.iter().find(|inside| inside.name() == ASKED);
+            let own = message.field.iter().find(|inside| inside.name() == REQUEST_FIELD);
             place(type_name(own.unwrap_or(field)))
         };
         let commands = place(COMMANDS).and_then(|commands| messages.get(commands));

@@ -163,7 +163,8 @@ fn commands(examples: &Examples) -> Vec<(u32, String)> {
     let fields = &examples.message(COMMANDS).field;
     let asked = fields.iter().filter(|field| field.oneof_index.is_some()).map(|field| {
         let message = examples.message(type_name(field));
-        let asked = message.field.iter().find(|inside| inside.name() == ASKED).unwrap_or(field);
+        let asked =
+            message.field.iter().find(|inside| inside.name() == REQUEST_FIELD).unwrap_or(field);
         (field.number().cast_unsigned(), type_name(asked).to_owned())
     });
     let has_id = |(_, message): &(u32, String)| {

@@ -1,7 +1,7 @@
 //! Decodes account restrictions, limits and closure, and a firm's own maker-checker orders.
 
 use registry_ledger::{
-    Allowance, Authority, Command, HolderCommand, Quantity, Reason, Rejection, Restricted, amount,
+    Authority, Command, DailyTotals, HolderCommand, Quantity, Reason, Rejection, Restricted, amount,
 };
 use registry_proto::registry::firm_order::Order;
 use registry_proto::registry::{
@@ -52,7 +52,7 @@ pub(crate) fn limits(message: &AccountLimits) -> Decoded {
     }))
 }
 
-fn allowance(message: &proto::DailyLimits) -> Result<Allowance, Rejection> {
+fn allowance(message: &proto::DailyLimits) -> Result<DailyTotals, Rejection> {
     let amount = amount::parse_yuan(&message.daily_yuan, "daily_yuan")?;
     for (limit, field) in [(message.daily_tco2e, "daily_tco2e"), (amount.0, "daily_yuan")] {
         if limit < 0 {
@@ -60,7 +60,7 @@ fn allowance(message: &proto::DailyLimits) -> Result<Allowance, Rejection> {
             return Err(Rejection::new(Reason::OutOfRange, field, message));
         }
     }
-    Ok(Allowance { quantity: Quantity(message.daily_tco2e), amount })
+    Ok(DailyTotals { quantity: Quantity(message.daily_tco2e), amount })
 }
 
 pub(crate) fn closure(message: &AccountClosure) -> Decoded {

@@ -2,8 +2,8 @@
 
 use registry_ledger::amount::parse_yuan;
 use registry_ledger::{
-    Command, Movement, PledgeId, ProofCommand, Quantity, Reason, Rejection, SigningRole,
-    StatementFigures, ToCertify,
+    CertificateSubject, Command, Movement, PledgeId, ProofCommand, Quantity, Reason, Rejection,
+    SigningRole, StatementFigures,
 };
 use registry_proof::{Policy, PublicKey};
 use registry_proto::registry as proto;
@@ -17,29 +17,35 @@ const ACCOUNT: &str = "account_id";
 /// Roles that can register a signing key.
 const HOLDERS: [&str; 5] = ["registry", "exchange", "bank", "firm", "operator"];
 
-fn certify(about: ToCertify) -> Command {
+fn certify(about: CertificateSubject) -> Command {
     Command::Proof(ProofCommand::Certify(about))
 }
 
 pub(crate) fn pledge(message: &proto::CertifyPledgeRequest) -> Decoded {
-    Ok(certify(ToCertify::Pledge(PledgeId(fields::number(message.pledge_id, "pledge_id")?))))
+    Ok(certify(CertificateSubject::Pledge(PledgeId(fields::number(
+        message.pledge_id,
+        "pledge_id",
+    )?))))
 }
 
 pub(crate) fn compliance(message: &proto::CertifyComplianceRequest) -> Decoded {
     let account = fields::account(message.account_id, ACCOUNT)?;
-    Ok(certify(ToCertify::Compliance { account, year: fields::year(message.year, "year")? }))
+    Ok(certify(CertificateSubject::Compliance {
+        account,
+        year: fields::year(message.year, "year")?,
+    }))
 }
 
 pub(crate) fn cancellation(message: &proto::CertifyCancellationRequest) -> Decoded {
     let account = fields::account(message.account_id, ACCOUNT)?;
     let number = fields::number(message.cancellation_id, "cancellation_id")?;
-    Ok(certify(ToCertify::Cancellation { account, number }))
+    Ok(certify(CertificateSubject::Cancellation { account, number }))
 }
 
 pub(crate) fn surrender(message: &proto::CertifySurrenderRequest) -> Decoded {
     let account = fields::account(message.account_id, ACCOUNT)?;
     let number = fields::number(message.surrender_id, "surrender_id")?;
-    Ok(certify(ToCertify::Surrender { account, number }))
+    Ok(certify(CertificateSubject::Surrender { account, number }))
 }
 
 pub(crate) fn statement(message: &CertifyStatement) -> Decoded {
@@ -68,7 +74,7 @@ pub(crate) fn statement(message: &CertifyStatement) -> Decoded {
         cash: cash.collect::<Result<_, Rejection>>()?,
     };
     let account = fields::account(asked.account_id, ACCOUNT)?;
-    Ok(certify(ToCertify::Statement { account, figures: Box::new(figures) }))
+    Ok(certify(CertificateSubject::Statement { account, figures: Box::new(figures) }))
 }
 
 pub(crate) fn policy(message: &proto::PolicyChange) -> Decoded {

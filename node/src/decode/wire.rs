@@ -88,12 +88,12 @@ pub(crate) fn plain_text<'a>(tag: u8, bytes: &mut &'a [u8]) -> Option<&'a str> {
 #[inline(always)]
 pub(crate) fn plain_bytes<'a>(tag: u8, bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     const DELIMITED: u8 = 2;
-    plain_bytes_behind(&[tag << 3 | DELIMITED], bytes)
+    plain_bytes_with_key(&[tag << 3 | DELIMITED], bytes)
 }
 
 /// Works like `plain_bytes`, but takes the field's encoded key. Fields above 15 have two-byte keys.
 #[inline(always)]
-pub(crate) fn plain_bytes_behind<'a, const N: usize>(
+pub(crate) fn plain_bytes_with_key<'a, const N: usize>(
     key: &[u8; N],
     bytes: &mut &'a [u8],
 ) -> Option<&'a [u8]> {

@@ -15,7 +15,7 @@ use registry_node::Config;
 use crate::{Args, BAD_CONFIGURATION};
 
 /// Timeout for each step (connect, read) of the local health check.
-const PATIENCE: Duration = Duration::from_secs(3);
+const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Tool {
@@ -115,8 +115,8 @@ fn reached_at(mut address: SocketAddr) -> SocketAddr {
 /// This is written by hand because `ureq` 3.6 would add three crates, and hyper's client would need
 /// a runtime and a connection task.
 fn ask(address: SocketAddr) -> io::Result<String> {
-    let mut stream = TcpStream::connect_timeout(&address, PATIENCE)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+    let mut stream = TcpStream::connect_timeout(&address, HEALTH_CHECK_TIMEOUT)?;
+    stream.set_read_timeout(Some(HEALTH_CHECK_TIMEOUT))?;
     stream.write_all(b"GET /serving HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer)?;

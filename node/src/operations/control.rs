@@ -82,13 +82,13 @@ pub(crate) fn content(bytes: &[u8]) -> Option<Content> {
 
 /// Describes which callers may propose or decide a proposal.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Matter {
+pub(crate) struct ProposalAuthority {
     /// The party that may propose it, in addition to registry officers.
     pub(crate) party: Option<Party>,
     pub(crate) is_of_operators: bool,
 }
 
-impl Matter {
+impl ProposalAuthority {
     pub(crate) fn of(content: Option<&Content>) -> Self {
         content.map_or_else(Self::default, |content| Self {
             party: table::party(content),

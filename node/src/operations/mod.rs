@@ -22,7 +22,7 @@ use registry_proto::storage::{LogBatch, LogCommand};
 
 use crate::decode::{chunk, fields, settlement};
 
-pub(crate) use control::{Matter, content};
+pub(crate) use control::{ProposalAuthority, content};
 pub(crate) use table::{account_named, caller, takes_long};
 
 /// Converts one command of a log entry into the ledger's `Entry`.

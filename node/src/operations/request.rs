@@ -9,7 +9,7 @@ use sha2::{Digest as _, Sha256};
 use super::control;
 use crate::decode::{canonical, chunk, cluster, fields, proof, settlement};
 
-type Asked = Result<(Request, Command), Rejection>;
+type DecodedRequest = Result<(Request, Command), Rejection>;
 
 /// Validates the request id and computes the message's fingerprints, as written and in canonical
 /// form.
@@ -35,7 +35,7 @@ pub(super) fn fingerprint(tag: u32, content: &[u8]) -> [u8; 32] {
 
 /// Decodes a chunk of trades. The fingerprint covers the chunk's own bytes, which can be large and
 /// are hashed without copying.
-pub(super) fn chunk(tag: u32, message: &SubmitTradesRequest) -> Asked {
+pub(super) fn chunk(tag: u32, message: &SubmitTradesRequest) -> DecodedRequest {
     let id = fields::request_id(&message.request_id)?;
     let (chunk, is_canonical) = chunk::chunk(&message.chunk)?;
     let canonical = if is_canonical { None } else { canonical::chunk(&message.chunk) };
@@ -46,7 +46,7 @@ pub(super) fn chunk(tag: u32, message: &SubmitTradesRequest) -> Asked {
 
 /// Decodes a single trade, the most frequent request. Only its price can be written in several
 /// ways, so the canonical form is computed only if the price is not canonical.
-pub(super) fn single_trade(tag: u32, message: &SettleTradeRequest) -> Asked {
+pub(super) fn single_trade(tag: u32, message: &SettleTradeRequest) -> DecodedRequest {
     let price = message.trade.as_ref().map(|trade| trade.price_yuan.as_str());
     let request = match price.is_none_or(canonical::is_canonical_yuan) {
         false => request(tag, &message.request_id, message)?,
@@ -59,21 +59,21 @@ pub(super) fn single_trade(tag: u32, message: &SettleTradeRequest) -> Asked {
 }
 
 /// Decodes an approval. The node added the proposal's content, so the fingerprint excludes it.
-pub(super) fn approval(tag: u32, message: &Approve) -> Asked {
+pub(super) fn approval(tag: u32, message: &Approve) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, control::approve(message)?))
 }
 
 /// Decodes the admission of a node. The leader added the storage id, so the fingerprint excludes
 /// it.
-pub(super) fn newcomer(tag: u32, message: &AdmitNode) -> Asked {
+pub(super) fn newcomer(tag: u32, message: &AdmitNode) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, cluster::add_learner(message)?))
 }
 
 /// Decodes a request to certify a statement. The leader added the figures, so the fingerprint
 /// excludes them.
-pub(super) fn statement(tag: u32, message: &CertifyStatement) -> Asked {
+pub(super) fn statement(tag: u32, message: &CertifyStatement) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, proof::statement(message)?))
 }

@@ -14,7 +14,7 @@ use prost::Message as _;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorSet};
-use registry_ledger::{ACCOUNTS_LIVE, FIRST_RULES, PROOFS};
+use registry_ledger::{ACCOUNT_LIFECYCLE, FIRST_RULES, PROOFS};
 use registry_proto::storage::LogCommand;
 
 use super::rows::Operation;
@@ -91,7 +91,7 @@ const CONTENT: &str = "registry.v1.ControlledCommand";
 
 /// A command, field or enum value that is not allowed in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Unready {
+pub(crate) enum UnsupportedContent {
     /// It needs a rules version that is not in force yet.
     Later {
         name: String,
@@ -107,14 +107,20 @@ pub(crate) enum Unready {
 }
 
 /// Refuses a command that uses anything introduced after the rules version `in_force`.
-pub(crate) fn check_in_force(command: &LogCommand, in_force: u32) -> Result<(), Unready> {
+pub(crate) fn check_in_force(
+    command: &LogCommand,
+    in_force: u32,
+) -> Result<(), UnsupportedContent> {
     // Earlier rules allow only one identity per firm, with no representatives.
     let firm = command.actor.strip_prefix("firm/");
-    if in_force < ACCOUNTS_LIVE && firm.is_some_and(|name| name.contains('-')) {
-        return Err(Unready::Later { name: command.actor.clone(), since: ACCOUNTS_LIVE });
+    if in_force < ACCOUNT_LIFECYCLE && firm.is_some_and(|name| name.contains('-')) {
+        return Err(UnsupportedContent::Later {
+            name: command.actor.clone(),
+            since: ACCOUNT_LIFECYCLE,
+        });
     }
     if in_force < PROOFS && command.signature.is_some() {
-        return Err(Unready::Later { name: "signature".to_owned(), since: PROOFS });
+        return Err(UnsupportedContent::Later { name: "signature".to_owned(), since: PROOFS });
     }
     // Most commands cannot contain anything newer, so they skip the encoding and scan.
     let newest = command.command.as_ref().map_or(0, |asked| SCHEMA.newest_in(tag(asked)));
@@ -125,7 +131,7 @@ pub(crate) fn check_in_force(command: &LogCommand, in_force: u32) -> Result<(), 
 }
 
 /// Refuses an encoded `LogBatch` that contains anything unknown to this binary.
-pub(crate) fn check_known(batch: &[u8]) -> Result<(), Unready> {
+pub(crate) fn check_known(batch: &[u8]) -> Result<(), UnsupportedContent> {
     SCHEMA.check(SCHEMA.batch, batch, None)
 }
 
@@ -251,7 +257,12 @@ impl Schema {
 
     /// Scans a message for fields that are not in force or, if `in_force` is `None`, for unknown
     /// fields. Malformed bytes pass, because the decoder rejects them.
-    fn check(&self, place: usize, mut bytes: &[u8], in_force: Option<u32>) -> Result<(), Unready> {
+    fn check(
+        &self,
+        place: usize,
+        mut bytes: &[u8],
+        in_force: Option<u32>,
+    ) -> Result<(), UnsupportedContent> {
         while let Ok((number, wire_type)) = decode_key(&mut bytes) {
             let inside = self.member(place, number, in_force)?.and_then(|member| {
                 let inside = member.inside.map(|inside| (inside, &self.kinds[inside]))?;
@@ -294,14 +305,14 @@ impl Schema {
         place: usize,
         number: u32,
         in_force: Option<u32>,
-    ) -> Result<Option<&Member>, Unready> {
+    ) -> Result<Option<&Member>, UnsupportedContent> {
         let kind = &self.kinds[place];
         let member = kind.members.get(number as usize).and_then(Option::as_ref);
         match (member, in_force) {
             (Some(Member { name, since, .. }), Some(in_force)) if *since > in_force => {
-                Err(Unready::Later { name: name.clone(), since: *since })
+                Err(UnsupportedContent::Later { name: name.clone(), since: *since })
             }
-            (None, None) => Err(Unready::Unknown { number, of: kind.name.clone() }),
+            (None, None) => Err(UnsupportedContent::Unknown { number, of: kind.name.clone() }),
             (member, _) => Ok(member),
         }
     }

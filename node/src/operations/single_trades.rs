@@ -9,7 +9,7 @@ use registry_ledger::{LedgerTime, TradeRequest, TradeRequests, is_request_id};
 use super::request::fingerprint;
 use crate::decode::CanonicalTrades;
 use crate::decode::settlement::canonical_settle_trade;
-use crate::decode::wire::{plain_bytes, plain_bytes_behind, plain_number, plain_text};
+use crate::decode::wire::{plain_bytes, plain_bytes_with_key, plain_number, plain_text};
 
 /// The command's field number in `LogCommand`, followed by that field's encoded key.
 const SETTLE_TRADE: u32 = 33;
@@ -45,7 +45,7 @@ fn request<'a>(
     trades: &mut CanonicalTrades<'a>,
 ) -> Option<TradeRequest<'a>> {
     let actor = plain_text(1, &mut command)?;
-    let content = plain_bytes_behind(&SETTLE_TRADE_KEY, &mut command)?;
+    let content = plain_bytes_with_key(&SETTLE_TRADE_KEY, &mut command)?;
     let (request_id, date, trade) = canonical_settle_trade(content, trades)?;
     let fingerprint = fingerprint(SETTLE_TRADE, content);
     (command.is_empty() && is_request_id(request_id)).then_some(TradeRequest {

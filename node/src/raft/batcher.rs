@@ -28,13 +28,13 @@ const QUEUE_BYTES: usize = 128 << 20;
 /// Limits of one entry. A single submission that exceeds them gets an entry of its own.
 const BATCH_COMMANDS: usize = 2_048;
 const BATCH_BYTES: usize = 256 << 10;
-/// An entry smaller than this takes `SMALL_PLACES` permits, so that few small entries are in
+/// An entry smaller than this takes `SMALL_ENTRY_PERMITS` permits, so that few small entries are in
 /// flight.
 ///
 /// Every entry has a fixed cost on every node, however little it holds. A lone command is still
 /// proposed immediately.
 const SMALL_BYTES: usize = 32 << 10;
-const SMALL_PLACES: usize = 4;
+const SMALL_ENTRY_PERMITS: usize = 4;
 
 /// One response per command, in command order.
 type Outcome = Result<Vec<Answer>, Unavailable>;
@@ -58,7 +58,7 @@ impl Commands {
 struct Waiting {
     commands: Commands,
     answer: oneshot::Sender<Outcome>,
-    _room: Room,
+    _room: QueueReservation,
 }
 
 /// The submissions that go into the next entry.
@@ -73,12 +73,12 @@ struct Batch {
 struct Callers(Vec<(usize, oneshot::Sender<Outcome>)>);
 
 /// A reservation of queue bytes, held while a submission waits and released on drop.
-struct Room {
+struct QueueReservation {
     bytes: usize,
     taken: Arc<AtomicUsize>,
 }
 
-impl Room {
+impl QueueReservation {
     fn take(taken: &Arc<AtomicUsize>, bytes: usize) -> Option<Self> {
         let before = taken.fetch_add(bytes, Ordering::Relaxed);
         // An oversized submission is admitted if the queue is empty.
@@ -88,7 +88,7 @@ impl Room {
     }
 }
 
-impl Drop for Room {
+impl Drop for QueueReservation {
     fn drop(&mut self) {
         self.taken.fetch_sub(self.bytes, Ordering::Relaxed);
     }
@@ -126,7 +126,7 @@ impl Batcher {
         }
         // Charge each command a minimum size, so that the byte limit also enforces the count limit.
         let bytes = commands.bytes.len().max(commands.count * (QUEUE_BYTES / QUEUE));
-        let room = Room::take(&self.taken, bytes).ok_or(Unavailable::Overloaded)?;
+        let room = QueueReservation::take(&self.taken, bytes).ok_or(Unavailable::Overloaded)?;
         match self.queue.try_send(Waiting { commands, answer, _room: room }) {
             Ok(()) => Ok(receiver),
             Err(mpsc::error::TrySendError::Full(_)) => Err(Unavailable::Overloaded),
@@ -234,8 +234,8 @@ async fn run(
         let mut batch = Batch::default();
         batch.add(first);
         left_over = batch.gather(&mut waiting);
-        if batch.bytes < SMALL_BYTES && max_in_flight >= SMALL_PLACES {
-            let more = u32::try_from(SMALL_PLACES - 1).unwrap_or_default();
+        if batch.bytes < SMALL_BYTES && max_in_flight >= SMALL_ENTRY_PERMITS {
+            let more = u32::try_from(SMALL_ENTRY_PERMITS - 1).unwrap_or_default();
             let Ok(places) = in_flight.clone().acquire_many_owned(more).await else { return };
             place.merge(places);
             if left_over.is_none() {
@@ -296,7 +296,7 @@ mod tests {
         let ask = |count: &usize| {
             let (mut commands, (answer, answered)) = (Commands::default(), oneshot::channel());
             numbers.by_ref().take(*count).for_each(|number| commands.push(&command(number)));
-            let room = Room::take(&Arc::default(), 0).expect("there is room");
+            let room = QueueReservation::take(&Arc::default(), 0).expect("there is room");
             assert!(queue.try_send(Waiting { commands, answer, _room: room }).is_ok());
             answered
         };
@@ -333,12 +333,12 @@ mod tests {
     #[test]
     fn commands_wait_within_a_bound_of_bytes() {
         let taken = Arc::new(AtomicUsize::new(0));
-        let alone = Room::take(&taken, 2 * QUEUE_BYTES).expect("nothing else waits");
-        assert!(Room::take(&taken, 1).is_none(), "the queue is full");
+        let alone = QueueReservation::take(&taken, 2 * QUEUE_BYTES).expect("nothing else waits");
+        assert!(QueueReservation::take(&taken, 1).is_none(), "the queue is full");
         drop(alone);
-        let first = Room::take(&taken, QUEUE_BYTES - 1).expect("there is room");
-        let second = Room::take(&taken, 1).expect("there is room");
-        assert!(Room::take(&taken, 1).is_none(), "the queue is full");
+        let first = QueueReservation::take(&taken, QUEUE_BYTES - 1).expect("there is room");
+        let second = QueueReservation::take(&taken, 1).expect("there is room");
+        assert!(QueueReservation::take(&taken, 1).is_none(), "the queue is full");
         drop((first, second));
         assert_eq!(taken.load(Ordering::Relaxed), 0);
     }

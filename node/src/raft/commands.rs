@@ -24,7 +24,7 @@ pub(crate) enum Commands<'a> {
 
 /// Why an entry cannot be decoded. None of its commands is applied.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Unread {
+pub(crate) enum EntryDecodeError {
     #[error("log entry {log_id} does not decode: {why}")]
     Undecodable { log_id: LogId, why: prost::DecodeError },
     #[error(transparent)]
@@ -32,14 +32,14 @@ pub(crate) enum Unread {
 }
 
 impl<'a> Commands<'a> {
-    pub(crate) fn read(log_id: &LogId, payload: &'a Bytes) -> Result<Self, Unread> {
+    pub(crate) fn read(log_id: &LogId, payload: &'a Bytes) -> Result<Self, EntryDecodeError> {
         let (log_id, term) = (*log_id, log_id.leader_id.term);
         if let Some(trades) = single_trades::read(BATCH_FORMAT, term, log_id.index, payload) {
             return Ok(Self::SingleTrades(trades));
         }
         let batch = LogBatch::decode(payload.clone());
-        let batch = batch.map_err(|why| Unread::Undecodable { log_id, why })?;
-        rules::check_entry(&log_id, payload, &batch).map_err(Unread::Later)?;
+        let batch = batch.map_err(|why| EntryDecodeError::Undecodable { log_id, why })?;
+        rules::check_entry(&log_id, payload, &batch).map_err(EntryDecodeError::Later)?;
         Ok(Self::Any(log_id, batch))
     }
 

@@ -22,7 +22,7 @@ use super::founding::bootstrap::Promise;
 use super::membership::directory::Directory;
 use super::membership::leadership_transfer::heard;
 use super::membership::peer_health::PeerHealth;
-use super::membership::strangers::Strangers;
+use super::membership::strangers::UnknownPeers;
 use super::membership::voters;
 use super::peers::network::Peers;
 use super::progress::commits::{self, Commits};
@@ -137,7 +137,7 @@ pub(super) struct Inner {
     pub(super) freshness: Arc<Freshness>,
     pub(super) promise: Promise,
     pub(super) recovering: Recovering,
-    pub(super) strangers: Strangers,
+    pub(super) strangers: UnknownPeers,
     pub(super) cosigner: Cosigner,
     pub(super) checkpoints: Checkpoints,
 }

@@ -12,7 +12,7 @@ use registry_proto::storage::{LogBatch, LogCommand};
 
 use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::LogId;
-use crate::operations::since::{Unready, check_in_force, check_known};
+use crate::operations::since::{UnsupportedContent, check_in_force, check_known};
 
 /// The remedy that is appended to these errors.
 const ADVICE: &str = "No data is lost or damaged: install the release that the other nodes run (`registryctl \
@@ -98,13 +98,15 @@ pub(crate) fn check_entry(
     }
 }
 
-fn told(unready: &Unready) -> String {
+fn told(unready: &UnsupportedContent) -> String {
     match unready {
-        Unready::Unknown { number, of } if of == "storage.v1.LogCommand" => {
+        UnsupportedContent::Unknown { number, of } if of == "storage.v1.LogCommand" => {
             format!("a command of kind {number}")
         }
-        Unready::Unknown { number, of } => format!("number {number} of {of}"),
-        Unready::Later { name, since } => format!("{name} of version {since} of the rules"),
+        UnsupportedContent::Unknown { number, of } => format!("number {number} of {of}"),
+        UnsupportedContent::Later { name, since } => {
+            format!("{name} of version {since} of the rules")
+        }
     }
 }
 
@@ -134,7 +136,7 @@ pub(super) fn check_proposal(
         return refused("rules_version", message);
     }
     match check_in_force(command, in_force) {
-        Err(Unready::Later { name, since }) => {
+        Err(UnsupportedContent::Later { name, since }) => {
             let next = in_force.saturating_add(1);
             let message = format!(
                 "{name} comes with version {since} of the rules, and version {in_force} is in \
@@ -146,7 +148,7 @@ pub(super) fn check_proposal(
             refused(&name, message)
         }
         // This binary decoded the command, so the command has no unknown fields.
-        Err(Unready::Unknown { .. }) | Ok(()) => Ok(()),
+        Err(UnsupportedContent::Unknown { .. }) | Ok(()) => Ok(()),
     }
 }
 

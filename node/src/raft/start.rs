@@ -27,7 +27,7 @@ use super::membership::own_record::{self, check_own_epoch, check_own_record, of_
 use super::membership::peer_health::PeerHealth;
 use super::membership::placement;
 use super::membership::reconcile;
-use super::membership::strangers::Strangers;
+use super::membership::strangers::UnknownPeers;
 use super::peers::network::{PEER_MESSAGE_BYTES, Peers, WINDOW_BYTES};
 use super::peers::peer_service::PeerService;
 use super::peers::revocation;
@@ -42,7 +42,7 @@ use super::reads::read_gate::ReadGate;
 use super::recovery::epochs::{self, Epochs};
 use super::recovery::survivors::{self, Recovering};
 use super::rules::{self, Met};
-use super::snapshots::pace::SnapshotPace;
+use super::snapshots::pace::SnapshotRateLimiter;
 use super::snapshots::trigger;
 use super::state_machine::{Applied, StateMachine, read_mark};
 use super::stop::Stop;
@@ -95,7 +95,7 @@ async fn open_and_start(
     let own = storage_id::open(data, log.is_empty())?;
     let (store, opened) = LedgerStore::open(&data.join("ledger"), threads)?;
     check_log_was_kept(&log, &opened, data)?;
-    log.begin_behind(read_mark(&opened.mark)?.0).await?;
+    log.purge_if_ledger_is_ahead(read_mark(&opened.mark)?.0).await?;
     if let Some(restoration) = opened.ledger.restoration() {
         of_folder(check_restoration(restoration, &config))?;
     }
@@ -108,11 +108,11 @@ async fn open_and_start(
     let machine = machine.with_rules_up_to(config.rules_known);
     let directory = Directory::new(config.clone(), applied.topology.subscribe(), own, epochs);
     let epochs = directory.shared_epochs();
-    certificates.keep_unless(move || epochs.check_proof());
+    certificates.set_reload_check(move || epochs.check_proof());
     let epoch = directory.epochs().own_id();
     let durability = Arc::new(Durability::open(config.node.id, epoch, log.clone())?);
     let freshness = Arc::new(Freshness::default());
-    let pace = SnapshotPace::new(log.shared_counters(), config.raft.snapshot_rate_mb_per_s);
+    let pace = SnapshotRateLimiter::new(log.shared_counters(), config.raft.snapshot_rate_mb_per_s);
     let known = (freshness.clone(), durability.clone());
     let peers = Peers::new(&config, certificates.clone(), directory.clone(), known, pace)?;
     let enable_elect = durability.lacks().is_none();
@@ -148,7 +148,7 @@ async fn open_and_start(
             freshness,
             promise: Promise::default(),
             recovering: Recovering::default(),
-            strangers: Strangers::default(),
+            strangers: UnknownPeers::default(),
             cosigner: Cosigner::default(),
             checkpoints: Checkpoints::default(),
             raft,
@@ -238,7 +238,7 @@ fn election_timeout_ms(config: &Config) -> (u64, u64) {
 }
 
 /// Maximum delay before this node notices that Raft has stopped.
-const FAILURE_NOTICED: Duration = Duration::from_millis(100);
+const FAILURE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 fn settings(config: &Config) -> RaftSettings {
     let heartbeat_interval_ms = config.raft.heartbeat_interval_ms;
@@ -313,7 +313,7 @@ impl Running {
             }
             // The metrics change several times per entry. Sleep, so that the main thread does not
             // wake for each change.
-            tokio::time::sleep(FAILURE_NOTICED).await;
+            tokio::time::sleep(FAILURE_CHECK_INTERVAL).await;
         }
     }
 

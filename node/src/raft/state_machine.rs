@@ -17,7 +17,7 @@ use registry_proto::storage::AppliedMark;
 use tokio::sync::{RwLock, RwLockReadGuard, SetOnce, watch};
 use tokio::time::Instant;
 
-use super::commands::{Commands, Unread};
+use super::commands::{Commands, EntryDecodeError};
 use super::rules::{self, Met};
 use super::stop::{CorruptLedger, Stop};
 use super::view::LedgerView;
@@ -28,8 +28,8 @@ use crate::consensus_types::{
 use crate::env::{blocking, in_place, simulation, take_time};
 use crate::raft::Snapshot;
 use crate::storage::{
-    Journal, LedgerStore, LedgerWrite, OpenedLedger, SnapshotFolder, SnapshotStore, StorageError,
-    Underway, mark_format,
+    Journal, LedgerStore, LedgerWrite, OpenedLedger, PendingJob, SnapshotFolder, SnapshotStore,
+    StorageError, mark_format,
 };
 
 /// Changed records are flushed at this count or at `FLUSH_AGE`, whichever comes first. A frequently
@@ -170,8 +170,8 @@ impl StateMachine {
 
     async fn apply_batch(&mut self, log_id: &LogId, payload: &Payload) -> io::Result<Vec<Answer>> {
         let commands = Commands::read(log_id, &payload.0).map_err(|unread| match unread {
-            Unread::Later(later) => self.stop(later),
-            Unread::Undecodable { .. } => io::Error::other(unread),
+            EntryDecodeError::Later(later) => self.stop(later),
+            EntryDecodeError::Undecodable { .. } => io::Error::other(unread),
         })?;
         take_time().await;
         let mut view = self.applied.view.write().await;
@@ -236,7 +236,7 @@ impl StateMachine {
         let bytes = std::mem::take(&mut self.unflushed_bytes);
         let mut view = self.applied.view.write().await;
         let ledger = &mut view.ledger;
-        self.store.put_away_days(ledger);
+        self.store.evict_finished_days(ledger);
         let finished = ledger.finished_days();
         let changes = match LedgerStore::is_many(ledger.changed_records(), bytes) {
             true => in_place(|| ledger.take_changes()),
@@ -286,7 +286,7 @@ pub(crate) struct BackupCheckpoint {
     pub(crate) ledger_time: LedgerTime,
     pub(crate) event_count: u64,
     pub(crate) root_sha256: [u8; 32],
-    pub(crate) made: Underway<()>,
+    pub(crate) made: PendingJob<()>,
     /// The snapshot store, whose latest snapshot may share table files with this checkpoint.
     pub(crate) snapshots: SnapshotStore,
 }
@@ -437,7 +437,7 @@ impl StateMachine {
 /// A RocksDB checkpoint that the ledger's writer is creating in a staging folder.
 struct Checkpoint {
     staging: PathBuf,
-    made: Underway<()>,
+    made: PendingJob<()>,
 }
 
 /// Waits for the RocksDB checkpoint that was queued when this builder was created, and publishes it

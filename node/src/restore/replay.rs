@@ -19,7 +19,7 @@ use super::backup::Backup;
 use super::folder::{RestoreError, RestorePlan, damaged};
 use crate::consensus_types::wire;
 use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Membership, StoredMembership};
-use crate::raft::commands::{Commands, Unread};
+use crate::raft::commands::{Commands, EntryDecodeError};
 use crate::raft::rules::{self, Met};
 use crate::raft::{CorruptLedger, Stop, TERM_STEP};
 use crate::storage::ledger_records::{LedgerWrite, flush, load, mark_format, open_database, write};
@@ -169,10 +169,10 @@ fn stopped(stop: Stop) -> RestoreError {
     }
 }
 
-fn not_replayed(unread: Unread) -> RestoreError {
+fn not_replayed(unread: EntryDecodeError) -> RestoreError {
     match unread {
-        Unread::Later(later) => later.into(),
-        Unread::Undecodable { log_id, why } => {
+        EntryDecodeError::Later(later) => later.into(),
+        EntryDecodeError::Undecodable { log_id, why } => {
             StorageError::Corrupt { what: format!("log entry {log_id}"), why: why.to_string() }
                 .into()
         }

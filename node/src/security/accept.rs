@@ -14,7 +14,7 @@ use tonic::transport::server::Connected as _;
 
 use super::certificates::Certificates;
 use super::handshakes::Handshakes;
-use super::open::Endable;
+use super::open::ClosableConnection;
 use super::policy::Port;
 use crate::env::{Connection, Incoming, open_files};
 
@@ -24,7 +24,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A connection with an authenticated remote end.
-pub(crate) type Secured = TlsStream<Endable>;
+pub(crate) type Secured = TlsStream<ClosableConnection>;
 
 /// Accepts a port's connections. Handshakes run concurrently, so a slow one does not delay the
 /// others.
@@ -76,7 +76,7 @@ async fn handshake(
 ) -> Option<Secured> {
     let in_use = certificates.of(port)?;
     let from = connection.connect_info().remote_addr();
-    let secured = TlsAcceptor::from(in_use.server()).accept(Endable::new(connection));
+    let secured = TlsAcceptor::from(in_use.server()).accept(ClosableConnection::new(connection));
     match tokio::time::timeout(HANDSHAKE_TIMEOUT, secured).await {
         Ok(Ok(secured)) => {
             let (connection, tls) = secured.get_ref();

@@ -26,7 +26,7 @@ use rustls::{InconsistentKeys, RootCertStore};
 use sha2::{Digest as _, Sha256};
 use x509_parser::prelude::{FromDer as _, Validity, X509Certificate};
 
-use super::open::{Endable, OpenConnections};
+use super::open::{ClosableConnection, OpenConnections};
 use super::policy::Port;
 use super::revocation::{
     AcceptedLists, ListStore, OfferedLists, list_file, read_optional, read_stored,
@@ -39,7 +39,7 @@ use crate::config::{Config, TlsConfig};
 use crate::env::{Hangups, blocking, now_ms};
 
 /// How often the certificate files are checked.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+const FILE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// How often the revocation list files are read.
 const LIST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// An alarm is raised when a certificate in use expires within this time (30 days).
@@ -153,7 +153,7 @@ impl Certificates {
     }
 
     /// Sets a check that must pass before changed certificate files are loaded for the peer port.
-    pub(crate) fn keep_unless(
+    pub(crate) fn set_reload_check(
         &self,
         holds: impl Fn() -> Result<(), String> + Send + Sync + 'static,
     ) {
@@ -182,7 +182,7 @@ impl Certificates {
     }
 
     async fn follow_certificates(self: Arc<Self>, mut hangups: Hangups) {
-        let mut wait = LOOK_EVERY;
+        let mut wait = FILE_CHECK_INTERVAL;
         loop {
             tokio::select! {
                 biased;
@@ -191,7 +191,7 @@ impl Certificates {
             }
             let certificates = self.clone();
             let is_changing = blocking(move || certificates.look()).await.unwrap_or(false);
-            wait = if is_changing { SETTLED_AFTER } else { LOOK_EVERY };
+            wait = if is_changing { SETTLED_AFTER } else { FILE_CHECK_INTERVAL };
         }
     }
 
@@ -260,7 +260,12 @@ impl Certificates {
     }
 
     /// Registers an open connection with its remote certificate chain.
-    pub(super) fn opened(&self, port: Port, it: &Endable, chain: Vec<CertificateDer<'static>>) {
+    pub(super) fn opened(
+        &self,
+        port: Port,
+        it: &ClosableConnection,
+        chain: Vec<CertificateDer<'static>>,
+    ) {
         if let Some(of_port) = self.ports.iter().find(|of| of.port == port) {
             of_port.open.add(it, chain);
         }

@@ -25,7 +25,7 @@ struct Switch {
 
 /// A connection that another task can close. It then fails on read, because HTTP/2 is always
 /// reading.
-pub(crate) struct Endable {
+pub(crate) struct ClosableConnection {
     connection: Connection,
     switch: Arc<Switch>,
     /// Dropped together with the connection.
@@ -37,7 +37,7 @@ pub(crate) struct Endable {
 pub(super) struct OpenConnections(Mutex<Vec<(Weak<Switch>, Chain)>>);
 
 impl OpenConnections {
-    pub(super) fn add(&self, connection: &Endable, chain: Chain) {
+    pub(super) fn add(&self, connection: &ClosableConnection, chain: Chain) {
         self.0.lock().push((Arc::downgrade(&connection.switch), chain));
     }
 
@@ -57,7 +57,7 @@ impl OpenConnections {
     }
 }
 
-impl Endable {
+impl ClosableConnection {
     pub(super) fn new(connection: Connection) -> Self {
         Self { connection, switch: Arc::default(), guard: None }
     }
@@ -72,7 +72,7 @@ impl Endable {
     }
 }
 
-impl Connected for Endable {
+impl Connected for ClosableConnection {
     type ConnectInfo = TcpConnectInfo;
 
     fn connect_info(&self) -> TcpConnectInfo {
@@ -80,7 +80,7 @@ impl Connected for Endable {
     }
 }
 
-impl AsyncRead for Endable {
+impl AsyncRead for ClosableConnection {
     fn poll_read(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -94,7 +94,7 @@ impl AsyncRead for Endable {
     }
 }
 
-impl AsyncWrite for Endable {
+impl AsyncWrite for ClosableConnection {
     fn poll_write(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,

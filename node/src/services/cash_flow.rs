@@ -19,7 +19,7 @@ use crate::services::{encode, status};
 /// Maximum payment lines in one message, about 512 KiB.
 const LINES_PER_MESSAGE: usize = 16_384;
 /// Trades scanned per acquisition of the ledger's lock, which takes a few milliseconds.
-const TRADES_PER_LOOK: usize = 1 << 16;
+const TRADES_PER_SCAN: usize = 1 << 16;
 /// Attempts to scan a day in batches, before scanning it under one lock that blocks writes.
 const TRIES: usize = 5;
 
@@ -137,9 +137,9 @@ async fn added_up(
         let _turn = gateway.long_read().await;
         gateway.fetch_day(&message.date).await?;
         let mut sides = gateway.replica.ledger().read().await.ledger.repo_sides(day.date, day.bank);
-        for after in (0..day.trades).step_by(TRADES_PER_LOOK) {
+        for after in (0..day.trades).step_by(TRADES_PER_SCAN) {
             let view = gateway.replica.ledger().read().await;
-            sides.extend(view.ledger.payment_sides(day, after, TRADES_PER_LOOK as u64));
+            sides.extend(view.ledger.payment_sides(day, after, TRADES_PER_SCAN as u64));
         }
         let (_, still) = gateway.look(basis, asked).await?;
         if still == day {

@@ -19,7 +19,7 @@ use tonic::{Request, Response, Status};
 
 use crate::config::MemberConfig;
 use crate::decode::fields;
-use crate::raft::{Consensus, NotTransferred, RaftStatus, Replica, Unavailable, now_ms};
+use crate::raft::{Consensus, RaftStatus, Replica, TransferError, Unavailable, now_ms};
 use crate::security::Caller;
 use crate::security::signed::sign;
 use crate::security::signing_keys;
@@ -159,7 +159,7 @@ impl ClusterService for Cluster {
         let asked = request.into_inner();
         let consensus = self.consensus()?;
         consensus.must_lead().map_err(|reason| self.0.unavailable(&reason))?;
-        let has_log = consensus.has_log_by_now(asked.node_id).await;
+        let has_log = consensus.wait_for_catch_up(asked.node_id).await;
         has_log.map_err(|refused| status::not_met(&refused))?;
         self.done(&caller, Command::SeatNode(asked)).await
     }
@@ -237,7 +237,7 @@ impl ClusterService for Cluster {
             tokio::spawn(
                 async move { consensus.transfer_leadership(|id| chosen.contains(&id)).await },
             );
-        let moved = moved.await.unwrap_or(Err(NotTransferred::NotElected));
+        let moved = moved.await.unwrap_or(Err(TransferError::NotElected));
         let moved = moved.map_err(|why| status::not_transferred(&why))?;
         Ok(Response::new(HandOverReply {
             from_node_id: moved.from,

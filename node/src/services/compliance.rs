@@ -264,7 +264,7 @@ impl List {
 }
 
 /// A validated list request. `limit` is one more than the page size, to detect a further page.
-struct Asked {
+struct PageQuery {
     filter: EntryFilter,
     after: u64,
     limit: usize,
@@ -275,7 +275,7 @@ impl Compliance {
     async fn page<T>(
         &self,
         request: &Request<proto::ListComplianceRequest>,
-        look: impl Fn(&Ledger, &Asked) -> Vec<T>,
+        look: impl Fn(&Ledger, &PageQuery) -> Vec<T>,
     ) -> Result<(Option<Stamp>, Vec<T>, bool), Status> {
         let asked = *request.get_ref();
         let (account, province) = (asked.account_id, asked.province);
@@ -289,7 +289,7 @@ impl Compliance {
         &self,
         consistency: i32,
         list: List,
-        look: impl Fn(&Ledger, &Asked) -> Vec<T>,
+        look: impl Fn(&Ledger, &PageQuery) -> Vec<T>,
     ) -> Result<(Option<Stamp>, Vec<T>, bool), Status> {
         let limit = page_size(list.page_size)?;
         let (stamp, (found, more)) = self
@@ -300,7 +300,7 @@ impl Compliance {
                     province: optional(list.province, |code| fields::province(code, "province"))?,
                 };
                 let mut found =
-                    look(ledger, &Asked { filter, after: list.after, limit: limit + 1 });
+                    look(ledger, &PageQuery { filter, after: list.after, limit: limit + 1 });
                 let more = found.len() > limit;
                 found.truncate(limit);
                 Ok((found, more))

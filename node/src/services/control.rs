@@ -17,7 +17,7 @@ use registry_proto::storage::Approve;
 use registry_proto::storage::log_command::Command;
 use tonic::{Request, Response, Status};
 
-use crate::operations::{self, Matter};
+use crate::operations::{self, ProposalAuthority};
 use crate::security::{AccessError, Caller, Role, Scope};
 use crate::services::gateway::{Gateway, page_size_of, unexpected};
 use crate::services::writes::Reply as _;
@@ -41,7 +41,7 @@ impl ControlService for Control {
         request: Request<ProposeRequest>,
     ) -> Result<Response<ProposeReply>, Status> {
         let caller = Caller::of_party(request.extensions())?;
-        require_own_matter(&caller, Matter::of_bytes(&request.get_ref().content))?;
+        require_own_matter(&caller, ProposalAuthority::of_bytes(&request.get_ref().content))?;
         let command = Command::Propose(request.into_inner());
         let (stamp, receipt) = self.0.write(&caller, command).await?;
         Ok(Response::new(ProposeReply::of(stamp, receipt)?))
@@ -64,7 +64,7 @@ impl ControlService for Control {
             .await?;
         let decoded = operations::content(&content);
         if !content.is_empty() {
-            require_own_matter(&caller, Matter::of(decoded.as_ref()))?;
+            require_own_matter(&caller, ProposalAuthority::of(decoded.as_ref()))?;
         }
         match decoded {
             Some(Content::CarryOverLimits(order)) => {
@@ -142,7 +142,7 @@ impl ControlService for Control {
                     let message = format!("proposal {} does not exist", id.0);
                     return Err(Rejection::new(Reason::UnknownProposal, "proposal_id", message));
                 }
-                Ok(ledger.proposal(id).map(|open| Matter::of_bytes(&open.content)))
+                Ok(ledger.proposal(id).map(|open| ProposalAuthority::of_bytes(&open.content)))
             })
             .await?;
         if let Some(matter) = matter {
@@ -168,7 +168,7 @@ impl ControlService for Control {
         let own = (caller.scope == Scope::Own).then(|| caller.principal.actor());
         let decides = |open: &Proposal| {
             caller.principal.role == Role::Firm
-                && caller.is_party(Matter::of_bytes(&open.content).party)
+                && caller.is_party(ProposalAuthority::of_bytes(&open.content).party)
         };
         let operator = caller.principal.role == Role::Operator;
         let message = request.into_inner();
@@ -180,7 +180,7 @@ impl ControlService for Control {
                 let (mut page, mut bytes, mut more) = (Vec::new(), 0, false);
                 let visible = |open: &&Proposal| {
                     own.as_ref().is_none_or(|own| *own == open.maker || decides(open))
-                        && (!operator || Matter::of_bytes(&open.content).is_of_operators)
+                        && (!operator || ProposalAuthority::of_bytes(&open.content).is_of_operators)
                 };
                 for open in ledger.proposals_after(after).filter(visible) {
                     bytes += open.content.len();
@@ -203,7 +203,7 @@ impl ControlService for Control {
 }
 
 /// Refuses content that the caller may not propose or decide.
-fn require_own_matter(caller: &Caller, matter: Matter) -> Result<(), AccessError> {
+fn require_own_matter(caller: &Caller, matter: ProposalAuthority) -> Result<(), AccessError> {
     caller.require_party(matter.party)?;
     caller.require_control_of_cluster(matter.is_of_operators)
 }

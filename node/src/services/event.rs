@@ -22,7 +22,7 @@ use tonic::{Request, Response, Status};
 use crate::decode::fields;
 use crate::raft::Unavailable;
 use crate::security::{Caller, Role, Scope};
-use crate::services::feed::Pulse;
+use crate::services::feed::HeartbeatTimer;
 use crate::services::gateway::{Gateway, page_size};
 use crate::services::query::{HistoryError, LiveHistory};
 use crate::services::reading::Basis;
@@ -48,7 +48,7 @@ pub(super) struct Events(pub(super) Gateway);
 
 /// Selects the events to return and the parts of them that the caller may see.
 #[derive(Clone, Copy)]
-pub(super) struct Wanted {
+pub(super) struct EventSelection {
     about: Option<Subject>,
     /// If set, only the postings of this account or bank are shown.
     only_own: Option<Own>,
@@ -56,7 +56,7 @@ pub(super) struct Wanted {
     only_pledged_to: Option<BankId>,
 }
 
-impl Wanted {
+impl EventSelection {
     /// Selects all events about the pledges to a bank.
     pub(super) fn of_pledgee(bank: BankId) -> Self {
         Self { about: Some(Subject::Pledgee(bank)), only_own: None, only_pledged_to: Some(bank) }
@@ -122,7 +122,7 @@ impl EventService for Events {
         request: Request<ListEventsRequest>,
     ) -> Result<Response<ListEventsReply>, Status> {
         let about = about(request.get_ref().filter.as_ref())?;
-        let wanted = match Wanted::by_party(&request, about)? {
+        let wanted = match EventSelection::by_party(&request, about)? {
             Some(wanted) => wanted,
             None => wanted(&request, about)?,
         };
@@ -165,7 +165,7 @@ impl Events {
     async fn events(
         &self,
         basis: Basis,
-        wanted: Wanted,
+        wanted: EventSelection,
         message: &ListEventsRequest,
         limit: usize,
     ) -> Result<ListEventsReply, Status> {
@@ -208,11 +208,11 @@ fn check_position(ledger: &Ledger, after_event: u64) -> Result<(), Rejection> {
 /// Streams the events after `after` as they occur, indefinitely.
 pub(super) fn watch(
     gateway: Gateway,
-    wanted: Wanted,
+    wanted: EventSelection,
     after: u64,
 ) -> Pin<Box<dyn Stream<Item = Result<WatchEventsReply, Status>> + Send>> {
     let last = gateway.replica.journal().last();
-    let (is_position_valid, pulse) = (after <= *last.borrow(), Pulse::default());
+    let (is_position_valid, pulse) = (after <= *last.borrow(), HeartbeatTimer::default());
     let watch = Watch { gateway, wanted, after, is_position_valid, last, pulse };
     let replies = futures::stream::unfold(Some(watch), |watch| async move {
         let mut watch = watch?;
@@ -225,7 +225,7 @@ pub(super) fn watch(
 }
 
 /// Builds the selection for a filter. A firm or bank must filter by its own account or bank id.
-fn wanted<T>(request: &Request<T>, about: Option<Subject>) -> Result<Wanted, Status> {
+fn wanted<T>(request: &Request<T>, about: Option<Subject>) -> Result<EventSelection, Status> {
     let caller = match about {
         Some(Subject::Account(id)) => Caller::of_account(request.extensions(), id.0.into())?,
         Some(Subject::Bank(id)) => Caller::of_bank(request.extensions(), id.0.into())?,
@@ -236,7 +236,7 @@ fn wanted<T>(request: &Request<T>, about: Option<Subject>) -> Result<Wanted, Sta
         Some(Subject::Bank(id)) if caller.scope == Scope::Own => Some(Own::Bank(id)),
         _ => None,
     };
-    Ok(Wanted { about, only_own, only_pledged_to: None })
+    Ok(EventSelection { about, only_own, only_pledged_to: None })
 }
 
 fn about(filter: Option<&EventFilter>) -> Result<Option<Subject>, Status> {
@@ -283,13 +283,13 @@ struct Page {
 /// Reads one page of the events after `after`, up to `last`.
 async fn page(
     history: LiveHistory,
-    wanted: Wanted,
+    wanted: EventSelection,
     after: u64,
     last: u64,
     limit: PageLimit,
 ) -> Result<Page, Status> {
     history
-        .read_little(move |history| {
+        .read_without_permit(move |history| {
             let (stored, through) = found(history, wanted, after, last, limit)?;
             let shown = stored.into_iter().map(|stored| {
                 shown(stored, wanted).map_err(|error| history.damaged(error.to_string()))
@@ -309,7 +309,7 @@ async fn event_of(history: LiveHistory, end: End, log_index: u64) -> Result<u64,
 
 fn found(
     history: &LiveHistory,
-    wanted: Wanted,
+    wanted: EventSelection,
     after: u64,
     last: u64,
     limit: PageLimit,
@@ -345,7 +345,7 @@ fn found(
     Ok((events, if all { last } else { through }))
 }
 
-fn shown(stored: StoredEvent, wanted: Wanted) -> Result<proto::Event, CorruptRecord> {
+fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, CorruptRecord> {
     let mut event = Event::from_bytes(&stored.bytes)?;
     if let Some(bank) = wanted.only_pledged_to {
         event.postings.clear();
@@ -402,12 +402,12 @@ fn hide_other_parties(event: &mut Event, own: BankId) {
 /// The state of one event stream, including its position in the journal.
 struct Watch {
     gateway: Gateway,
-    wanted: Wanted,
+    wanted: EventSelection,
     after: u64,
     /// Whether the journal is known to reach `after`.
     is_position_valid: bool,
     last: watch::Receiver<u64>,
-    pulse: Pulse,
+    pulse: HeartbeatTimer,
 }
 
 impl Watch {
@@ -431,7 +431,7 @@ impl Watch {
             if let Some(last) = news {
                 break self.events(last).await?;
             }
-            let (stamp, last) = self.gateway.sign_of_life(self.pulse).await?;
+            let (stamp, last) = self.gateway.heartbeat_stamp(self.pulse).await?;
             // If `last` is greater, an event has just occurred, and the loop sends it instead.
             if last <= after {
                 let (events, stamp) = (Vec::new(), Some(stamp));
@@ -478,7 +478,7 @@ mod tests {
     use tokio::time::Instant;
 
     use super::*;
-    use crate::services::feed::SIGN_OF_LIFE;
+    use crate::services::feed::HEARTBEAT_INTERVAL;
     use crate::services::reading_tests::{Served, reason};
 
     /// A read-only copy never has a quorum.
@@ -486,7 +486,7 @@ mod tests {
     async fn a_feed_that_is_cut_off_says_how_old_it_is_and_ends() {
         let copy = Served::new().await;
         let last = *copy.gateway.replica.journal().last().borrow();
-        let everything = Wanted { about: None, only_own: None, only_pledged_to: None };
+        let everything = EventSelection { about: None, only_own: None, only_pledged_to: None };
         tokio::time::pause();
         for after in [0, last] {
             let mut feed = watch(copy.gateway.clone(), everything, after);
@@ -495,11 +495,11 @@ mod tests {
             assert_eq!((first.events.len() as u64, first.through_event), (last - after, last));
             let stamp = first.stamp.expect("a stamp");
             assert!(stamp.stale && stamp.stale_ms == -1 && stamp.log_index > 0, "{stamp:?}");
-            assert!(begun.elapsed() < SIGN_OF_LIFE);
+            assert!(begun.elapsed() < HEARTBEAT_INTERVAL);
 
             let ended = feed.next().await.expect("a message").expect_err("it knows nothing newer");
             assert_eq!(reason(&ended), "READ_ONLY_COPY");
-            assert!(begun.elapsed() >= SIGN_OF_LIFE);
+            assert!(begun.elapsed() >= HEARTBEAT_INTERVAL);
             assert!(feed.next().await.is_none());
         }
     }
@@ -509,7 +509,7 @@ mod tests {
     async fn a_node_without_a_quorum_never_says_that_a_position_is_beyond_the_end() {
         let copy = Served::new().await;
         let ahead = *copy.gateway.replica.journal().last().borrow() + 1;
-        let everything = Wanted { about: None, only_own: None, only_pledged_to: None };
+        let everything = EventSelection { about: None, only_own: None, only_pledged_to: None };
         let request = ListEventsRequest { after_event: ahead, ..Default::default() };
         let events = Events(copy.gateway.clone());
         let listed = events.events(Basis::OwnState, everything, &request, 10).await;

@@ -17,15 +17,15 @@ use crate::services::gateway::Gateway;
 
 /// Heartbeat interval of an idle feed. Subscribers are promised 5 s, which leaves a margin for
 /// network latency.
-pub(super) const SIGN_OF_LIFE: Duration = Duration::from_secs(3);
+pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Tracks when a stream last sent a message.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Pulse {
+pub(super) struct HeartbeatTimer {
     told_at: Option<Instant>,
 }
 
-impl Pulse {
+impl HeartbeatTimer {
     /// Returns whether the stream has not sent any message yet.
     pub(super) fn is_first(self) -> bool {
         self.told_at.is_none()
@@ -44,7 +44,7 @@ impl Pulse {
     /// Waits for `news`, and returns `None` if a heartbeat is due first. At the start of a stream,
     /// a heartbeat is due immediately.
     pub(super) async fn news<T>(self, news: impl Future<Output = T>) -> Option<T> {
-        let due_at = self.told_at.map_or_else(Instant::now, |at| at + SIGN_OF_LIFE);
+        let due_at = self.told_at.map_or_else(Instant::now, |at| at + HEARTBEAT_INTERVAL);
         tokio::time::timeout_at(due_at, news).await.ok()
     }
 }
@@ -65,7 +65,10 @@ impl Gateway {
     ///
     /// # Errors
     /// Fails if this node has no quorum (except for the first heartbeat), or may not serve reads.
-    pub(super) async fn sign_of_life(&self, pulse: Pulse) -> Result<(Stamp, u64), Status> {
+    pub(super) async fn heartbeat_stamp(
+        &self,
+        pulse: HeartbeatTimer,
+    ) -> Result<(Stamp, u64), Status> {
         self.must_serve()?;
         match pulse.is_first() || !self.replica.is_cut_off() {
             true => Ok(self.applied_here().await),
@@ -91,24 +94,24 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_quiet_stream_speaks_at_once_and_at_least_every_five_seconds() {
-        let (begun, mut pulse) = (Instant::now(), Pulse::default());
+        let (begun, mut pulse) = (Instant::now(), HeartbeatTimer::default());
         assert_eq!(pulse.news(ready(7)).await, Some(7), "news that wait go first");
         assert_eq!(pulse.news(pending::<u64>()).await, None);
         assert!(begun.elapsed() < TICK, "a reader learns at once whom it listens to");
         pulse.told();
         for _ in 0..4 {
             assert_eq!(pulse.news(pending::<u64>()).await, None);
-            assert!((SIGN_OF_LIFE..PROMISED).contains(&pulse.quiet_for()));
+            assert!((HEARTBEAT_INTERVAL..PROMISED).contains(&pulse.quiet_for()));
             pulse.told();
         }
 
         // Any other message postpones the heartbeat.
-        let soon = async { sleep(SIGN_OF_LIFE / 2).await };
+        let soon = async { sleep(HEARTBEAT_INTERVAL / 2).await };
         assert_eq!(pulse.news(soon).await, Some(()));
         pulse.told();
-        let late = async { sleep(SIGN_OF_LIFE * 2).await };
+        let late = async { sleep(HEARTBEAT_INTERVAL * 2).await };
         assert_eq!(pulse.news(late).await, None);
-        assert!((SIGN_OF_LIFE..PROMISED).contains(&pulse.quiet_for()));
+        assert!((HEARTBEAT_INTERVAL..PROMISED).contains(&pulse.quiet_for()));
     }
 
     /// Every new streaming RPC must be added to one of the two lists.

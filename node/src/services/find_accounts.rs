@@ -14,13 +14,13 @@ use crate::services::reading::Basis;
 use crate::services::{encode, holder, status};
 
 /// Names scanned per acquisition of the ledger's lock, which takes a few milliseconds.
-const NAMES_PER_LOOK: u32 = 1 << 14;
+const NAMES_PER_SCAN: u32 = 1 << 14;
 /// Maximum names scanned for one response. The caller continues with the next page.
-const NAMES_PER_ANSWER: u32 = 1 << 20;
+const NAMES_PER_RESPONSE: u32 = 1 << 20;
 
 /// The accounts that a caller may find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Sees {
+enum SearchScope {
     Everybody,
     /// A firm finds only its own account.
     Itself(AccountId),
@@ -30,7 +30,7 @@ enum Sees {
     FirmsOf(ProvinceCode),
 }
 
-impl Sees {
+impl SearchScope {
     fn of(caller: &Caller) -> Result<Self, Status> {
         if caller.scope == Scope::All {
             return Ok(Self::Everybody);
@@ -43,7 +43,9 @@ impl Sees {
             Role::Bank => fields::bank(short, "bank_id").map(Self::CustomersOf),
             Role::Province => fields::province(short, "province").map(Self::FirmsOf),
             _ => {
-                return Err(status::fault("the caller's role has no accounts of its own to search"));
+                return Err(status::fault(
+                    "the caller's role has no accounts of its own to search",
+                ));
             }
         };
         sees.map_err(|refused| status::rejected(&refused))
@@ -91,7 +93,7 @@ pub(super) async fn find(
     message: &FindAccountsRequest,
 ) -> Result<FindAccountsReply, Status> {
     let text = SearchText::parse(&message.text).map_err(|refused| status::rejected(&refused))?;
-    let (sees, limit) = (Sees::of(caller)?, page_size(message.page_size)?);
+    let (sees, limit) = (SearchScope::of(caller)?, page_size(message.page_size)?);
     // A cursor above the largest possible account number gives an empty page.
     let after = u32::try_from(message.after_account_id).unwrap_or(u32::MAX);
     let search = Search { gateway, text: &text, sees, limit };
@@ -101,7 +103,7 @@ pub(super) async fn find(
 struct Search<'a> {
     gateway: &'a Gateway,
     text: &'a SearchText,
-    sees: Sees,
+    sees: SearchScope,
     limit: usize,
 }
 
@@ -113,7 +115,7 @@ impl Search<'_> {
         }
         let _turn = self.gateway.long_read().await;
         let (mut accounts, mut next) = (Vec::new(), after);
-        let end = after.saturating_add(NAMES_PER_ANSWER);
+        let end = after.saturating_add(NAMES_PER_RESPONSE);
         loop {
             let limit = self.limit.saturating_sub(accounts.len());
             let look = |ledger: &Ledger| self.named(ledger, next, limit);
@@ -144,7 +146,7 @@ impl Search<'_> {
         let by_code = ledger.account_of_code(self.text);
         let found = match (by_code, self.sees) {
             (Some(account), _) => Some(account),
-            (None, Sees::Itself(own)) => {
+            (None, SearchScope::Itself(own)) => {
                 let before = own.0.saturating_sub(1);
                 let named = ledger.accounts_named(self.text, before, 1, 1, |_| true);
                 named.accounts.first().copied()
@@ -158,7 +160,7 @@ impl Search<'_> {
     fn named(&self, ledger: &Ledger, after: u32, limit: usize) -> (Vec<Account>, Option<u32>) {
         let is_shown = |account| self.sees.shows(ledger, account);
         let FoundAccounts { accounts, next_after } =
-            ledger.accounts_named(self.text, after, limit, NAMES_PER_LOOK, is_shown);
+            ledger.accounts_named(self.text, after, limit, NAMES_PER_SCAN, is_shown);
         let shown = accounts.into_iter().filter_map(|id| self.sees.shown(ledger, id));
         (shown.collect(), next_after)
     }

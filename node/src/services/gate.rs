@@ -13,7 +13,7 @@ use tonic::codegen::{Service, http};
 use tonic::metadata::MetadataMap;
 use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 
-use super::pace::{LONGEST_WAIT, Pace, Paces, Turn};
+use super::pace::{LONGEST_WAIT, RateLimiter, RateLimits, Turn};
 use super::quota::{CallQuota, Identity, LimitReached, Quotas};
 use super::requests::{Call, Counted, Requests};
 use super::status;
@@ -45,7 +45,7 @@ pub(crate) struct Gate<S> {
     requests: Option<Arc<Requests>>,
     /// The source of revocation lists, if this port checks them.
     certificates: Option<Arc<Certificates>>,
-    paces: Option<Arc<Paces>>,
+    paces: Option<Arc<RateLimits>>,
     quotas: Option<Arc<Quotas>>,
 }
 
@@ -79,7 +79,7 @@ impl<S> Gate<S> {
     }
 
     /// Makes the gate apply rate limits to participants.
-    pub(super) fn pacing(self, paces: Option<Arc<Paces>>) -> Self {
+    pub(super) fn pacing(self, paces: Option<Arc<RateLimits>>) -> Self {
         Self { paces, ..self }
     }
 
@@ -94,7 +94,7 @@ impl<S> Gate<S> {
         &self,
         caller: &Caller,
         place: usize,
-    ) -> Result<(Option<CallQuota>, Option<Pace>), LimitReached> {
+    ) -> Result<(Option<CallQuota>, Option<RateLimiter>), LimitReached> {
         let identity = Identity::of(&caller.principal);
         let (pace, identity) = match caller.rpc.starts_with(HEALTH_SERVICE) {
             true => (None, identity.for_health_checks()),
@@ -176,7 +176,7 @@ fn signature(headers: &http::HeaderMap) -> Option<bytes::Bytes> {
 type Answered = Result<http::Response<Body>, Infallible>;
 
 /// Waits until the rate limit admits a call. Returns `false` if the wait would be too long.
-async fn wait_for_turn(pace: &Pace) -> bool {
+async fn wait_for_turn(pace: &RateLimiter) -> bool {
     let turn = pace.call();
     match turn {
         Turn::Now => {}

@@ -237,9 +237,9 @@ fn unusable_files_are_named() {
 #[test]
 fn a_health_check_is_exempt_from_its_callers_rate_limit() {
     use crate::security::{Caller, Principal, Scope};
-    use crate::services::pace::Paces;
+    use crate::services::pace::RateLimits;
 
-    let gate = Gate::new(Port::Client, ()).pacing(Paces::new(1, || true));
+    let gate = Gate::new(Port::Client, ()).pacing(RateLimits::new(1, || true));
     let is_paced = |rpc| {
         let principal = Principal { role: Role::Bank, name: "102".to_owned() };
         let caller = Caller { principal, rpc, scope: Scope::All, signature: None };

@@ -10,7 +10,7 @@ use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
 use crate::raft::Replica;
-use crate::services::feed::{Pulse, SIGN_OF_LIFE};
+use crate::services::feed::{HEARTBEAT_INTERVAL, HeartbeatTimer};
 
 /// How often the node's health is checked. It is well below an election timeout.
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -23,13 +23,13 @@ pub(super) async fn report(
     stopping: watch::Receiver<bool>,
 ) {
     let mut interval = tokio::time::interval(INTERVAL);
-    let (mut reported, mut pulse) = (None, Pulse::default());
+    let (mut reported, mut pulse) = (None, HeartbeatTimer::default());
     loop {
         interval.tick().await;
         let serving = replica.is_serving() && !*stopping.borrow();
         let changed = reported != Some(serving);
         // Watchers get every change, and the unchanged status as a heartbeat.
-        if changed || pulse.quiet_for() >= SIGN_OF_LIFE {
+        if changed || pulse.quiet_for() >= HEARTBEAT_INTERVAL {
             reported = Some(serving);
             set(&reporter, services, serving).await;
             pulse.told();

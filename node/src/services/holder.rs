@@ -3,7 +3,7 @@
 
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
-    AccountId, Allowance, Authority, Ledger, Reorganisation, Restricted, Restriction,
+    AccountId, Authority, DailyTotals, Ledger, Reorganisation, Restricted, Restriction,
 };
 use registry_proto::registry as proto;
 
@@ -48,7 +48,7 @@ pub(super) fn scope(scope: Restricted) -> proto::RestrictionScope {
     }
 }
 
-pub(super) fn limits(limits: Allowance) -> proto::DailyLimits {
+pub(super) fn limits(limits: DailyTotals) -> proto::DailyLimits {
     proto::DailyLimits { daily_tco2e: limits.quantity.0, daily_yuan: format_yuan(limits.amount) }
 }
 

@@ -67,7 +67,7 @@ use std::time::Duration;
 use backup::Pins;
 use futures::future::{select, try_join};
 use gateway::{Gateway, LONG_READS};
-use pace::Paces;
+use pace::RateLimits;
 use quota::{Quotas, admit_connections};
 use registry_proto::registry::account_service_server::AccountServiceServer;
 use registry_proto::registry::auction_service_server::AuctionServiceServer;
@@ -148,7 +148,7 @@ const PROPOSAL_FRAME_BYTES: usize = 1 << 10;
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time allowed for open calls to finish when the node stops.
-const DRAIN_TIME: Duration = Duration::from_secs(3);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Why the client port cannot be served.
 #[derive(Debug, thiserror::Error)]
@@ -203,9 +203,11 @@ pub(crate) async fn serve_client_port(
     let idle_pins = pins.clone();
     let routes = routes(&gateway, pins)?.add_service(health_service);
 
-    let routes = MapResponse::new(routes.prepare(), tell_cluster(replica.directory().clone()));
+    let routes =
+        MapResponse::new(routes.prepare(), add_cluster_headers(replica.directory().clone()));
     let trading = replica.clone();
-    let paces = Paces::new(config.limits.calls_per_second_per_caller, move || trading.is_trading());
+    let paces =
+        RateLimits::new(config.limits.calls_per_second_per_caller, move || trading.is_trading());
     let gate = Gate::new(Port::Client, routes)
         .of_cluster(replica.directory().clone())
         .refusing_revoked(Arc::clone(&certificates))
@@ -244,7 +246,7 @@ pub(crate) async fn serve_client_port(
         health::set(&reporter, SERVICES, false).await;
         stop.send_replace(true);
         // Health watch streams never end on their own, so the wait needs a limit.
-        tokio::time::sleep(DRAIN_TIME).await;
+        tokio::time::sleep(DRAIN_TIMEOUT).await;
     };
     tokio::select! {
         result = servers => drop(result?),
@@ -257,7 +259,7 @@ pub(crate) async fn serve_client_port(
 }
 
 /// Adds the cluster id to every response and, after a recovery, the recovery epoch.
-fn tell_cluster(directory: Directory) -> impl Fn(Response<Body>) -> Response<Body> + Clone {
+fn add_cluster_headers(directory: Directory) -> impl Fn(Response<Body>) -> Response<Body> + Clone {
     let cluster_id = HeaderValue::from_str(directory.cluster_id()).ok();
     move |mut response| {
         if let Some(cluster_id) = &cluster_id {

@@ -27,10 +27,10 @@ const BURST: Duration = Duration::from_secs(1);
 pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(2);
 const BYTES_PER_CALL: u32 = 1 << 10;
 /// Number of tracked callers above which those with no outstanding usage are dropped.
-const REMEMBERED: usize = 10_000;
+const MAX_TRACKED_CALLERS: usize = 10_000;
 
 /// The rate limit state of all participants on this node.
-pub(super) struct Paces {
+pub(super) struct RateLimits {
     per_call: Duration,
     is_trading: Box<dyn Fn() -> bool + Send + Sync>,
     /// For each caller, the time at which its past usage is paid off.
@@ -38,8 +38,8 @@ pub(super) struct Paces {
 }
 
 /// The rate limiter of one participant.
-pub(super) struct Pace {
-    all: Arc<Paces>,
+pub(super) struct RateLimiter {
+    all: Arc<RateLimits>,
     caller: String,
 }
 
@@ -51,7 +51,7 @@ pub(super) enum Turn {
     Never,
 }
 
-impl Paces {
+impl RateLimits {
     /// Creates the rate limits. Returns `None` if `calls_per_second` is 0, which means unlimited.
     pub(super) fn new(
         calls_per_second: u32,
@@ -66,14 +66,14 @@ impl Paces {
     }
 
     /// Returns `None` for the market's own institutions, which have no rate limit.
-    pub(super) fn of(self: &Arc<Self>, caller: &Identity) -> Option<Pace> {
+    pub(super) fn of(self: &Arc<Self>, caller: &Identity) -> Option<RateLimiter> {
         caller
             .is_participant()
-            .then(|| Pace { all: self.clone(), caller: caller.name().to_owned() })
+            .then(|| RateLimiter { all: self.clone(), caller: caller.name().to_owned() })
     }
 }
 
-impl Pace {
+impl RateLimiter {
     pub(super) fn call(&self) -> Turn {
         self.take(self.all.per_call, LONGEST_WAIT)
     }
@@ -83,7 +83,7 @@ impl Pace {
             return Turn::Now;
         }
         let (now, mut all) = (Instant::now(), self.all.free_at.lock());
-        if all.len() > REMEMBERED {
+        if all.len() > MAX_TRACKED_CALLERS {
             all.retain(|_, free_at| *free_at > now);
         }
         let free_at = all.entry(self.caller.clone()).or_insert(now);
@@ -103,7 +103,7 @@ impl Pace {
 
 struct PacedBody {
     body: Body,
-    pace: Pace,
+    pace: RateLimiter,
     /// Whether the first frame was sent. That frame is not delayed, because its call has already
     /// waited.
     has_begun: bool,
@@ -152,7 +152,7 @@ mod tests {
     use super::*;
     use crate::security::{Principal, Role};
 
-    fn pace(all: &Arc<Paces>, role: Role, name: &str) -> Option<Pace> {
+    fn pace(all: &Arc<RateLimits>, role: Role, name: &str) -> Option<RateLimiter> {
         all.of(&Identity::of(&Principal { role, name: name.to_owned() }))
     }
 
@@ -160,7 +160,7 @@ mod tests {
     async fn who_floods_while_trades_are_taken_waits_and_nobody_else_does() {
         let is_trading = Arc::new(AtomicBool::new(false));
         let asked = is_trading.clone();
-        let all = Paces::new(10, move || asked.load(Ordering::Relaxed)).expect("a limit");
+        let all = RateLimits::new(10, move || asked.load(Ordering::Relaxed)).expect("a limit");
         let flood = pace(&all, Role::Firm, "17-a").expect("a participant");
         assert!((0..100).all(|_| flood.call() == Turn::Now), "the exchange rests");
 
@@ -178,12 +178,12 @@ mod tests {
         assert_eq!(call(Role::Exchange, "sh"), None);
         tokio::time::advance(Duration::from_secs(3)).await;
         assert_eq!(flood.call(), Turn::Now);
-        assert!(Paces::new(0, || true).is_none());
+        assert!(RateLimits::new(0, || true).is_none());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_stream_leaves_at_the_pace_of_its_bytes() {
-        let all = Paces::new(10, || true).expect("a limit");
+        let all = RateLimits::new(10, || true).expect("a limit");
         let frames = (0..41).map(|_| Ok::<_, Status>(Frame::data(Bytes::from(vec![7; 1 << 10]))));
         let stream = Body::new(StreamBody::new(futures::stream::iter(frames)));
         let (began, bank) = (Instant::now(), pace(&all, Role::Bank, "102").expect("a participant"));

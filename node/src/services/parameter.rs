@@ -2,7 +2,7 @@
 
 use registry_ledger::calendar::beijing_date;
 use registry_ledger::{
-    ComplianceYear, Date, Ledger, LedgerTime, ParameterName, ParameterRow, REAL_MARKET, Rejection,
+    ComplianceYear, Date, Ledger, LedgerTime, ParameterName, ParameterRow, RULES_V9, Rejection,
     Scope, Scoped,
 };
 use registry_proto::registry::parameter_service_server::ParameterService;
@@ -32,7 +32,7 @@ impl ParameterService for Parameters {
 }
 
 fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParametersReply, Rejection> {
-    ledger.require_market_rules()?;
+    ledger.require_dated_parameters()?;
     let date = fields::any_date(&asked.date, "date")?.unwrap_or_else(|| today(ledger));
     let instrument = match asked.instrument.as_str() {
         "" => Scope::All,
@@ -51,7 +51,7 @@ fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParameters
     };
     // Hide parameters of newer rules versions, so that clients of an older release get the list
     // that they expect.
-    let newest = ledger.rules_version().max(REAL_MARKET);
+    let newest = ledger.rules_version().max(RULES_V9);
     let names = ParameterName::ALL.iter().filter(|name| name.since() <= newest);
     Ok(ListParametersReply {
         stamp: None,

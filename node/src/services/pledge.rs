@@ -145,7 +145,7 @@ impl PledgeService for Pledges {
         let message = request.into_inner();
         let bank = fields::bank(message.pledgee_bank, "pledgee_bank")
             .map_err(|refused| status::rejected(&refused))?;
-        let wanted = event::Wanted::of_pledgee(bank);
+        let wanted = event::EventSelection::of_pledgee(bank);
         let replies = event::watch(self.0.clone(), wanted, message.after_event);
         Ok(Response::new(replies))
     }

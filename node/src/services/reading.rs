@@ -12,10 +12,10 @@ use crate::decode;
 use crate::env::blocking;
 use crate::raft::{LedgerView, Replica, Unavailable};
 use crate::services::gateway::{Gateway, milliseconds};
-use crate::services::status::{self, Teller};
+use crate::services::status::{self, LocalResponder};
 
 /// Maximum time that a `STALE_OK` read waits for a quorum round.
-const ASKING_THE_OTHERS: Duration = Duration::from_secs(1);
+const STALE_READ_QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The state on which a read is based.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,7 +51,7 @@ impl Gateway {
             Err(status) if status::is_not_known_here(&status) => status,
             answered => return answered,
         };
-        match self.hears_the_others().await {
+        match self.try_quorum_round().await {
             true => answer(Basis::Quorum).await,
             false => Err(lacking),
         }
@@ -84,9 +84,9 @@ impl Gateway {
 
     /// Tries a quorum round, and returns whether this node has applied everything committed before
     /// the call.
-    async fn hears_the_others(&self) -> bool {
+    async fn try_quorum_round(&self) -> bool {
         !self.replica.is_cut_off()
-            && tokio::time::timeout(ASKING_THE_OTHERS, self.replica.read_barrier())
+            && tokio::time::timeout(STALE_READ_QUORUM_TIMEOUT, self.replica.read_barrier())
                 .await
                 .is_ok_and(|asked| asked.is_ok())
     }
@@ -120,7 +120,7 @@ impl Gateway {
     pub(super) async fn fetch_day(&self, date: &str) -> Result<(), Status> {
         self.must_serve()?;
         let Some(date) = Date::parse(date) else { return Ok(()) };
-        let put_away = self.replica.ledger().read().await.ledger.put_away_day(date);
+        let put_away = self.replica.ledger().read().await.ledger.evicted_day(date);
         let Some(day) = put_away else { return Ok(()) };
         let fetched = blocking(move || day.fetch()).await;
         let fetched = fetched.map_err(|e| status::fault(&e.to_string()))?;
@@ -144,8 +144,8 @@ impl Gateway {
             Some(self.replica.directory().member(leader_id)?.client_address)
         };
         let teller = match self.replica {
-            Replica::Member(_) => Teller::Node { leader_address: leader_address() },
-            Replica::Copy(_) => Teller::Copy,
+            Replica::Member(_) => LocalResponder::Node { leader_address: leader_address() },
+            Replica::Copy(_) => LocalResponder::Copy,
         };
         status::lacking(rejection, stamp, &teller)
     }

@@ -15,7 +15,7 @@ use crate::security::Caller;
 use crate::security::signed::sign;
 use crate::services::gateway::Gateway;
 use crate::services::{encode, encode_cluster, status};
-use crate::storage::epoch::Begun;
+use crate::storage::epoch::RecoveryEpochRecord;
 
 /// Format version of a recovery report.
 const REPORT_FORMAT: u32 = 1;
@@ -125,7 +125,7 @@ impl RecoveryService for Recovery {
     }
 }
 
-fn encoded(begun: &Begun) -> bytes::Bytes {
+fn encoded(begun: &RecoveryEpochRecord) -> bytes::Bytes {
     begun.plan.encode_to_vec().into()
 }
 

@@ -22,5 +22,5 @@ pub(super) async fn check_original(gateway: &Gateway, reversal: Reversal) -> Res
         let message = format!("event {event} is not a deposit, fee or issuance with these figures");
         Err(Rejection::new(Reason::NotReversible, "event", message).into())
     };
-    LiveHistory::of(gateway, Basis::Quorum).read_little(compare).await
+    LiveHistory::of(gateway, Basis::Quorum).read_without_permit(compare).await
 }

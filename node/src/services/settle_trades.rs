@@ -24,7 +24,7 @@ use crate::services::{encode, status};
 /// backpressure to the sender.
 const TRADES_IN_FLIGHT: usize = 2_048;
 /// Maximum number of already received trades that are proposed in one batch.
-const TOGETHER: usize = 256;
+const MAX_BATCH_TRADES: usize = 256;
 
 /// The future responses of one batch of trades.
 type Replies = Pin<Box<dyn Future<Output = Vec<SettleTradesReply>> + Send>>;
@@ -52,7 +52,7 @@ pub(super) fn answers(
         stopping: gateway.stopping.clone(),
         gateway,
         caller,
-        requests: requests.ready_chunks(TOGETHER),
+        requests: requests.ready_chunks(MAX_BATCH_TRADES),
         in_flight: FuturesOrdered::new(),
         unanswered: 0,
         stopped: None,
@@ -71,7 +71,8 @@ pub(super) fn answers(
 impl Trades {
     async fn next_replies(&mut self) -> Option<Result<Vec<SettleTradesReply>, Status>> {
         loop {
-            let reading = self.stopped.is_none() && self.unanswered + TOGETHER <= TRADES_IN_FLIGHT;
+            let reading =
+                self.stopped.is_none() && self.unanswered + MAX_BATCH_TRADES <= TRADES_IN_FLIGHT;
             tokio::select! {
                 biased;
                 () = told(&mut self.stopping), if self.stopped.is_none() => {

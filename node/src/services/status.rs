@@ -13,7 +13,7 @@ use registry_proto::registry::Stamp;
 use tonic::{Code, Status};
 
 use super::gate::RECOVERY_EPOCH;
-use crate::raft::{BootstrapError, NotMet, NotRecovered, NotTransferred, Unavailable};
+use crate::raft::{AdmissionError, BootstrapError, RecoveryError, TransferError, Unavailable};
 use crate::security::AccessError;
 use crate::services::error_details;
 use crate::services::quota::LimitReached;
@@ -118,7 +118,7 @@ pub(crate) fn rejected_in_log(rejection: &Rejection, answer: &Answer) -> Status 
 }
 
 /// The kind of process that responds from its local state.
-pub(crate) enum Teller {
+pub(crate) enum LocalResponder {
     /// A cluster member, which may be able to name the leader.
     Node {
         /// The leader's client address, if this node knows it.
@@ -137,7 +137,7 @@ struct NotKnownHere;
 ///
 /// Only invalid arguments are rejected outright. Any other rejection becomes `NOT_KNOWN_HERE`,
 /// because other nodes may have newer state.
-pub(crate) fn lacking(rejection: &Rejection, stamp: &Stamp, teller: &Teller) -> Status {
+pub(crate) fn lacking(rejection: &Rejection, stamp: &Stamp, teller: &LocalResponder) -> Status {
     if code(rejection.reason) == Code::InvalidArgument {
         return rejected(rejection);
     }
@@ -157,22 +157,22 @@ pub(crate) fn lacking(rejection: &Rejection, stamp: &Stamp, teller: &Teller) -> 
     let so_far = format!("has no record of it up to log index {}", stamp.log_index);
     let message = match (teller, stamp.stale_ms) {
         _ if rejection.reason == Reason::NotBootstrapped => rejection.message.clone(),
-        (Teller::Copy, _) => {
+        (LocalResponder::Copy, _) => {
             format!(
                 "this copy of a node's data folder {so_far} and receives no updates; query a \
                  live node"
             )
         }
-        (Teller::Node { .. }, ..0) => format!(
+        (LocalResponder::Node { .. }, ..0) => format!(
             "this node {so_far}, does not know how stale its state is, and cannot reach a \
              quorum; try another node, or retry without STALE_OK"
         ),
-        (Teller::Node { .. }, stale_ms) => format!(
+        (LocalResponder::Node { .. }, stale_ms) => format!(
             "this node {so_far}, may be missing the last {stale_ms} ms of changes, and cannot \
              reach a quorum; try another node, or retry without STALE_OK"
         ),
     };
-    if let Teller::Node { leader_address: Some(address) } = teller {
+    if let LocalResponder::Node { leader_address: Some(address) } = teller {
         metadata.insert("leader_address".to_owned(), address.clone());
     }
     let reason = transport::NOT_KNOWN_HERE;
@@ -588,28 +588,28 @@ pub(crate) fn later_epoch(own: u64) -> Status {
 }
 
 /// Converts a failed leadership transfer.
-pub(crate) fn not_transferred(why: &NotTransferred) -> Status {
+pub(crate) fn not_transferred(why: &TransferError) -> Status {
     status(Code::FailedPrecondition, transport::NOT_HANDED_OVER, &[], why.to_string())
 }
 
 /// Converts the reason why a node cannot be added, promoted or moved.
-pub(crate) fn not_met(why: &NotMet) -> Status {
+pub(crate) fn not_met(why: &AdmissionError) -> Status {
     match why {
-        NotMet::Unreachable { .. } => {
+        AdmissionError::Unreachable { .. } => {
             let not_applied = [("outcome", "not_applied")];
             status(Code::Unavailable, transport::MEMBER_UNREACHABLE, &not_applied, why.to_string())
         }
-        NotMet::Behind { .. } => {
+        AdmissionError::Behind { .. } => {
             status(Code::FailedPrecondition, transport::NOT_CAUGHT_UP, &[], why.to_string())
         }
-        NotMet::Foreign { .. } => {
+        AdmissionError::Foreign { .. } => {
             status(Code::FailedPrecondition, transport::FOREIGN_MEMBER, &[], why.to_string())
         }
     }
 }
 
 /// Converts the reason why this node refuses a recovery.
-pub(crate) fn not_recovered(why: &NotRecovered) -> Status {
+pub(crate) fn not_recovered(why: &RecoveryError) -> Status {
     status(Code::FailedPrecondition, transport::NOT_RECOVERED, &[], why.to_string())
 }
 

@@ -9,8 +9,8 @@ use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
 use super::{
-    BackupRefusal, Teller, access, backup, bootstrap, code, fault, is_not_known_here, lacking,
-    rejected, rejected_in_log, transport, unavailable,
+    BackupRefusal, LocalResponder, access, backup, bootstrap, code, fault, is_not_known_here,
+    lacking, rejected, rejected_in_log, transport, unavailable,
 };
 use crate::config::Config;
 use crate::raft::{BootstrapError, Unavailable};
@@ -68,7 +68,7 @@ fn a_nodes_own_state_denies_only_what_no_state_could_answer() {
         stale_ms: 63_000,
         ..Default::default()
     };
-    let node = Teller::Node { leader_address: Some("127.0.0.1:7111".to_owned()) };
+    let node = LocalResponder::Node { leader_address: Some("127.0.0.1:7111".to_owned()) };
     for reason in Reason::ALL {
         let rejection = Rejection::new(*reason, "pledge_id", "no pledge 17");
         let status = lacking(&rejection, &stamp, &node);
@@ -95,7 +95,7 @@ fn a_nodes_own_state_denies_only_what_no_state_could_answer() {
     for (stale_ms, teller, told) in [
         (63_000, &node, "in the last 63000 ms"),
         (-1, &node, "does not know how old that is"),
-        (-1, &Teller::Copy, "this copy of a node's data folder"),
+        (-1, &LocalResponder::Copy, "this copy of a node's data folder"),
     ] {
         let status = lacking(&rejection, &Stamp { stale_ms, ..stamp }, teller);
         assert!(status.message().contains(told), "{}", status.message());

@@ -3,13 +3,12 @@
 use bytes::Bytes;
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::{
-    AccountId, AccountKind, AllocationKind, Allowance, AuctionNotice, Authority, BankId,
-    CarryOverLimit, ClusterChange, ComplianceYear, Date, EarlierTotals, Fen, FreezeId,
-    FreezeTarget, Grams, InclusiveAccountId, InstructionKind, InstrumentCode, LedgerTime,
-    OffsetItem, OffsetRefusal, ParameterName, PlatformId, PledgeId, PledgeRef, PledgeState, Price,
-    ProposalId, ProvinceCode, Quantity, RepoId, RepoShortage, RepoTerms, Restricted, Sector,
-    SigningRole, StatementFigures, Trade, TradeNumber, TradeResult, TradeStatus, TransferCause,
-    VoucherId,
+    AccountId, AccountKind, AllocationKind, AuctionNotice, Authority, BankId, CarryOverLimit,
+    ClusterChange, ComplianceYear, DailyTotals, Date, EarlierTotals, Fen, FreezeId, FreezeTarget,
+    Grams, InclusiveAccountId, InstructionKind, InstrumentCode, LedgerTime, OffsetItem,
+    OffsetRefusal, ParameterName, PlatformId, PledgeId, PledgeRef, PledgeState, Price, ProposalId,
+    ProvinceCode, Quantity, RepoId, RepoShortage, RepoTerms, Restricted, Sector, SigningRole,
+    StatementFigures, Trade, TradeNumber, TradeResult, TradeStatus, TransferCause, VoucherId,
 };
 use registry_proto::registry as proto;
 
@@ -57,7 +56,7 @@ on_wire! {
     Option<AccountId> => u64: |id| id.map_or(0, |id| id.0.into());
     Authority => bool: |by| *by == Authority::Exchange;
     Restricted => i32: |scope| holder::scope(*scope).into();
-    Option<Allowance> => Option<proto::DailyLimits>: |limits| limits.map(holder::limits);
+    Option<DailyTotals> => Option<proto::DailyLimits>: |limits| limits.map(holder::limits);
     Option<ProvinceCode> => u32: |province| province.map_or(0, |it| it.code().into());
     BankId => u32: |id| id.0.into();
     FreezeId => u64: |id| id.0;

@@ -27,12 +27,12 @@ const ARRIVING: &str = "staging-arriving-";
 const ARRIVED: &str = "staging-arrived-";
 const PART: &str = ".part";
 /// Number of senders whose partial snapshots are retained, because a former leader may lead again.
-const KEPT_SENDERS: usize = 2;
+const RETAINED_SENDERS: usize = 2;
 /// Maximum size of a manifest, which needs about 100 bytes per file.
 const MAX_MANIFEST_BYTES: usize = 8 << 20;
 /// Disk space that a snapshot must leave free, because the log and the ledger's records keep
 /// growing.
-const KEPT_FREE_BYTES: u64 = 64 << 20;
+const RESERVED_FREE_BYTES: u64 = 64 << 20;
 
 /// Tracks the latest transfer of each sender.
 #[derive(Debug, Default)]
@@ -49,14 +49,14 @@ impl Arrivals {
     }
 
     /// Removes a sender's partial snapshot and invalidates its transfer.
-    fn forget(&mut self, half: &HalfArrived) -> Result<(), StorageError> {
+    fn forget(&mut self, half: &PartialSnapshot) -> Result<(), StorageError> {
         self.latest.retain(|sender, _| sender.to_string() != half.sender);
         fs::remove_dir_all(&half.path).map_err(|e| io_error("remove", &half.path, e))
     }
 }
 
 /// The folder of an unfinished transfer.
-struct HalfArrived {
+struct PartialSnapshot {
     sender: String,
     path: PathBuf,
 }
@@ -91,11 +91,11 @@ impl SnapshotStore {
         Ok(())
     }
 
-    fn half_arrived(&self) -> Result<Vec<HalfArrived>, StorageError> {
+    fn half_arrived(&self) -> Result<Vec<PartialSnapshot>, StorageError> {
         let names = self.names()?.into_iter();
         let half = names.filter_map(|name| {
             let sender = name.strip_prefix(ARRIVING)?.to_owned();
-            Some(HalfArrived { sender, path: self.folder().join(name) })
+            Some(PartialSnapshot { sender, path: self.folder().join(name) })
         });
         Ok(half.collect())
     }
@@ -118,8 +118,8 @@ impl SnapshotStore {
     }
 
     /// Removes all partial snapshots if the disk is nearly full, because the log needs the space.
-    pub(super) fn make_room(&self) -> Result<(), StorageError> {
-        if free_bytes(self.folder())? >= KEPT_FREE_BYTES {
+    pub(super) fn free_space_if_full(&self) -> Result<(), StorageError> {
+        if free_bytes(self.folder())? >= RESERVED_FREE_BYTES {
             return Ok(());
         }
         let mut arrivals = self.arrivals.lock();
@@ -170,16 +170,16 @@ impl ArrivingSnapshot {
             verified: BTreeSet::new(),
             current: None,
         };
-        snapshot.keep_what_fits()?;
-        if snapshot.check_room().is_err() {
+        snapshot.retain_matching_files()?;
+        if snapshot.check_free_space().is_err() {
             // Other senders' partial snapshots may never be resumed, so free their space for this
             // one.
             snapshots.forget_senders(&mut arrivals, &snapshot.folder, 0)?;
-            snapshot.check_room()?;
+            snapshot.check_free_space()?;
         }
         let noted = snapshot.write_manifest(manifest);
         snapshot.unless_full(noted)?;
-        snapshots.forget_senders(&mut arrivals, &snapshot.folder, KEPT_SENDERS - 1)?;
+        snapshots.forget_senders(&mut arrivals, &snapshot.folder, RETAINED_SENDERS - 1)?;
         drop(arrivals);
         Ok(snapshot)
     }
@@ -292,7 +292,7 @@ impl ArrivingSnapshot {
     }
 
     /// Removes files that do not belong to this snapshot, and records the ones that are complete.
-    fn keep_what_fits(&mut self) -> Result<(), StorageError> {
+    fn retain_matching_files(&mut self) -> Result<(), StorageError> {
         let before = match fs::read(self.folder.join(MANIFEST)) {
             Ok(bytes) => decode_manifest(&bytes, "an earlier manifest").ok(),
             Err(_) => None,
@@ -324,9 +324,9 @@ impl ArrivingSnapshot {
         Ok(())
     }
 
-    fn check_room(&self) -> Result<(), StorageError> {
+    fn check_free_space(&self) -> Result<(), StorageError> {
         let free_bytes = free_bytes(&self.folder)?;
-        if self.missing_bytes().saturating_add(KEPT_FREE_BYTES) > free_bytes {
+        if self.missing_bytes().saturating_add(RESERVED_FREE_BYTES) > free_bytes {
             return Err(self.no_room(free_bytes));
         }
         Ok(())
@@ -337,21 +337,21 @@ impl ArrivingSnapshot {
             folder: self.snapshots.folder().display().to_string(),
             needed_bytes: self.missing_bytes(),
             free_bytes,
-            kept_bytes: KEPT_FREE_BYTES,
+            kept_bytes: RESERVED_FREE_BYTES,
         }
     }
 
     fn unless_full(&mut self, outcome: Result<(), StorageError>) -> Result<(), StorageError> {
         match outcome {
             Err(StorageError::Io { error, .. }) if error.kind() == ErrorKind::StorageFull => {
-                Err(self.give_room_back())
+                Err(self.discard_on_full_disk())
             }
             outcome => outcome,
         }
     }
 
     /// Removes the partial snapshot when the disk is full, because the log needs the space more.
-    fn give_room_back(&mut self) -> StorageError {
+    fn discard_on_full_disk(&mut self) -> StorageError {
         self.current = None;
         let error = self.no_room(0);
         if let Err(error) = fs::remove_dir_all(&self.folder) {

@@ -120,7 +120,7 @@ impl FolderCopy {
         let db = open_read_only(records)?;
         let opened = read(&db)?;
         let damage = damage(&db, &opened)?;
-        let damage = damage.or_else(|| log.and_then(|log| behind_its_log(&opened, log)));
+        let damage = damage.or_else(|| log.and_then(|log| gap_before_log(&opened, log)));
         if let Some(why) = damage.as_ref().filter(|_| !despite_damage) {
             return Err(CopyError::Altered(why.clone()));
         }
@@ -131,7 +131,7 @@ impl FolderCopy {
 }
 
 /// Describes the gap if the log begins after the ledger's last applied entry.
-fn behind_its_log(opened: &OpenedLedger, log: LogExtent) -> Option<String> {
+fn gap_before_log(opened: &OpenedLedger, log: LogExtent) -> Option<String> {
     let applied = opened.mark.last_applied.map_or(0, |last| last.index);
     (applied < log.purged_index).then(|| {
         format!(

@@ -112,18 +112,18 @@ impl DurabilityWatermark {
 fn read(file: &File, path: &Path) -> Result<Acknowledged, StorageError> {
     let mut bytes = [0; MARK_BYTES];
     file.read_exact_at(&mut bytes, 0).map_err(|e| io_error("read", path, e))?;
-    decode(&bytes).ok_or_else(|| rotten(&path.display().to_string()))
+    decode(&bytes).ok_or_else(|| checksum_error(&path.display().to_string()))
 }
 
 fn simulated(disk: SimulatedDisk) -> Result<(DurabilityWatermark, Acknowledged), StorageError> {
     let acknowledged = match disk.mark() {
         None => Acknowledged::default(),
-        Some(bytes) => decode(&bytes).ok_or_else(|| rotten(NAME))?,
+        Some(bytes) => decode(&bytes).ok_or_else(|| checksum_error(NAME))?,
     };
     Ok((DurabilityWatermark::Simulated(disk), acknowledged))
 }
 
-fn rotten(what: &str) -> StorageError {
+fn checksum_error(what: &str) -> StorageError {
     StorageError::Corrupt { what: what.to_owned(), why: "its checksum is wrong".into() }
 }
 

@@ -62,7 +62,7 @@ impl FromStr for EpochId {
 
 /// A recovery epoch, with a survivor's signed statement that it began.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Begun {
+pub(crate) struct RecoveryEpochRecord {
     pub(crate) id: EpochId,
     pub(crate) plan: RecoveryPlan,
     pub(crate) approved_by: Vec<String>,
@@ -79,7 +79,7 @@ pub(crate) struct Begun {
     pub(crate) document: SignedDocument,
 }
 
-impl Begun {
+impl RecoveryEpochRecord {
     /// Decodes a document without verifying its signature.
     pub(crate) fn of(document: SignedDocument) -> Result<Self, String> {
         let statement = EpochStatement::decode(&document.content[..]).map_err(|e| e.to_string())?;
@@ -100,26 +100,26 @@ impl Begun {
 }
 
 /// Reads the statement that began the folder's epoch. Returns `None` in epoch 0.
-pub(crate) fn read(folder: &Path) -> Result<Option<Begun>, StorageError> {
+pub(crate) fn read(folder: &Path) -> Result<Option<RecoveryEpochRecord>, StorageError> {
     read_file(folder, OWN)
 }
 
 /// Durably stores the statement that began the folder's epoch.
-pub(crate) fn write(folder: &Path, begun: &Begun) -> Result<(), StorageError> {
+pub(crate) fn write(folder: &Path, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
     write_file(folder, OWN, begun)
 }
 
 /// Reads the statement of a later epoch that other nodes began and this folder has not joined.
-pub(crate) fn read_later(folder: &Path) -> Result<Option<Begun>, StorageError> {
+pub(crate) fn read_later(folder: &Path) -> Result<Option<RecoveryEpochRecord>, StorageError> {
     read_file(folder, LATER)
 }
 
 /// Durably stores the statement of a later epoch that other nodes began.
-pub(crate) fn write_later(folder: &Path, begun: &Begun) -> Result<(), StorageError> {
+pub(crate) fn write_later(folder: &Path, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
     write_file(folder, LATER, begun)
 }
 
-fn read_file(folder: &Path, name: &str) -> Result<Option<Begun>, StorageError> {
+fn read_file(folder: &Path, name: &str) -> Result<Option<RecoveryEpochRecord>, StorageError> {
     let path = folder.join(name);
     let corrupt = |why: String| StorageError::Corrupt { what: path.display().to_string(), why };
     let bytes = match fs::read(&path) {
@@ -133,7 +133,7 @@ fn read_file(folder: &Path, name: &str) -> Result<Option<Begun>, StorageError> {
         return Err(corrupt("its checksum is wrong".to_owned()));
     }
     let document = SignedDocument::decode(document).map_err(|e| corrupt(e.to_string()))?;
-    let begun = Begun::of(document).map_err(corrupt)?;
+    let begun = RecoveryEpochRecord::of(document).map_err(corrupt)?;
     if begun.format != FORMAT {
         let (what, found) = (path.display().to_string(), begun.format.to_string());
         return Err(StorageError::OtherFormat { what, found, reads: FORMAT });
@@ -141,7 +141,7 @@ fn read_file(folder: &Path, name: &str) -> Result<Option<Begun>, StorageError> {
     Ok(Some(begun))
 }
 
-fn write_file(folder: &Path, name: &str, begun: &Begun) -> Result<(), StorageError> {
+fn write_file(folder: &Path, name: &str, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
     let staged = folder.join(format!("{name}.new"));
     let document = begun.document.encode_to_vec();
     File::create(&staged)
@@ -159,16 +159,17 @@ fn write_file(folder: &Path, name: &str, begun: &Begun) -> Result<(), StorageErr
 mod tests {
     use super::*;
 
-    fn begun() -> Begun {
+    fn begun() -> RecoveryEpochRecord {
         of_format(FORMAT)
     }
 
-    fn of_format(format: u32) -> Begun {
+    fn of_format(format: u32) -> RecoveryEpochRecord {
         let plan = RecoveryPlan { recovery_epoch: 3, ..RecoveryPlan::default() };
         let plan = plan.encode_to_vec().into();
         let statement = EpochStatement { format, plan, ..EpochStatement::default() };
         let content = statement.encode_to_vec().into();
-        Begun::of(SignedDocument { content, ..SignedDocument::default() }).expect("a statement")
+        RecoveryEpochRecord::of(SignedDocument { content, ..SignedDocument::default() })
+            .expect("a statement")
     }
 
     #[test]

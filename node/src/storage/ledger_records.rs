@@ -16,8 +16,9 @@ use std::thread;
 use prost::Message as _;
 use registry_ledger::journal::SealedEvent;
 use registry_ledger::{
-    ACCOUNTS_LIVE, Changes, CorruptRecord, Date, FEWER_RECORDS_CHANGE, FINANCIAL_CONTROLS,
-    FREEZES_HAVE_TERMS, Ledger, Loader, MARKET_RULES, PROOFS, REAL_MARKET, is_dense, record_hash,
+    ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, Changes, CorruptRecord, DATED_PARAMETERS, Date,
+    FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS, Ledger, Loader, PROOFS, RULES_V9, is_dense,
+    record_hash,
 };
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
@@ -43,7 +44,7 @@ const MARK_FORMAT_OF_PROOFS: u32 = 9;
 /// The format under version 10 of the rules.
 const MARK_FORMAT_OF_FEWER_RECORDS: u32 = 8;
 /// The format under version 9 of the rules.
-const MARK_FORMAT_OF_REAL_MARKET: u32 = 7;
+const MARK_FORMAT_OF_RULES_V9: u32 = 7;
 /// The format under version 8 of the rules.
 const MARK_FORMAT_WITH_HOLDERS: u32 = 6;
 /// The format under version 7 of the rules.
@@ -350,10 +351,10 @@ pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
         (FREEZES_HAVE_TERMS.., _) => MARK_FORMAT,
         (FINANCIAL_CONTROLS, _) => MARK_FORMAT_OF_CONTROLS,
         (PROOFS, _) => MARK_FORMAT_OF_PROOFS,
-        (FEWER_RECORDS_CHANGE, _) => MARK_FORMAT_OF_FEWER_RECORDS,
-        (REAL_MARKET, _) => MARK_FORMAT_OF_REAL_MARKET,
-        (ACCOUNTS_LIVE, _) => MARK_FORMAT_WITH_HOLDERS,
-        (MARKET_RULES, _) => MARK_FORMAT_WITH_PARAMETERS,
+        (COMPACT_RECORD_UPDATES, _) => MARK_FORMAT_OF_FEWER_RECORDS,
+        (RULES_V9, _) => MARK_FORMAT_OF_RULES_V9,
+        (ACCOUNT_LIFECYCLE, _) => MARK_FORMAT_WITH_HOLDERS,
+        (DATED_PARAMETERS, _) => MARK_FORMAT_WITH_PARAMETERS,
         (_, true) => MARK_FORMAT_WITH_PAYMENTS,
         (_, false) => MARK_FORMAT_BEFORE_PAYMENTS,
     }
@@ -473,7 +474,7 @@ fn load_records(db: &DB, mut loader: Loader) -> Result<Ledger, StorageError> {
 }
 
 /// Returns the read options for a single full scan.
-fn from_end_to_end() -> ReadOptions {
+fn full_scan_options() -> ReadOptions {
     let mut options = ReadOptions::default();
     options.set_readahead_size(4 << 20);
     options.fill_cache(false);
@@ -488,7 +489,7 @@ pub(super) fn read_through(folder: &Path) -> Result<(), StorageError> {
     let db = open_read_only(folder)?;
     let records = db.cf_handle("default");
     for family in records.into_iter().chain([journal::family(&db)?]) {
-        for item in db.iterator_cf_opt(family, from_end_to_end(), IteratorMode::Start) {
+        for item in db.iterator_cf_opt(family, full_scan_options(), IteratorMode::Start) {
             item.map_err(StorageError::rocks("read a snapshot"))?;
         }
     }
@@ -531,7 +532,7 @@ fn read_records(db: &DB, batches: &SyncSender<HashedRecords>) -> Result<(), Stor
     const BATCH_BYTES: usize = 1 << 20;
     let from_first = IteratorMode::From(&[RECORD_PREFIX], Direction::Forward);
     let mut batch = HashedRecords::default();
-    for item in db.iterator_opt(from_first, from_end_to_end()) {
+    for item in db.iterator_opt(from_first, full_scan_options()) {
         let (key, value) = item.map_err(StorageError::rocks(READ))?;
         each_record(&key, &value, &mut |key, value| batch.push(key, value))?;
         if batch.bytes.len() >= BATCH_BYTES && batches.send(std::mem::take(&mut batch)).is_err() {

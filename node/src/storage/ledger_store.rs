@@ -60,7 +60,7 @@ impl LedgerStore {
         remove_if_there(&sibling(folder, ARRIVING))?;
         let db: SharedDb = Arc::new(RwLock::new(Some(open_database(folder)?)));
         let days = StoredDays::new(&db);
-        let load = |db: &DB| load_with(db, Loader::putting_away(days.store.clone()));
+        let load = |db: &DB| load_with(db, Loader::with_eviction(days.store.clone()));
         let opened = db.read().as_ref().map_or_else(|| Err(stopped()), load)?;
         #[cfg(feature = "planted")]
         let opened = without_requests(opened, crate::planted::Bug::AnswersForgotten);
@@ -80,8 +80,8 @@ impl LedgerStore {
     }
 
     /// Evicts finished days from the ledger's memory, if their trades are in the database.
-    pub(crate) fn put_away_days(&self, ledger: &mut Ledger) {
-        self.days.put_away(ledger);
+    pub(crate) fn evict_finished_days(&self, ledger: &mut Ledger) {
+        self.days.evict_trades(ledger);
     }
 
     /// Returns whether a write would be queued without waiting.
@@ -99,13 +99,13 @@ impl LedgerStore {
         &self,
         write: LedgerWrite,
         into: PathBuf,
-    ) -> Result<Underway<()>, StorageError> {
+    ) -> Result<PendingJob<()>, StorageError> {
         self.write(write).await?;
         self.call(|done| Job::Checkpoint { into, done }).await
     }
 
     /// Queues a write and then a flush to disk, for a clean shutdown.
-    pub(crate) async fn flush(&self, write: LedgerWrite) -> Result<Underway<()>, StorageError> {
+    pub(crate) async fn flush(&self, write: LedgerWrite) -> Result<PendingJob<()>, StorageError> {
         self.write(write).await?;
         self.call(|done| Job::Flush { done }).await
     }
@@ -120,12 +120,12 @@ impl LedgerStore {
     pub(crate) async fn prepare_replacement(
         &self,
         from: PathBuf,
-    ) -> Result<Underway<OpenedLedger>, StorageError> {
+    ) -> Result<PendingJob<OpenedLedger>, StorageError> {
         self.call(|done| Job::Prepare { from, done }).await
     }
 
     /// Replaces all records with the last prepared snapshot, whose last event is `last_event`.
-    pub(crate) async fn replace(&self, last_event: u64) -> Result<Underway<()>, StorageError> {
+    pub(crate) async fn replace(&self, last_event: u64) -> Result<PendingJob<()>, StorageError> {
         self.call(|done| Job::Replace { last_event, done }).await
     }
 
@@ -136,19 +136,19 @@ impl LedgerStore {
     async fn call<T>(
         &self,
         job: impl FnOnce(oneshot::Sender<Result<T, StorageError>>) -> Job,
-    ) -> Result<Underway<T>, StorageError> {
+    ) -> Result<PendingJob<T>, StorageError> {
         let (done, finished) = oneshot::channel();
         self.send(job(done)).await?;
-        Ok(Underway { finished })
+        Ok(PendingJob { finished })
     }
 }
 
 /// A queued job whose result can be awaited.
-pub(crate) struct Underway<T> {
+pub(crate) struct PendingJob<T> {
     finished: oneshot::Receiver<Result<T, StorageError>>,
 }
 
-impl<T> Underway<T> {
+impl<T> PendingJob<T> {
     /// Resolves when the writer has finished the job.
     pub(crate) async fn finished(self) -> Result<T, StorageError> {
         self.finished.await.map_err(|_| stopped())?
@@ -205,7 +205,7 @@ impl Writer {
     /// Loads a snapshot's ledger. Its finished days refer to this node's database, because they are
     /// read only after the snapshot's records have been swapped in.
     fn prepare(&self, from: &Path) -> Result<OpenedLedger, StorageError> {
-        prepare(&self.folder, from, Loader::putting_away(self.days.store.clone()))
+        prepare(&self.folder, from, Loader::with_eviction(self.days.store.clone()))
     }
 
     fn replace(&self, last_event: u64) -> Result<(), StorageError> {

@@ -100,7 +100,7 @@ impl LogReader {
 
 impl LogStore {
     /// Returns every entry after an index, including those that are not durable yet.
-    pub(crate) fn entries_behind(&self, index: u64) -> Result<Vec<Entry>, StorageError> {
+    pub(crate) fn entries_after_index(&self, index: u64) -> Result<Vec<Entry>, StorageError> {
         LogReader { shared: self.shared.clone() }.read(index + 1..u64::MAX, usize::MAX)
     }
 }

@@ -30,7 +30,7 @@ use crate::consensus_types::{Entry, LeaderId, LogId, TypeConfig, Vote};
 /// Size of the entry cache, which serves followers that lag slightly.
 const CACHE_BYTES: usize = 64 << 20;
 /// Size of the entry cache when the node is idle and no follower lags.
-const CACHE_BYTES_AT_REST: usize = 1 << 20;
+const IDLE_CACHE_BYTES: usize = 1 << 20;
 
 pub(crate) const FORMAT: &[u8] = &[1];
 
@@ -76,10 +76,11 @@ impl LogStore {
         let disk = open_disk(folder)?;
         let (mark, acknowledged) = DurabilityWatermark::open(folder)?;
         let (shared, found) = load(disk)?;
-        let is_less = is_less(found, acknowledged);
+        let is_behind_acknowledged = is_behind_acknowledged(found, acknowledged);
         #[cfg(feature = "planted")]
-        let is_less = is_less && !crate::planted::is(crate::planted::Bug::LostTailAccepted);
-        if is_less {
+        let is_behind_acknowledged =
+            is_behind_acknowledged && !crate::planted::is(crate::planted::Bug::LostTailAccepted);
+        if is_behind_acknowledged {
             return Err(StorageError::LogTailLost {
                 found: format!("{found:?}"),
                 acknowledged: format!("{acknowledged:?}"),
@@ -118,7 +119,10 @@ impl LogStore {
     /// The process may have ended between installing a snapshot and purging the log before it. The
     /// Raft library detects this by comparing the leader ids of the last entries, which fails if an
     /// uncommitted tail has the later leader id.
-    pub(crate) async fn begin_behind(&mut self, last_applied: Option<LogId>) -> io::Result<()> {
+    pub(crate) async fn purge_if_ledger_is_ahead(
+        &mut self,
+        last_applied: Option<LogId>,
+    ) -> io::Result<()> {
         let last = *self.shared.last_log_id.lock();
         match last_applied.filter(|applied| last.is_some_and(|last| last.index < applied.index)) {
             Some(applied) => self.purge(applied).await,
@@ -166,7 +170,7 @@ impl LogStore {
     /// thread.
     pub(crate) fn settle(&self) -> Result<(), StorageError> {
         let durable = self.shared.durable_next_index.load(Ordering::Acquire);
-        self.shared.cache.write().shrink(CACHE_BYTES_AT_REST, durable);
+        self.shared.cache.write().shrink(IDLE_CACHE_BYTES, durable);
         self.shared.disk.settle()
     }
 
@@ -232,7 +236,7 @@ fn missing(index: u64) -> StorageError {
 }
 
 /// Returns whether the log or its vote is behind the acknowledged state.
-pub(super) fn is_less(found: Acknowledged, acknowledged: Acknowledged) -> bool {
+pub(super) fn is_behind_acknowledged(found: Acknowledged, acknowledged: Acknowledged) -> bool {
     found.next_index < acknowledged.next_index
         || found.vote < acknowledged.vote
         || (found.next_index == acknowledged.next_index && found.last < acknowledged.last)
@@ -277,7 +281,7 @@ impl LogExtent {
         let disk = Box::new(RocksLog::open_read_only(folder)?);
         let acknowledged = DurabilityWatermark::look(folder)?.unwrap_or_default();
         let (shared, found) = load(disk)?;
-        if is_less(found, acknowledged) {
+        if is_behind_acknowledged(found, acknowledged) {
             return Err(StorageError::Corrupt {
                 what: "the log".into(),
                 why: format!("it ends at {found:?}, but the node acknowledged {acknowledged:?}"),

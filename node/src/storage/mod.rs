@@ -40,7 +40,7 @@ pub(crate) use journal::{Journal, StoredEvent};
 #[cfg(test)]
 pub(crate) use ledger_records::MARK_FORMAT;
 pub(crate) use ledger_records::{LedgerWrite, OpenedLedger, mark_format};
-pub(crate) use ledger_store::{LedgerStore, Underway};
+pub(crate) use ledger_store::{LedgerStore, PendingJob};
 pub(crate) use log_export::LogPage;
 pub(crate) use log_reader::decode_entry;
 pub(crate) use log_store::{LogCounters, LogEnd, LogExtent, LogStore};

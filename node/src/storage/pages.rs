@@ -40,7 +40,7 @@ pub(super) fn steps(
     let mut slots = Vec::new();
     for (key, value) in changes.iter() {
         // Fast path: nearly every record of a large write is in the current page.
-        if let Some(value) = value.filter(|_| lies_in(key, &page)) {
+        if let Some(value) = value.filter(|_| belongs_to_page(key, &page)) {
             push_slot(&mut slots, key, value)?;
             continue;
         }
@@ -141,7 +141,7 @@ fn push_slot(slots: &mut Vec<u8>, key: &[u8], value: &[u8]) -> Result<(), Storag
 }
 
 /// Returns whether a record belongs to the page with this key.
-fn lies_in(key: &[u8], page: &[u8]) -> bool {
+fn belongs_to_page(key: &[u8], page: &[u8]) -> bool {
     let both = key.split_last_chunk().zip(page.split_last_chunk());
     both.is_some_and(|((prefix, number), (of_page, page))| {
         u32::from_be_bytes(*number) / SLOTS == u32::from_be_bytes(*page)

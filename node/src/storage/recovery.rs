@@ -17,7 +17,7 @@ use prost::Message as _;
 use registry_proto::registry::{RecoveryPlan, Survivor};
 
 use super::durability_watermark::{Acknowledged, DurabilityWatermark};
-use super::epoch::{self, Begun};
+use super::epoch::{self, RecoveryEpochRecord};
 use super::log_disk::{LogChange, Note};
 use super::log_store::{self, Shared};
 use super::{StorageError, recovery_copy};
@@ -37,7 +37,7 @@ pub(crate) enum NotBegun {
 pub(crate) fn begin(
     folder: &Path,
     node_id: u64,
-    begun: &Begun,
+    begun: &RecoveryEpochRecord,
 ) -> Result<Result<PathBuf, NotBegun>, StorageError> {
     let own = begun.plan.survivors.iter().find(|survivor| survivor.node_id == node_id);
     let (_, found) = log_store::load(log_store::open_disk(&folder.join("log"))?)?;
@@ -60,7 +60,7 @@ fn ends_at(found: &Acknowledged, survivor: &Survivor) -> bool {
 /// Appends the recovery's membership entry, if this node has the newest log among the survivors and
 /// has not appended it yet. Every such node writes an identical entry.
 pub(crate) fn finish(folder: &Path, node_id: u64) -> Result<(), StorageError> {
-    let Some(Begun { plan, .. }) = epoch::read(folder)? else { return Ok(()) };
+    let Some(RecoveryEpochRecord { plan, .. }) = epoch::read(folder)? else { return Ok(()) };
     let newest = plan.survivors.iter().map(Survivor::position).max();
     #[cfg(feature = "planted")]
     let newest = match crate::planted::is(crate::planted::Bug::OldestLogGoesOn) {
@@ -75,7 +75,7 @@ pub(crate) fn finish(folder: &Path, node_id: u64) -> Result<(), StorageError> {
     if found.vote.is_some_and(|vote| vote.term >= plan.new_term) {
         return Ok(());
     }
-    if !ends_at(&found, own) || log_store::is_less(found, acknowledged) {
+    if !ends_at(&found, own) || log_store::is_behind_acknowledged(found, acknowledged) {
         let (last_term, _, last_index) = own.position();
         return Err(StorageError::LogTailLost {
             found: format!("{found:?}"),

@@ -60,7 +60,7 @@ impl SnapshotStore {
                 fs::remove_dir_all(&path).map_err(|e| io_error("remove", &path, e))?;
             }
         }
-        snapshots.make_room()?;
+        snapshots.free_space_if_full()?;
         Ok(snapshots)
     }
 

@@ -50,9 +50,9 @@ impl StoredDays {
         self.written.lock().extend_from_slice(finished);
     }
 
-    pub(super) fn put_away(&self, ledger: &mut Ledger) {
+    pub(super) fn evict_trades(&self, ledger: &mut Ledger) {
         for date in std::mem::take(&mut *self.written.lock()) {
-            ledger.put_away(date, &self.store);
+            ledger.evict_trades(date, &self.store);
         }
     }
 }

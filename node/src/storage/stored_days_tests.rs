@@ -147,7 +147,7 @@ impl Books {
             let statement = |of: &Ledger| of.statement(date, AccountId(2));
             assert_eq!(statement(&self.lean), statement(&self.whole));
         }
-        (0..5).map(day).filter(|date| self.lean.put_away_day(*date).is_some()).collect()
+        (0..5).map(day).filter(|date| self.lean.evicted_day(*date).is_some()).collect()
     }
 }
 
@@ -165,20 +165,20 @@ async fn finished_days_are_on_the_disk_alone_and_nobody_can_tell() {
     books.settle(day(0));
     books.settle(day(1));
     assert_eq!(books.lean.finished_days(), [day(0)]);
-    store.put_away_days(&mut books.lean);
+    store.evict_finished_days(&mut books.lean);
     assert_eq!(books.check(), [], "nothing is written yet");
 
     // What lies in the database's memory counts as well.
     let snapshot = folder.path().join("snapshot");
     let made = store.checkpoint(books.changed(), snapshot.clone()).await.expect("queued");
     made.finished().await.expect("made");
-    store.put_away_days(&mut books.lean);
+    store.evict_finished_days(&mut books.lean);
     assert_eq!(books.check(), [day(0)]);
 
     books.settle(day(2));
     let written = store.flush(books.changed()).await.expect("queued");
     written.finished().await.expect("written");
-    store.put_away_days(&mut books.lean);
+    store.evict_finished_days(&mut books.lean);
     assert_eq!(books.check(), [day(0), day(1)]);
     drop(store);
     tokio::task::spawn_blocking(move || threads.join()).await.expect("closed");
@@ -194,7 +194,7 @@ async fn finished_days_are_on_the_disk_alone_and_nobody_can_tell() {
     let older = prepared.finished().await.expect("whole").ledger;
     let replaced = store.replace(older.journal().leaves()).await.expect("queued");
     replaced.finished().await.expect("replaced");
-    assert!(older.put_away_day(day(0)).is_some() && older.put_away_day(day(1)).is_none());
+    assert!(older.evicted_day(day(0)).is_some() && older.evicted_day(day(1)).is_none());
     for date in [day(0), day(1)] {
         let trades = |of: &Ledger| of.trades_after(date, None, 0, usize::MAX);
         assert_eq!(trades(&older), trades(&books.whole));

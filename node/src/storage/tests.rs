@@ -227,10 +227,10 @@ async fn a_snapshot_of_an_older_leader_replaces_a_tail_for_good() {
     let folder = tempfile::tempdir().expect("temporary folder");
     filled(folder.path(), 9).await;
     let snapshot = Some(log_id(2, 11));
-    reopen(folder.path()).expect("opens").begin_behind(snapshot).await.expect("purged");
+    reopen(folder.path()).expect("opens").purge_if_ledger_is_ahead(snapshot).await.expect("purged");
     for _ in 0..2 {
         let mut log = reopen(folder.path()).expect("nothing is lost");
-        log.begin_behind(snapshot).await.expect("nothing to do");
+        log.purge_if_ledger_is_ahead(snapshot).await.expect("nothing to do");
         let state = log.get_log_state().await.expect("state");
         assert_eq!((state.last_purged_log_id, state.last_log_id), (snapshot, snapshot));
     }
@@ -238,7 +238,7 @@ async fn a_snapshot_of_an_older_leader_replaces_a_tail_for_good() {
     append(&mut log, vec![entry(4, 12, 100)]).await;
     drop(log);
     let mut log = reopen(folder.path()).expect("what follows it");
-    log.begin_behind(snapshot).await.expect("nothing to do");
+    log.purge_if_ledger_is_ahead(snapshot).await.expect("nothing to do");
     assert_eq!(log.get_log_state().await.expect("state").last_log_id, Some(log_id(4, 12)));
 }
 

@@ -1,9 +1,9 @@
 //! Commands at the ends of every range, with as many faults as come along.
 
 use registry_ledger::{
-    AccountId, AccountKind, AllocationKind, Allowance, Authority, BankId, BankReference, Chunk,
-    Command, ComplianceCommand, ComplianceYear, Date, Fen, FreePosition, FreezeCommand, FreezeId,
-    FreezeTarget, HolderCommand, InstrumentCode, LedgerTime, Manifest, OpeningBooks,
+    AccountId, AccountKind, AllocationKind, Authority, BankId, BankReference, Chunk, Command,
+    ComplianceCommand, ComplianceYear, DailyTotals, Date, Fen, FreePosition, FreezeCommand,
+    FreezeId, FreezeTarget, HolderCommand, InstrumentCode, LedgerTime, Manifest, OpeningBooks,
     OpeningHolding, PledgeCommand, PledgeId, Price, ProvinceCode, Quantity, Restricted, Succession,
     Trade, TradeKind, TradeNumber, TransferCause,
 };
@@ -116,7 +116,8 @@ fn hostile_holder(rng: &mut Rng, model: &Model, date: Date) -> HolderCommand {
         }
         1 => HolderCommand::Lift { account, restriction: extreme(rng) as u64, by, document },
         2 | 3 => {
-            let limits = Allowance { quantity: Quantity(extreme(rng)), amount: Fen(extreme(rng)) };
+            let limits =
+                DailyTotals { quantity: Quantity(extreme(rng)), amount: Fen(extreme(rng)) };
             HolderCommand::SetLimits { account, limits: Some(limits), document }
         }
         4 => {

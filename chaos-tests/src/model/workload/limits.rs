@@ -1,6 +1,6 @@
 //! Limits that the next deeds just keep, or just break.
 
-use registry_ledger::{AccountId, Allowance, Command, Fen, HolderCommand, Quantity};
+use registry_ledger::{AccountId, Command, DailyTotals, Fen, HolderCommand, Quantity};
 
 use super::{Asked, Workload};
 use crate::model::Model;
@@ -28,7 +28,7 @@ impl Workload {
             }
             1 => {
                 // Fewer tonnes than are used up by then leave the money as it was.
-                let lower = Allowance { quantity: Quantity(0), amount: Fen(i64::MAX) };
+                let lower = DailyTotals { quantity: Quantity(0), amount: Fen(i64::MAX) };
                 calls.push(self.set_limits(model, deed.account, Some(lower)));
                 let (account, bank, amount) = (deed.account, self.some_bank(model)?, Fen(1));
                 calls.push((self.officer(), Command::RequestWithdrawal { account, bank, amount }));
@@ -40,7 +40,7 @@ impl Workload {
     }
 
     /// Room for the deed once or twice, or for one unit less.
-    fn limits_near(&mut self, model: &Model, deed: &Deed) -> Allowance {
+    fn limits_near(&mut self, model: &Model, deed: &Deed) -> DailyTotals {
         let used = model.used_today(deed.account);
         let mut near = |size: i128, used: i64| {
             let size = i64::try_from(size).unwrap_or_default();
@@ -55,14 +55,14 @@ impl Workload {
             }
         };
         let quantity = Quantity(near(deed.tonnes, used.quantity.0));
-        Allowance { quantity, amount: Fen(near(deed.fen, used.amount.0)) }
+        DailyTotals { quantity, amount: Fen(near(deed.fen, used.amount.0)) }
     }
 
     pub(super) fn set_limits(
         &mut self,
         model: &Model,
         account: AccountId,
-        limits: Option<Allowance>,
+        limits: Option<DailyTotals>,
     ) -> Asked {
         let (account, document) = (self.or_nobody(model, account), self.document());
         self.by_officer(HolderCommand::SetLimits { account, limits, document })

@@ -1,7 +1,7 @@
 //! A policy, certificates of whatever there is, and keys.
 
 use registry_client::proof::{KeyKind, NamedKey, PublicKey};
-use registry_ledger::{Command, PledgeId, ProofCommand, ToCertify};
+use registry_ledger::{CertificateSubject, Command, PledgeId, ProofCommand};
 
 use super::{Asked, Workload};
 use crate::model::Model;
@@ -17,7 +17,7 @@ impl Workload {
             1 => ProofCommand::RevokeKey { key, document },
             2 => {
                 let firm = format!("firm/{}", self.some_emitter(model)?.0);
-                let pledge = ToCertify::Pledge(PledgeId(self.rng.below(5)));
+                let pledge = CertificateSubject::Pledge(PledgeId(self.rng.below(5)));
                 return Some((firm, Command::Proof(ProofCommand::Certify(pledge))));
             }
             _ => ProofCommand::Certify(self.matter(model)?),
@@ -25,23 +25,23 @@ impl Workload {
         Some((self.officer(), Command::Proof(command)))
     }
 
-    fn matter(&mut self, model: &Model) -> Option<ToCertify> {
+    fn matter(&mut self, model: &Model) -> Option<CertificateSubject> {
         Some(match self.rng.below(4) {
-            0 => ToCertify::Pledge(PledgeId(self.rng.below(20))),
+            0 => CertificateSubject::Pledge(PledgeId(self.rng.below(20))),
             1 => {
                 let line = *self.rng.pick(&model.obligations())?;
-                ToCertify::Compliance { account: line.account, year: line.year }
+                CertificateSubject::Compliance { account: line.account, year: line.year }
             }
             2 => {
                 let it = self.rng.pick(model.cancellations())?;
-                ToCertify::Cancellation {
+                CertificateSubject::Cancellation {
                     account: self.or_stranger(model, it.account),
                     number: it.number,
                 }
             }
             _ => {
                 let it = self.rng.pick(model.surrenders())?;
-                ToCertify::Surrender {
+                CertificateSubject::Surrender {
                     account: self.or_stranger(model, it.account),
                     number: it.number,
                 }

@@ -6,7 +6,7 @@ use crate::books::Books;
 use crate::cluster::DATED_PARAMETERS;
 use crate::code::{AllocationKind, HolderKind, Instrument, Sector};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::parameters::share_rounded_down;
 use crate::posting::Posting;
 
@@ -16,7 +16,7 @@ impl Compliance {
         event: &Event,
         books: &Books,
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let EventKind::Allocated { allocation, province, allocated, .. } = event.what else {
             return Ok(());
         };
@@ -47,14 +47,14 @@ impl Compliance {
         account: u64,
         province: u8,
         kind: AllocationKind,
-    ) -> Checked {
+    ) -> CheckResult {
         let of = self.province_of(account)?;
         same(format!("province of account {account} in a {kind}"), province, of)
     }
 
     /// Checks that the allocating account belongs to a province. The kind of an imported account is
     /// compared later with the kind that the node reports.
-    pub(super) fn allocates(&mut self, account: u64, books: &Books) -> Checked {
+    pub(super) fn allocates(&mut self, account: u64, books: &Books) -> CheckResult {
         self.allocators.insert(account);
         let kind = books.account(account)?.holder.as_ref().and_then(|holder| holder.kind);
         same(
@@ -72,7 +72,7 @@ impl Compliance {
         instrument: Instrument,
         tonnes: i64,
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let sum = self.pre_allocated.entry((account, instrument)).or_default();
         *sum += i128::from(tonnes);
         let sum = *sum;
@@ -89,7 +89,7 @@ impl Compliance {
             return Ok(());
         }
         let what = format!("tonnes of {instrument} pre-allocated to account {account}");
-        Err(Wrong::new(what, format!("at most {limit}"), sum))
+        Err(Violation::new(what, format!("at most {limit}"), sum))
     }
 
     fn last_emissions_before(&self, year: u64, account: u64) -> Option<i64> {

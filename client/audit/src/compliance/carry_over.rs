@@ -11,12 +11,12 @@ use crate::books::Books;
 use crate::cluster::{DELAYS_ARE_EXCUSED, FINANCIAL_CONTROLS};
 use crate::code::{Date, GoodsPot, HolderKind, Instrument, PositionPart, beijing_days};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::goods::passed;
 use crate::kept::kept;
 use crate::pledges::must_post;
 use crate::posting::Posting;
-use crate::postings::must_come_to;
+use crate::postings::check_net_postings;
 use crate::refusals::FIRST_VINTAGE;
 use crate::terms::CarryOverLimit;
 
@@ -45,9 +45,9 @@ kept!(Pending: account, from, to, tonnes);
 
 impl Pending {
     /// Returns the target vintage, which must be later than the source vintage.
-    fn vintage(&self) -> Checked<u64> {
+    fn vintage(&self) -> CheckResult<u64> {
         let later = self.from.vintage().zip(self.to.vintage()).filter(|(old, new)| old < new);
-        let none = || Wrong::new("vintage", format!("one later than {}", self.from), self.to);
+        let none = || Violation::new("vintage", format!("one later than {}", self.from), self.to);
         Ok(later.ok_or_else(none)?.1)
     }
 
@@ -72,13 +72,13 @@ impl Pending {
 }
 
 impl Auditor {
-    pub(crate) fn fix_limit(&mut self, event: &Event, limit: &CarryOverLimit) -> Checked {
+    pub(crate) fn fix_limit(&mut self, event: &Event, limit: &CarryOverLimit) -> CheckResult {
         let CarryOverLimit { account, instrument, sold_from, cut_off, .. } = *limit;
         let today = beijing_days(event.ledger_time_ms);
         let vintage =
             instrument.vintage().filter(|_| self.books.instruments.contains_key(&instrument));
-        let vintage =
-            vintage.ok_or_else(|| Wrong::new("vintage", "one that was registered", instrument))?;
+        let vintage = vintage
+            .ok_or_else(|| Violation::new("vintage", "one that was registered", instrument))?;
         let are_its_days =
             self.parameters.carry_over_days(vintage, today) == (sold_from.days(), cut_off.days());
         same(
@@ -136,7 +136,7 @@ impl Compliance {
         awaited: Option<&Awaited>,
         books: &Books,
         in_force: InForce<'_>,
-    ) -> Checked<Option<Awaited>> {
+    ) -> CheckResult<Option<Awaited>> {
         let principal = principal(event, in_force.rules_version);
         match event.what {
             EventKind::CarryOverApplied { application, account, from, to, tonnes } => {
@@ -145,7 +145,7 @@ impl Compliance {
                 between("tonnes to carry over", (1, i64::MAX), tonnes)?;
                 books.must_not_be_frozen(account)?;
                 let new = Pending { account, from, to, tonnes };
-                must_come_to(
+                check_net_postings(
                     event,
                     &new.moved(PositionPart::Registered, PositionPart::PendingOut),
                 )?;
@@ -176,7 +176,7 @@ impl Compliance {
             EventKind::CarryOverDeclined { application, .. } => {
                 let asked = self.end_application(application)?;
                 by_officer_or(principal, &[asked.account])?;
-                must_come_to(
+                check_net_postings(
                     event,
                     &asked.moved(PositionPart::PendingOut, PositionPart::Registered),
                 )?;
@@ -194,7 +194,7 @@ impl Compliance {
         vintage: u64,
         books: &Books,
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let InForce { parameters, today, .. } = in_force;
         books.must_be_of_kind(account, HolderKind::Emitter)?;
         let mut years = parameters.carry_over_years(vintage, today);
@@ -204,21 +204,23 @@ impl Compliance {
         };
         match years.find(has_missed) {
             None => Ok(()),
-            Some(year) => {
-                Err(Wrong::new(format!("deadlines that account {account} missed"), "none", year))
-            }
+            Some(year) => Err(Violation::new(
+                format!("deadlines that account {account} missed"),
+                "none",
+                year,
+            )),
         }
     }
 
     /// Checks that `tonnes` plus all pending applications fit within the limit, if a limit has been
     /// set.
-    pub(super) fn check_within_limit(&self, of: (u64, Instrument), tonnes: i64) -> Checked {
+    pub(super) fn check_within_limit(&self, of: (u64, Instrument), tonnes: i64) -> CheckResult {
         let waiting = self.to_carry.pending.values().filter(|one| (one.account, one.to) == of);
         let waiting: i128 = waiting.map(|one| i128::from(one.tonnes)).sum();
         self.check_carried(of, waiting + i128::from(tonnes))
     }
 
-    fn check_carried(&self, of: (u64, Instrument), more: i128) -> Checked {
+    fn check_carried(&self, of: (u64, Instrument), more: i128) -> CheckResult {
         let Some((limit, _)) = self.to_carry.limits.get(&of) else { return Ok(()) };
         let all = self.carried.get(&of).copied().unwrap_or_default() + more;
         between(
@@ -228,11 +230,17 @@ impl Compliance {
         )
     }
 
-    fn check_application(&self, new: &Pending, books: &Books, in_force: InForce<'_>) -> Checked {
+    fn check_application(
+        &self,
+        new: &Pending,
+        books: &Books,
+        in_force: InForce<'_>,
+    ) -> CheckResult {
         let (of, vintage) = ((new.account, new.to), new.vintage()?);
         self.check_may_carry(new.account, vintage, books, in_force)?;
-        let none =
-            || Wrong::new(format!("limit of account {}", new.account), "one that is fixed", "none");
+        let none = || {
+            Violation::new(format!("limit of account {}", new.account), "one that is fixed", "none")
+        };
         let (_, own_deadline) = self.to_carry.limits.get(&of).ok_or_else(none)?;
         let deadline = in_force.parameters.carry_over_deadline(vintage, in_force.today);
         let deadline = own_deadline.map_or(deadline, |own| deadline.max(own.days()));
@@ -240,8 +248,8 @@ impl Compliance {
         self.check_within_limit(of, new.tonnes)
     }
 
-    fn end_application(&mut self, number: u64) -> Checked<Pending> {
-        let none = || Wrong::new("application", "one that waits", number);
+    fn end_application(&mut self, number: u64) -> CheckResult<Pending> {
+        let none = || Violation::new("application", "one that waits", number);
         self.to_carry.pending.remove(&number).ok_or_else(none)
     }
 }

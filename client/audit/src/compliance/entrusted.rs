@@ -6,7 +6,7 @@ use super::{Compliance, InForce, given, goods_of, next};
 use crate::books::Books;
 use crate::code::AllocationKind;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, same};
+use crate::finding::{CheckResult, same};
 
 impl Compliance {
     pub(super) fn entrust(
@@ -14,7 +14,7 @@ impl Compliance {
         event: &Event,
         books: &Books,
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let EventKind::SurrenderEntrusted {
             surrender,
             account,

@@ -6,7 +6,7 @@ use super::surrender::Stage;
 use super::{Compliance, Owed, goods_of};
 use crate::code::{GoodsPot, PositionPart};
 use crate::event::Event;
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::pledges::must_post;
 use crate::posting::Posting;
 
@@ -17,12 +17,12 @@ impl Owed {
 }
 
 impl Compliance {
-    pub(crate) fn return_excess(&mut self, event: &Event, number: u64, firm: u64) -> Checked {
+    pub(crate) fn return_excess(&mut self, event: &Event, number: u64, firm: u64) -> CheckResult {
         let is_returnable = !self.declined.contains(&number) && !self.offsets.has_surrender(number);
         let place = usize::try_from(number.wrapping_sub(1)).unwrap_or(usize::MAX);
         let found =
             self.surrenders.get(place).filter(|it| is_returnable && it.stage == Stage::Decided);
-        let none = || Wrong::new("surrender", "an approved one of units kept here", number);
+        let none = || Violation::new("surrender", "an approved one of units kept here", number);
         let approved = *found.ok_or_else(none)?;
         same(format!("who owes surrender {number}"), approved.account, firm)?;
 
@@ -56,7 +56,7 @@ impl Compliance {
         self.givers_known_from.is_none_or(|first| number < first)
     }
 
-    pub(crate) fn compare_excess(&self, year: u64, found: &[Obligation]) -> Checked {
+    pub(crate) fn compare_excess(&self, year: u64, found: &[Obligation]) -> CheckResult {
         found.iter().try_for_each(|line| {
             let excess = self.owed.get(&(year, line.account_id)).map_or(0, Owed::excess);
             let what = format!("excess of account {} in {year}, tonnes", line.account_id);

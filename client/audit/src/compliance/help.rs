@@ -8,13 +8,18 @@ use crate::books::Books;
 use crate::cluster::DELAYS_ARE_EXCUSED;
 use crate::code::HolderKind;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 
 /// Maximum number of one firm's requests that may await helpers.
 const MAX_WAITING: u64 = 16;
 
 impl Compliance {
-    pub(super) fn help(&mut self, event: &Event, books: &Books, in_force: InForce<'_>) -> Checked {
+    pub(super) fn help(
+        &mut self,
+        event: &Event,
+        books: &Books,
+        in_force: InForce<'_>,
+    ) -> CheckResult {
         let principal = principal(event, in_force.rules_version);
         match event.what {
             EventKind::HelpAsked {
@@ -76,23 +81,23 @@ impl Compliance {
 
     /// Checks that the helper is neither the firm itself nor a province. An imported account is
     /// known to be a province's only after it has allocated.
-    fn check_helper(&self, helper: u64, firm: u64, books: &Books) -> Checked {
+    fn check_helper(&self, helper: u64, firm: u64, books: &Books) -> CheckResult {
         let kind = books.account(helper)?.holder.as_ref().and_then(|holder| holder.kind);
         let is_province = kind == Some(HolderKind::Province) || self.allocators.contains(&helper);
         match helper == firm || is_province {
-            true => Err(Wrong::new("helper", "another holder that is not a province", helper)),
+            true => Err(Violation::new("helper", "another holder that is not a province", helper)),
             false => Ok(()),
         }
     }
 
-    fn begin_waiting(&mut self, firm: u64) -> Checked {
+    fn begin_waiting(&mut self, firm: u64) -> CheckResult {
         let waiting = self.waiting_for_help.entry(firm).or_default();
         *waiting += 1;
         if *waiting <= MAX_WAITING {
             return Ok(());
         }
         let what = format!("requests of account {firm} that wait for helpers");
-        Err(Wrong::new(what, format!("at most {MAX_WAITING}"), waiting))
+        Err(Violation::new(what, format!("at most {MAX_WAITING}"), waiting))
     }
 
     fn end_waiting(&mut self, firm: u64) {
@@ -101,11 +106,11 @@ impl Compliance {
 }
 
 /// Returns the helper of a surrender, after checking that the surrender is for `firm`.
-fn helper_of(asked: &Application, number: u64, firm: u64) -> Checked<u64> {
+fn helper_of(asked: &Application, number: u64, firm: u64) -> CheckResult<u64> {
     same(format!("who owes surrender {number}"), asked.account, firm)?;
-    asked.helper.ok_or_else(|| Wrong::new("surrender", "one that has a helper", number))
+    asked.helper.ok_or_else(|| Violation::new("surrender", "one that has a helper", number))
 }
 
-pub(super) fn by_its_province(event: &Event, asked: &Application) -> Checked {
+pub(super) fn by_its_province(event: &Event, asked: &Application) -> CheckResult {
     same("actor", &format!("province/{}", asked.province), &event.actor)
 }

@@ -7,7 +7,7 @@ use crate::books::Books;
 use crate::cluster::DATED_PARAMETERS;
 use crate::code::{Date, Instrument};
 use crate::day::Day;
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::lists::Lists;
 use crate::parameters::Parameters;
 use crate::repos::Repos;
@@ -53,18 +53,18 @@ pub(crate) use in_force;
 
 impl InForce<'_> {
     /// Checks that the instrument's last usable day has not passed.
-    pub(super) fn check_usable(&self, instrument: Instrument) -> Checked {
+    pub(super) fn check_usable(&self, instrument: Instrument) -> CheckResult {
         let binds = self.rules_version >= LAST_DAY_BINDS_EVERY_USE;
         match self.usable_until.get(&instrument) {
             Some(until) if binds && until.days() < self.today => {
-                Err(Wrong::new(format!("last usable day of {instrument}"), "not over", until))
+                Err(Violation::new(format!("last usable day of {instrument}"), "not over", until))
             }
             _ => Ok(()),
         }
     }
 
     /// Checks that the instrument can be surrendered for `year` today.
-    pub(super) fn check_serves(&self, instrument: Instrument, year: u64) -> Checked {
+    pub(super) fn check_serves(&self, instrument: Instrument, year: u64) -> CheckResult {
         let Some(vintage) = instrument.vintage() else { return self.check_usable(instrument) };
         if self.rules_version < DATED_PARAMETERS {
             self.check_usable(instrument)?;
@@ -75,19 +75,21 @@ impl InForce<'_> {
         let (first, last) = self.parameters.vintages(year, self.today);
         if !(first..=last).contains(&vintage.cast_signed()) {
             let what = format!("vintage for {}{year}", if in_arrears { "arrears of " } else { "" });
-            return Err(Wrong::new(what, format!("{first} to {last}"), instrument));
+            return Err(Violation::new(what, format!("{first} to {last}"), instrument));
         }
         if in_arrears { Ok(()) } else { self.check_usable(instrument) }
     }
 
     /// Checks that the instrument is an allowance that can be surrendered for `year`. CCER cannot
     /// be surrendered on another firm's behalf.
-    pub(super) fn check_allowance_serves(&self, instrument: Instrument, year: u64) -> Checked {
+    pub(super) fn check_allowance_serves(&self, instrument: Instrument, year: u64) -> CheckResult {
         match instrument.vintage() {
             Some(_) => self.check_serves(instrument, year),
-            None => {
-                Err(Wrong::new("instrument that is given for a firm", "an allowance", instrument))
-            }
+            None => Err(Violation::new(
+                "instrument that is given for a firm",
+                "an allowance",
+                instrument,
+            )),
         }
     }
 }

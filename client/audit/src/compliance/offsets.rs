@@ -11,7 +11,7 @@ use crate::awaited::Awaited;
 use crate::books::{AccountBooks, Books};
 use crate::code::{Date, HolderKind, InstructionKind, Instrument, OffsetRefusal};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::holders::Holders;
 use crate::kept::kept;
 use crate::terms::OffsetItem;
@@ -44,7 +44,7 @@ struct Offset {
 kept!(Offset: account, owner_uscc, registered_on, left_tonnes, parts);
 
 impl Offset {
-    fn take(&mut self, number: u64, tonnes: i64) -> Checked {
+    fn take(&mut self, number: u64, tonnes: i64) -> CheckResult {
         between(format!("tonnes taken of offset {number}"), (1, self.left_tonnes), tonnes)?;
         self.left_tonnes -= tonnes;
         Ok(())
@@ -56,9 +56,9 @@ impl Offsets {
         self.surrenders.contains_key(&number)
     }
 
-    fn get(&mut self, number: u64, account: Option<u64>) -> Checked<&mut Offset> {
+    fn get(&mut self, number: u64, account: Option<u64>) -> CheckResult<&mut Offset> {
         let found = self.items.get_mut(&number).filter(|offset| offset.account == account);
-        found.ok_or_else(|| Wrong::new("offset", "one of this account", number))
+        found.ok_or_else(|| Violation::new("offset", "one of this account", number))
     }
 }
 
@@ -96,7 +96,7 @@ impl Emitters<'_> {
         (found || is_known).then_some(found)
     }
 
-    fn check_refusal(self, item: &OffsetItem, refusal: Option<OffsetRefusal>) -> Checked {
+    fn check_refusal(self, item: &OffsetItem, refusal: Option<OffsetRefusal>) -> CheckResult {
         let account = self.books.account(item.account);
         let is_bound =
             account.map_or(Some(false), |books| self.is((item.account, books), &item.uscc));
@@ -105,7 +105,7 @@ impl Emitters<'_> {
         if said { self.check_owner(&item.owner_uscc, refusal.is_some()) } else { Ok(()) }
     }
 
-    fn check_owner(self, uscc: &str, said: bool) -> Checked {
+    fn check_owner(self, uscc: &str, said: bool) -> CheckResult {
         same("whether the project's owner is an emitter", self.have(uscc).unwrap_or(said), said)
     }
 }
@@ -119,7 +119,7 @@ impl Compliance {
         awaited: Option<&Awaited>,
         (books, holders): (&Books, &Holders),
         in_force: InForce<'_>,
-    ) -> Checked<Option<Awaited>> {
+    ) -> CheckResult<Option<Awaited>> {
         let emitters = Emitters { books, holders };
         match &event.what {
             EventKind::OffsetReceived { offset, item, refusal } => {
@@ -136,7 +136,8 @@ impl Compliance {
             EventKind::OffsetAnswered { instruction, account, refused, .. } => {
                 by_role(event, "bridge")?;
                 let open = self.offsets.open.remove(instruction).filter(|(of, _)| of == account);
-                let none = || Wrong::new("instruction", "an open one of this account", instruction);
+                let none =
+                    || Violation::new("instruction", "an open one of this account", instruction);
                 if let (_, Some(surrender)) = open.ok_or_else(none)? {
                     self.confirm(surrender, *refused)?;
                 }
@@ -155,11 +156,15 @@ impl Compliance {
         number: u64,
         item: &OffsetItem,
         refusal: Option<OffsetRefusal>,
-    ) -> Checked {
+    ) -> CheckResult {
         same("number of a new offset", self.offsets.items.len() as u64 + 1, number)?;
         between("tonnes of an item", (1, i64::MAX), item.tonnes)?;
         if !self.offsets.references.insert(item.reference.clone()) {
-            return Err(Wrong::new(format!("item {}", item.reference), "received once", "again"));
+            return Err(Violation::new(
+                format!("item {}", item.reference),
+                "received once",
+                "again",
+            ));
         }
         let offset = Offset {
             account: (refusal != Some(OffsetRefusal::NotBound)).then_some(item.account),
@@ -177,7 +182,7 @@ impl Compliance {
         event: &Event,
         emitters: Emitters<'_>,
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let EventKind::OffsetApplied { surrender, offset, account, province, year, tonnes } =
             event.what
         else {
@@ -199,7 +204,7 @@ impl Compliance {
         self.count_pending(&new, in_force)
     }
 
-    fn instruct(&mut self, event: &Event, is_refused: bool, in_force: InForce<'_>) -> Checked {
+    fn instruct(&mut self, event: &Event, is_refused: bool, in_force: InForce<'_>) -> CheckResult {
         let EventKind::OffsetInstructed {
             instruction,
             offset,
@@ -239,14 +244,14 @@ impl Compliance {
             return self.count_decided(&asked, false, in_force);
         }
         let owed = self.owed_for(&asked)?;
-        asked.check_room(owed.tonnes, owed.approved(), in_force)?;
+        asked.check_fits_obligation(owed.tonnes, owed.approved(), in_force)?;
         owed.confirming += i128::from(tonnes);
         Ok(())
     }
 
     /// Applies the CCER registry's response. Reductions that it has cancelled count as surrendered,
     /// even if the obligation has changed since the approval.
-    fn confirm(&mut self, surrender: u64, refused: bool) -> Checked {
+    fn confirm(&mut self, surrender: u64, refused: bool) -> CheckResult {
         let asked = self.advance(surrender, Stage::Confirming, Stage::Decided)?;
         let (owed, tonnes) = (self.owed_for(&asked)?, i128::from(asked.tonnes));
         owed.confirming -= tonnes;
@@ -260,6 +265,6 @@ impl Compliance {
     }
 }
 
-fn check_switched_on(in_force: InForce<'_>) -> Checked {
+fn check_switched_on(in_force: InForce<'_>) -> CheckResult {
     same("whether the bridge is switched on", true, in_force.parameters.has_bridge(in_force.today))
 }

@@ -5,7 +5,7 @@ use super::Compliance;
 use crate::books::Books;
 use crate::code::{Instrument, PositionPart, TransferCause};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::posting::Posting;
 
 impl Compliance {
@@ -14,10 +14,10 @@ impl Compliance {
         claim @ (account, instrument): (u64, Instrument),
         tonnes: i64,
         books: &Books,
-    ) -> Checked {
+    ) -> CheckResult {
         self.province_of(account)?;
         if !books.instruments.contains_key(&instrument) {
-            return Err(Wrong::new("instrument", "one that was registered", instrument));
+            return Err(Violation::new("instrument", "one that was registered", instrument));
         }
         between("tonnes that are still to be recalled", (0, i64::MAX), tonnes)?;
         self.store_pending_recall(claim, tonnes);
@@ -47,7 +47,7 @@ impl Compliance {
     }
 
     /// Checks that no pending recall blocks the event's outflow.
-    pub(crate) fn check_no_pending_recall(&self, event: &Event) -> Checked {
+    pub(crate) fn check_no_pending_recall(&self, event: &Event) -> CheckResult {
         match blockable_account(event).filter(|account| self.has_pending_recall(*account)) {
             Some(account) => {
                 same(format!("whether account {account} has a pending recall"), false, true)

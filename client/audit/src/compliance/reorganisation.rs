@@ -4,10 +4,10 @@
 use super::{Compliance, next};
 use crate::awaited::Awaited;
 use crate::books::Books;
-use crate::cluster::ACCOUNTS_LIVE;
+use crate::cluster::ACCOUNT_LIFECYCLE;
 use crate::code::TransferCause;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 
 /// Returns the publication that must follow a transfer. The form of the transfer's postings has
 /// already been checked.
@@ -24,7 +24,7 @@ pub(crate) fn publication_of(event: &Event, rules_version: u32) -> Option<Awaite
 }
 
 pub(crate) fn is_published(cause: TransferCause, rules_version: u32) -> bool {
-    rules_version >= ACCOUNTS_LIVE && cause != TransferCause::Court
+    rules_version >= ACCOUNT_LIFECYCLE && cause != TransferCause::Court
 }
 
 impl Compliance {
@@ -34,19 +34,19 @@ impl Compliance {
         event: &Event,
         awaited: Option<&Awaited>,
         books: &Books,
-    ) -> Checked {
+    ) -> CheckResult {
         let EventKind::Reorganised { reorganisation, giver, receiver, province, liable } =
             event.what
         else {
             return Ok(());
         };
         let Some(Awaited::Publication { cause, .. }) = awaited else {
-            return Err(Wrong::new("reorganisation", "after a transfer", "without one"));
+            return Err(Violation::new("reorganisation", "after a transfer", "without one"));
         };
         next("reorganisation", &mut self.reorganisations, reorganisation)?;
 
         let is_reviewed = matches!(cause, TransferCause::Merger | TransferCause::Division);
-        let is_firm = !self.is_provinces_own(giver, books);
+        let is_firm = !self.is_provincial_account(giver, books);
         let decides = self.provinces.get(&giver).copied().filter(|_| is_reviewed && is_firm);
         if decides.is_some() && province.is_none() && books.kind(giver).is_none() {
             // This is valid only for a province's own account. The kind of an imported account is
@@ -66,9 +66,11 @@ impl Compliance {
         };
         match is_answered_for {
             true => Ok(()),
-            false => {
-                Err(Wrong::new("liable account", format!("{giver} or {receiver}"), or_none(liable)))
-            }
+            false => Err(Violation::new(
+                "liable account",
+                format!("{giver} or {receiver}"),
+                or_none(liable),
+            )),
         }
     }
 }

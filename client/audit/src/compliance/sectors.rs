@@ -4,10 +4,10 @@ use registry_proto::registry::Account;
 
 use super::{Compliance, InForce};
 use crate::code::{Date, Sector};
-use crate::finding::{Checked, same};
+use crate::finding::{CheckResult, same};
 
 impl Compliance {
-    pub(crate) fn set_sectors(&mut self, account: u64, sectors: &[Sector]) -> Checked {
+    pub(crate) fn set_sectors(&mut self, account: u64, sectors: &[Sector]) -> CheckResult {
         let is_list = !sectors.is_empty() && sectors.is_sorted_by(|one, next| one < next);
         same("whether there are sectors, each once and in order", true, is_list)?;
         self.sectors.insert(account, sectors.to_vec());
@@ -34,7 +34,7 @@ impl Compliance {
         parameters.carry_over_limit_tonnes(vintage, &sectors, sold - bought, today)
     }
 
-    pub(crate) fn compare_sectors(&self, found: &Account) -> Checked {
+    pub(crate) fn compare_sectors(&self, found: &Account) -> CheckResult {
         let recorded = self.sectors.get(&found.account_id);
         if recorded.is_none() && found.sectors.is_empty() {
             return Ok(());

@@ -70,7 +70,7 @@ impl Compliance {
 
     /// Returns whether the account is a province's own. For an imported account, this is known only
     /// after it has acted as one.
-    pub(crate) fn is_provinces_own(&self, account: u64, books: &Books) -> bool {
+    pub(crate) fn is_provincial_account(&self, account: u64, books: &Books) -> bool {
         self.provinces.contains_key(&account)
             && (books.kind(account) == Some(HolderKind::Province)
                 || self.allocators.contains(&account))

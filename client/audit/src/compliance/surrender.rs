@@ -7,7 +7,7 @@ use crate::cluster::FINANCIAL_CONTROLS;
 use crate::code::{Instrument, PositionPart};
 use crate::day::State;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::kept::{kept, kept_variants};
 use crate::parameters::share_rounded_down;
 use crate::posting::Posting;
@@ -44,7 +44,7 @@ kept!(Application: account, helper, province, year, instrument, tonnes, stage);
 impl Application {
     /// Checks that the event sets aside exactly this application's tonnes (`sign` 1), or releases
     /// them (`sign` -1).
-    pub(super) fn check_set_aside(&self, event: &Event, number: u64, sign: i64) -> Checked {
+    pub(super) fn check_set_aside(&self, event: &Event, number: u64, sign: i64) -> CheckResult {
         let (of, code, tonnes) = set_aside(event)?;
         let what = format!("account, instrument and tonnes of surrender {number}");
         let giver = self.helper.unwrap_or(self.account);
@@ -54,12 +54,12 @@ impl Application {
 
     /// Checks that this application plus the `counted` tonnes exceeds neither the obligation nor
     /// the CCER limit.
-    pub(super) fn check_room(
+    pub(super) fn check_fits_obligation(
         &self,
         owed: i64,
         mut counted: [i128; 2],
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let (account, owed) = (self.account, i128::from(owed));
         counted[self.kind()] += i128::from(self.tonnes);
         let [allowances, reductions] = counted;
@@ -67,14 +67,14 @@ impl Application {
         let limit = share_rounded_down(owed, share_bp);
         if self.instrument.vintage().is_none() && reductions > limit {
             let what = format!("reductions that account {account} gives, tonnes");
-            return Err(Wrong::new(what, format!("at most {limit} of {owed}"), reductions));
+            return Err(Violation::new(what, format!("at most {limit} of {owed}"), reductions));
         }
         let all = allowances + reductions;
         if all <= owed {
             return Ok(());
         }
         let what = format!("tonnes that account {account} surrenders");
-        Err(Wrong::new(what, format!("at most {owed}"), all))
+        Err(Violation::new(what, format!("at most {owed}"), all))
     }
 
     /// Returns 0 for an allowance and 1 for CCER.
@@ -102,7 +102,7 @@ impl Compliance {
         event: &Event,
         (number, province, year): (u64, u8, u64),
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let (account, instrument, tonnes) = set_aside(event)?;
         let (helper, stage) = (None, Stage::Pending);
         let new = Application { account, helper, province, year, instrument, tonnes, stage };
@@ -118,7 +118,7 @@ impl Compliance {
         number: u64,
         approved: bool,
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let asked = self.advance(number, Stage::Pending, Stage::Decided)?;
         same(format!("whether surrender {number} has a helper"), false, asked.helper.is_some())?;
         same(
@@ -131,7 +131,7 @@ impl Compliance {
     }
 
     /// Records a new surrender. All kinds of surrender share one sequence of numbers.
-    pub(super) fn add_surrender(&mut self, number: u64, new: Application) -> Checked {
+    pub(super) fn add_surrender(&mut self, number: u64, new: Application) -> CheckResult {
         same("number of a new surrender", self.surrenders.len() as u64 + 1, number)?;
         let what = format!("province of account {}", new.account);
         same(what, self.province_of(new.account)?, new.province)?;
@@ -141,7 +141,12 @@ impl Compliance {
     }
 
     /// Moves a surrender from the stage `from` to the stage `to`.
-    pub(super) fn advance(&mut self, number: u64, from: Stage, to: Stage) -> Checked<Application> {
+    pub(super) fn advance(
+        &mut self,
+        number: u64,
+        from: Stage,
+        to: Stage,
+    ) -> CheckResult<Application> {
         let place = number.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let found = place.and_then(|place| self.surrenders.get_mut(place));
         let Some(asked) = found.filter(|asked| asked.stage == from) else {
@@ -149,28 +154,33 @@ impl Compliance {
                 Stage::Asked => "one that waits for its helper",
                 Stage::Pending | Stage::Confirming | Stage::Decided => "one that is open",
             };
-            return Err(Wrong::new("surrender", expected, number));
+            return Err(Violation::new("surrender", expected, number));
         };
         asked.stage = to;
         Ok(*asked)
     }
 
     /// Returns the firm's obligation for the year of a surrender.
-    pub(super) fn owed_for(&mut self, asked: &Application) -> Checked<&mut Owed> {
+    pub(super) fn owed_for(&mut self, asked: &Application) -> CheckResult<&mut Owed> {
         let Application { account, year, .. } = *asked;
-        let missing =
-            || Wrong::new(format!("emissions of account {account} in {year}"), "verified", "none");
+        let missing = || {
+            Violation::new(format!("emissions of account {account} in {year}"), "verified", "none")
+        };
         self.owed.get_mut(&(year, account)).ok_or_else(missing)
     }
 
     /// Checks that the application does not exceed the part of the obligation that is neither
     /// surrendered nor applied for.
-    pub(super) fn check_open(&mut self, asked: &Application, in_force: InForce<'_>) -> Checked {
+    pub(super) fn check_open(&mut self, asked: &Application, in_force: InForce<'_>) -> CheckResult {
         let owed = self.owed_for(asked)?;
-        asked.check_room(owed.tonnes, owed.asked(), in_force)
+        asked.check_fits_obligation(owed.tonnes, owed.asked(), in_force)
     }
 
-    pub(super) fn count_pending(&mut self, asked: &Application, in_force: InForce<'_>) -> Checked {
+    pub(super) fn count_pending(
+        &mut self,
+        asked: &Application,
+        in_force: InForce<'_>,
+    ) -> CheckResult {
         self.check_open(asked, in_force)?;
         self.owed_for(asked)?.pending[asked.kind()] += i128::from(asked.tonnes);
         Ok(())
@@ -182,11 +192,11 @@ impl Compliance {
         asked: &Application,
         approved: bool,
         in_force: InForce<'_>,
-    ) -> Checked {
+    ) -> CheckResult {
         let owed = self.owed_for(asked)?;
         owed.pending[asked.kind()] -= i128::from(asked.tonnes);
         if approved {
-            asked.check_room(owed.tonnes, owed.approved(), in_force)?;
+            asked.check_fits_obligation(owed.tonnes, owed.approved(), in_force)?;
             owed.surrendered[asked.kind()] += i128::from(asked.tonnes);
         }
         Ok(())
@@ -196,7 +206,7 @@ impl Compliance {
 impl Auditor {
     /// Checks a surrender that uses today's purchases. It may do so only while no day accepts
     /// trades, and only after using all of the registered position.
-    pub(crate) fn check_surrendered_purchase(&self, event: &Event) -> Checked {
+    pub(crate) fn check_surrendered_purchase(&self, event: &Event) -> CheckResult {
         let purchase = event.postings.iter().find_map(|posting| match *posting {
             Posting::Goods { part: PositionPart::PendingIn, tonnes, .. } => Some(tonnes),
             _ => None,
@@ -214,12 +224,12 @@ impl Auditor {
 
 /// Returns the event's pending-out posting, which is positive for an application and negative for a
 /// decision.
-pub(crate) fn set_aside(event: &Event) -> Checked<(u64, Instrument, i64)> {
+pub(crate) fn set_aside(event: &Event) -> CheckResult<(u64, Instrument, i64)> {
     let waits = event.postings.iter().find_map(|posting| match *posting {
         Posting::Goods { account, instrument, part: PositionPart::PendingOut, tonnes } => {
             Some((account, instrument, tonnes))
         }
         _ => None,
     });
-    waits.ok_or_else(|| Wrong::new("postings", "tonnes pending out", "none"))
+    waits.ok_or_else(|| Violation::new("postings", "tonnes pending out", "none"))
 }

@@ -11,7 +11,7 @@ use crate::books::Books;
 use crate::cluster::FINANCIAL_CONTROLS;
 use crate::code::beijing_days;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, same};
+use crate::finding::{CheckResult, same};
 use crate::kept::kept;
 
 #[derive(Clone, Debug, Default)]
@@ -50,7 +50,7 @@ impl DatedBalances {
 impl Auditor {
     /// Compares a bank's reporter, and the balance against which the node checks the bank's report.
     /// Skipped under older rules, because the node's release may return neither.
-    pub(crate) fn compare_dated_report(&self, bank: u64, found: &Reconciliation) -> Checked {
+    pub(crate) fn compare_dated_report(&self, bank: u64, found: &Reconciliation) -> CheckResult {
         let is_dated = self.cluster.rules_version() >= FINANCIAL_CONTROLS;
         let Some(books) = self.books.banks.get(&bank).filter(|_| is_dated) else { return Ok(()) };
         let DatedBalances { ends_of_days, reporters } = &self.controls.balances;

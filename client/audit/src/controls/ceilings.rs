@@ -3,13 +3,13 @@
 use crate::auditor::Auditor;
 use crate::awaited::Awaited;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::pledges::Stage;
 
 impl Auditor {
     /// Records a maximum secured amount. An offer states it without a document, and setting it
     /// later requires a court's document.
-    pub(super) fn set_ceiling(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
+    pub(super) fn set_ceiling(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
         let EventKind::PledgeCeilingSet { parties, ceiling_fen, document } = &event.what else {
             return Ok(());
         };
@@ -24,7 +24,7 @@ impl Auditor {
         )?;
         if !is_of_offer && !matches!(pledge.stage, Stage::Active | Stage::MarginCall) {
             let found = format!("{:?}", pledge.stage);
-            return Err(Wrong::new(
+            return Err(Violation::new(
                 format!("state of pledge {number}"),
                 "[Active, MarginCall]",
                 found,
@@ -34,13 +34,13 @@ impl Auditor {
         between(&what, (pledge.terms.principal_fen, i64::MAX), *ceiling_fen)?;
         match self.controls.ceilings.insert(number, *ceiling_fen) {
             None => Ok(()),
-            Some(first) => Err(Wrong::new(what, first, ceiling_fen)),
+            Some(first) => Err(Violation::new(what, first, ceiling_fen)),
         }
     }
 
     /// Checks a claim against the maximum secured amount. If none is set, `strict` allows twice the
     /// principal.
-    pub(super) fn check_claim(&self, event: &Event, pledge: u64, claim_fen: i64) -> Checked {
+    pub(super) fn check_claim(&self, event: &Event, pledge: u64, claim_fen: i64) -> CheckResult {
         let principal_fen = self.pledges.get(pledge)?.terms.principal_fen;
         let otherwise =
             if self.is_strict(event) { principal_fen.saturating_mul(2) } else { i64::MAX };

@@ -9,7 +9,7 @@ use crate::bytes::Wire as _;
 use crate::cluster::{FINANCIAL_CONTROLS, FURTHER_CORRECTIONS};
 use crate::code::AllocationKind;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong};
+use crate::finding::{CheckResult, Violation};
 use crate::kept::kept;
 use crate::posting::Posting;
 
@@ -28,11 +28,13 @@ pub(super) struct Documents {
 kept!(Documents: used_by; added previous_user);
 
 impl Documents {
-    pub(super) fn check_unused(&self, event: &Event) -> Checked {
+    pub(super) fn check_unused(&self, event: &Event) -> CheckResult {
         let is_bound = matches!(event.what, EventKind::Issued { .. } | EventKind::Allocated { .. });
         match key_of(event).filter(|_| is_bound).and_then(|key| self.used_by.get(&key)) {
             None => Ok(()),
-            Some(earlier) => Err(Wrong::new("earlier event with this document", "none", earlier)),
+            Some(earlier) => {
+                Err(Violation::new("earlier event with this document", "none", earlier))
+            }
         }
     }
 

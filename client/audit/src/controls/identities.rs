@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::finding::{Checked, Wrong, between};
+use crate::finding::{CheckResult, Violation, between};
 use crate::kept::kept;
 
 const MAX_IDENTITIES: usize = 20;
@@ -19,11 +19,11 @@ pub(crate) struct Identities {
 kept!(Identities: holders; without announced);
 
 impl Identities {
-    pub(super) fn announce(&mut self, person: &str, identities: &[String]) -> Checked {
+    pub(super) fn announce(&mut self, person: &str, identities: &[String]) -> CheckResult {
         between(format!("identities of {person}"), (0, MAX_IDENTITIES), identities.len())?;
         for identity in identities {
             if let Some(holder) = self.holders.get(identity).filter(|holder| *holder != person) {
-                return Err(Wrong::new(format!("person who holds {identity}"), holder, person));
+                return Err(Violation::new(format!("person who holds {identity}"), holder, person));
             }
         }
         self.announced = Some((person.to_owned(), identities.to_vec()));
@@ -32,7 +32,7 @@ impl Identities {
 
     /// Checks that the maker and the checker are different persons, both before and after a
     /// registration that they approve.
-    pub(crate) fn check_approval(&mut self, maker: &str, checker: &str) -> Checked {
+    pub(crate) fn check_approval(&mut self, maker: &str, checker: &str) -> CheckResult {
         self.check_two_persons(maker, checker)?;
         let Some((person, identities)) = self.announced.take() else { return Ok(()) };
         self.holders.retain(|_, holder| *holder != person);
@@ -40,12 +40,14 @@ impl Identities {
         self.check_two_persons(maker, checker)
     }
 
-    fn check_two_persons(&self, maker: &str, checker: &str) -> Checked {
+    fn check_two_persons(&self, maker: &str, checker: &str) -> CheckResult {
         match self.holders.get(maker).filter(|person| self.holders.get(checker) == Some(person)) {
             None => Ok(()),
-            Some(person) => {
-                Err(Wrong::new("second person", format!("someone other than {person}"), checker))
-            }
+            Some(person) => Err(Violation::new(
+                "second person",
+                format!("someone other than {person}"),
+                checker,
+            )),
         }
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::auditor::Auditor;
 use crate::code::{CashPart, PositionPart};
 use crate::event::Event;
-use crate::finding::{Checked, Wrong, between};
+use crate::finding::{CheckResult, Violation, between};
 use crate::trade::TradeLine;
 
 impl Auditor {
@@ -17,7 +17,7 @@ impl Auditor {
         event: &Event,
         trades: &[TradeLine],
         is_enforced: bool,
-    ) -> Checked {
+    ) -> CheckResult {
         let Some(day) = self.day.as_ref().filter(|_| self.has_further_controls(event)) else {
             return Ok(());
         };
@@ -44,8 +44,8 @@ impl Auditor {
     }
 }
 
-fn check_spared(account: u64, needed: Option<&i128>, left: i64) -> Checked {
+fn check_spared(account: u64, needed: Option<&i128>, left: i64) -> CheckResult {
     let Some(needed) = needed.filter(|needed| **needed > left.into()) else { return Ok(()) };
     let what = format!("what account {account} keeps for trades that wait");
-    Err(Wrong::new(what, format!("{needed} or more"), left))
+    Err(Violation::new(what, format!("{needed} or more"), left))
 }

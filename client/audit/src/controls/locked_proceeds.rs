@@ -4,7 +4,7 @@ use crate::auditor::Auditor;
 use crate::awaited::{Awaited, amount_of_consequence};
 use crate::code::{CashPot, Date, Instrument, beijing_days};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::kept::kept;
 use crate::pledges::must_post;
 use crate::posting::{money_paid_into, money_set_aside};
@@ -27,7 +27,7 @@ impl Auditor {
         date: Date,
         trade: &TradeLine,
         lent_tonnes: i64,
-    ) -> Checked<Option<Awaited>> {
+    ) -> CheckResult<Option<Awaited>> {
         if lent_tonnes == 0 || !self.has_further_controls(cover) {
             return Ok(None);
         }
@@ -38,8 +38,8 @@ impl Auditor {
         let today = beijing_days(cover.ledger_time_ms);
         let last_day = today + self.parameters.repayment_days(today);
         let repay_by = earlier.map(|it| it.repay_by).or(Date::from_days(last_day));
-        let repay_by =
-            repay_by.ok_or_else(|| Wrong::new("last day to repay the reserve", "one", "none"))?;
+        let repay_by = repay_by
+            .ok_or_else(|| Violation::new("last day to repay the reserve", "one", "none"))?;
         let fen = lent_tonnes.saturating_mul(trade.price_fen);
         let trade = trade.number;
         let what = EventKind::ProceedsLocked { date, trade, account, bank, instrument, repay_by };
@@ -65,7 +65,7 @@ impl Auditor {
         &mut self,
         event: &Event,
         awaited: Option<&Awaited>,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         let all = &mut self.controls.locked_proceeds;
         match event.what {
             EventKind::ProceedsLocked { account, bank, instrument, repay_by, .. } => {
@@ -96,10 +96,10 @@ impl Auditor {
         event: &Event,
         key @ (account, instrument, bank): (u64, Instrument, u64),
         owed: i64,
-    ) -> Checked {
+    ) -> CheckResult {
         let what = format!("locked proceeds of account {account} at bank {bank}");
         let locked = self.controls.locked_proceeds.remove(&key);
-        let locked = locked.ok_or_else(|| Wrong::new(what, "some", "none"))?;
+        let locked = locked.ok_or_else(|| Violation::new(what, "some", "none"))?;
         let is_overdue = beijing_days(event.ledger_time_ms) > locked.repay_by.days();
         same("whether the time to repay the reserve is over", true, is_overdue)?;
         self.books.must_not_be_frozen(account)?;

@@ -7,7 +7,7 @@ use crate::awaited::Awaited;
 use crate::code::{Date, Instrument, TradeStatus, TradeWay, beijing_days};
 use crate::day::Day;
 use crate::event::Event;
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 
 impl Auditor {
     /// Returns the margin prices that must follow the event that finalizes a day.
@@ -37,9 +37,9 @@ impl Auditor {
         date: Date,
         prices: &[(Instrument, i64)],
         awaited: Option<&Awaited>,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         let Some(Awaited::MarginPrices { date: final_day, prices: expected }) = awaited else {
-            return Err(Wrong::new("margin prices", "after a final day", "without one"));
+            return Err(Violation::new("margin prices", "after a final day", "without one"));
         };
         same("margin prices", listed(*final_day, expected), listed(date, prices))?;
         self.books.margin_prices.extend(prices.iter().map(|(of, fen)| (*of, (date, *fen))));

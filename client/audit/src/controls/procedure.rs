@@ -5,7 +5,7 @@ use crate::auditor::Auditor;
 use crate::awaited::Awaited;
 use crate::code::{DAY_MS, Date, TransferCause, beijing_days};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, between, same};
+use crate::finding::{CheckResult, between, same};
 use crate::pledges::Stage;
 use crate::posting::Posting;
 use crate::repos::RepoTerms;
@@ -15,7 +15,7 @@ const FIRST_YEAR: u64 = 2019;
 
 impl Auditor {
     /// Checks an event before it changes the books, and returns the events that follow it.
-    pub(crate) fn check_procedure(&self, event: &Event) -> Checked<Vec<Awaited>> {
+    pub(crate) fn check_procedure(&self, event: &Event) -> CheckResult<Vec<Awaited>> {
         let is_strict = self.is_strict(event);
         if is_strict {
             self.check_under_strict(event)?;
@@ -70,7 +70,7 @@ impl Auditor {
         &self,
         event: &Event,
         awaited: Option<&Awaited>,
-    ) -> Checked<Option<Awaited>> {
+    ) -> CheckResult<Option<Awaited>> {
         let is_for_freeze = matches!(awaited, Some(Awaited::ApprovalOrFreeze | Awaited::Freeze));
         Ok(match &event.what {
             EventKind::PledgeDeclined { .. } | EventKind::SubstitutionEnded { .. }
@@ -93,7 +93,7 @@ impl Auditor {
         self.last_date.is_some_and(|last| self.has_trading_day(last.days() + 1, date.days() - 1))
     }
 
-    fn check_under_strict(&self, event: &Event) -> Checked {
+    fn check_under_strict(&self, event: &Event) -> CheckResult {
         let today = beijing_days(event.ledger_time_ms);
         let by_bank = |bank: u64| same("actor", &format!("bank/{bank}"), &event.actor);
         let mut givers = event.postings.iter().filter_map(Posting::giver);
@@ -136,12 +136,12 @@ impl Auditor {
         }
     }
 
-    fn check_no_debt(&self, account: u64) -> Checked {
+    fn check_no_debt(&self, account: u64) -> CheckResult {
         let what = format!("whether account {account} owes the reserve");
         same(what, false, self.dues.owes_reserve(account))
     }
 
-    fn check_repo_prices(&self, terms: &RepoTerms, today: i64) -> Checked {
+    fn check_repo_prices(&self, terms: &RepoTerms, today: i64) -> CheckResult {
         let close_fen = self.books.last_close_fen(terms.instrument);
         let band = self.parameters.block_band_fen(terms.instrument, close_fen, today);
         between("opening price of a repo, fen", band, terms.opening_price_fen)?;
@@ -150,7 +150,7 @@ impl Auditor {
 
     /// Checks that an account's fees have been charged and its emissions recorded before it is
     /// closed.
-    fn check_all_is_booked(&self, account: u64, today: i64) -> Checked {
+    fn check_all_is_booked(&self, account: u64, today: i64) -> CheckResult {
         let rate_bp = self.day.as_ref().map_or(0, |day| self.parameters.trading_fee_bp(day.date));
         let unpaid = self.fees.unpaid_fen(account, self.day.as_ref(), rate_bp);
         same(format!("unpaid trading fees of account {account}, fen"), 0, unpaid)?;

@@ -6,7 +6,7 @@ use crate::auditor::Auditor;
 use crate::bytes::{Reader, Wire as _, wire_struct};
 use crate::code::{CashPart, CashPot, GoodsPot, Instrument, PositionPart};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 use crate::kept::kept;
 use crate::payments::{NO_REFERENCE, reference_tag};
 use crate::posting::Posting;
@@ -114,19 +114,21 @@ impl Reversals {
 
     /// Returns the original event, or `None` if it precedes the events that these books have
     /// recorded.
-    fn original(&self, event: u64) -> Checked<Option<Original>> {
+    fn original(&self, event: u64) -> CheckResult<Option<Original>> {
         if self.known_from.is_none_or(|first| event < first) {
             return Ok(None);
         }
         match self.originals.binary_search_by_key(&event, |original| original.event) {
             Ok(place) => Ok(Some(self.originals[place])),
-            Err(_) => Err(Wrong::new("reversed event", "a deposit, a fee or an issuance", event)),
+            Err(_) => {
+                Err(Violation::new("reversed event", "a deposit, a fee or an issuance", event))
+            }
         }
     }
 }
 
 impl Auditor {
-    pub(super) fn reverse(&mut self, event: &Event, reversed: u64) -> Checked {
+    pub(super) fn reverse(&mut self, event: &Event, reversed: u64) -> CheckResult {
         between("reversed event", (1, event.number - 1), reversed)?;
         let is_first = self.controls.reversals.reversed.insert(reversed);
         same(format!("whether event {reversed} was reversed before"), false, !is_first)?;
@@ -134,7 +136,7 @@ impl Auditor {
         let stated =
             Line::of(&event.postings, -1).filter(|it| it.change > 0 || it.instrument().is_none());
         let none =
-            || Wrong::new("postings", "those of a Reversed", format!("{:?}", event.postings));
+            || Violation::new("postings", "those of a Reversed", format!("{:?}", event.postings));
         let line = original.map(|original| original.line).or(stated).ok_or_else(none)?;
         let (expected, found) = (format!("{:?}", line.opposite()), format!("{:?}", event.postings));
         same(format!("opposite of event {reversed}"), expected, found)?;

@@ -7,11 +7,11 @@ use crate::auditor::Auditor;
 use crate::awaited::Awaited;
 use crate::code::{Date, Instrument, PositionPart, beijing_days};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::goods::passed;
 use crate::kept::kept;
 use crate::posting::Posting;
-use crate::postings::must_come_to;
+use crate::postings::check_net_postings;
 use crate::trade::TradeLine;
 
 /// An account and the bank whose reserve it owes.
@@ -68,7 +68,7 @@ impl Auditor {
         &self,
         event: &Event,
         trade: &TradeLine,
-    ) -> Checked<Option<Awaited>> {
+    ) -> CheckResult<Option<Awaited>> {
         let Some(terms) = self.credit_terms(beijing_days(event.ledger_time_ms)) else {
             return Ok(None);
         };
@@ -77,19 +77,19 @@ impl Auditor {
         Ok(Some(Awaited::Security { trade: trade.number }))
     }
 
-    pub(super) fn secure_cover(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
+    pub(super) fn secure_cover(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
         let EventKind::CoverSecured { date, trade, account, bank, repay_by } = event.what else {
             return Ok(());
         };
         if awaited.is_none() {
-            return Err(Wrong::new("security", "after a cover", "without one"));
+            return Err(Violation::new("security", "after a cover", "without one"));
         }
         let TradeLine { buyer, buyer_bank, instrument, tonnes, .. } =
             self.day(date)?.trade(trade)?;
         same("account that the reserve pays for", buyer, account)?;
         same("bank whose reserve pays", u64::from(buyer_bank), bank)?;
         let (from, to) = ((buyer, PositionPart::PendingIn), (buyer, PositionPart::Pledged));
-        must_come_to(event, &passed(instrument, from, to, tonnes))?;
+        check_net_postings(event, &passed(instrument, from, to, tonnes))?;
 
         // A further cover does not extend the time to repay.
         let today = beijing_days(event.ledger_time_ms);
@@ -115,24 +115,29 @@ impl Auditor {
         event: &Event,
         debt: Debt,
         awaited: Option<&Awaited>,
-    ) -> Checked {
+    ) -> CheckResult {
         if awaited.is_none() {
-            return Err(Wrong::new("release of security", "after a repayment", "without one"));
+            return Err(Violation::new("release of security", "after a repayment", "without one"));
         }
         let locked = self.end_security(debt)?.tonnes.into_iter();
         let lines: Vec<_> = locked.flat_map(|(of, tonnes)| unlocked(debt.0, of, tonnes)).collect();
-        must_come_to(event, &lines)
+        check_net_postings(event, &lines)
     }
 
     /// Checks the taking of security. The reserve's account receives the smallest quantity that
     /// pays the debt at the last close.
-    pub(super) fn take_security(&mut self, event: &Event, debt: Debt, claim_fen: i64) -> Checked {
+    pub(super) fn take_security(
+        &mut self,
+        event: &Event,
+        debt: Debt,
+        claim_fen: i64,
+    ) -> CheckResult {
         let (account, today) = (debt.0, beijing_days(event.ledger_time_ms));
         let Security { repay_by, tonnes } = self.end_security(debt)?;
         same("whether the time to repay the reserve is over", true, today > repay_by.days())?;
         self.books.must_not_be_frozen(account)?;
         let keeper = self.parameters.reserve_account(today);
-        let keeper = keeper.ok_or_else(|| Wrong::new("reserve account", "one", "none"))?;
+        let keeper = keeper.ok_or_else(|| Violation::new("reserve account", "one", "none"))?;
         let owed_fen = self.dues.fen_owed(debt);
         let (mut left_fen, mut lines) = (owed_fen, Vec::new());
         for (of, locked) in tonnes {
@@ -143,13 +148,14 @@ impl Auditor {
             lines.extend(passed(of, from, to, taken));
             lines.extend(unlocked(account, of, locked - taken));
         }
-        must_come_to(event, &lines)?;
+        check_net_postings(event, &lines)?;
         self.dues.owe(debt, left_fen - owed_fen, claim_fen)
     }
 
-    fn end_security(&mut self, (account, bank): Debt) -> Checked<Security> {
-        let none =
-            || Wrong::new(format!("security of account {account} at bank {bank}"), "some", "none");
+    fn end_security(&mut self, (account, bank): Debt) -> CheckResult<Security> {
+        let none = || {
+            Violation::new(format!("security of account {account} at bank {bank}"), "some", "none")
+        };
         let security = self.controls.securities.remove(&(account, bank)).ok_or_else(none)?;
         security.tonnes.iter().for_each(|(of, tonnes)| self.pledges.hold(account, *of, -tonnes));
         Ok(security)

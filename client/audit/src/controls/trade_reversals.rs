@@ -14,7 +14,7 @@ use crate::bytes::Wire as _;
 use crate::code::{CashPart, CashPot, Date, Instrument, PositionPart, TradeStatus};
 use crate::day::Day;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::kept::kept;
 use crate::pledges::must_post;
 use crate::posting::Posting;
@@ -62,7 +62,7 @@ impl TradeReversals {
         (date, number): (Date, u64),
         trade: &ReversedTrade,
         open: Option<&Day>,
-    ) -> Checked {
+    ) -> CheckResult {
         if self.known_from.is_none_or(|first| date < first) {
             return Ok(());
         }
@@ -117,10 +117,10 @@ impl ReversedTrade {
         })
     }
 
-    pub(crate) fn stated_by(event: &Event) -> Checked<Self> {
+    pub(crate) fn stated_by(event: &Event) -> CheckResult<Self> {
         Self::of(&event.postings).ok_or_else(|| {
             let expected = format!("those of a {}", event.what.name());
-            Wrong::new("postings", expected, format!("{:?}", event.postings))
+            Violation::new("postings", expected, format!("{:?}", event.postings))
         })
     }
 
@@ -153,7 +153,7 @@ impl ReversedTrade {
 }
 
 impl Auditor {
-    pub(super) fn reverse_trade(&mut self, event: &Event, date: Date, number: u64) -> Checked {
+    pub(super) fn reverse_trade(&mut self, event: &Event, date: Date, number: u64) -> CheckResult {
         let trade = ReversedTrade::stated_by(event)?;
         let reversals = &mut self.controls.trade_reversals;
         let is_first = reversals.reversed.insert((date, number));

@@ -11,7 +11,7 @@ use super::reporter::Reporter;
 use super::state::ReportState;
 use crate::code::Date;
 use crate::event::Event;
-use crate::finding::{AuditError, Wrong, same_hash};
+use crate::finding::{AuditError, Violation, same_hash};
 use crate::pages::Source;
 use crate::registry::Registry;
 use crate::trade::{TradeLine, TradeRange};
@@ -51,8 +51,9 @@ pub async fn read_report(
     while let Some(page) = pages.try_next().await? {
         for bytes in page {
             let number = reporter.state.event_count() + 1;
-            let event = Event::from_bytes(&bytes)
-                .map_err(|error| Wrong::new("canonical bytes", "an event", error).at(number, ""))?;
+            let event = Event::from_bytes(&bytes).map_err(|error| {
+                Violation::new("canonical bytes", "an event", error).at(number, "")
+            })?;
             let ranges = reporter.take(&bytes, &event);
             for mut range in ranges.map_err(|wrong| wrong.at(number, event.what.name()))? {
                 while range.count > 0 {

@@ -10,7 +10,7 @@ use super::state::ReportState;
 use super::{alone, rules};
 use crate::code::{Date, beijing_days};
 use crate::event::{Event, EventKind as E};
-use crate::finding::{Checked, same};
+use crate::finding::{CheckResult, same};
 use crate::trade::{TradeLine, TradeRange};
 use crate::tree::leaf_hash;
 
@@ -96,7 +96,7 @@ impl Reporter {
 
     /// Processes the next event. The caller must pass the trades of the returned ranges to
     /// [`Self::take_trades`] before the next event.
-    pub(super) fn take(&mut self, bytes: &[u8], event: &Event) -> Checked<Vec<TradeRange>> {
+    pub(super) fn take(&mut self, bytes: &[u8], event: &Event) -> CheckResult<Vec<TradeRange>> {
         same("number of the event", self.state.event_count() + 1, event.number)?;
         if !self.command.is_continued_by(event) {
             self.end_command();

@@ -5,19 +5,19 @@ use super::Freezes;
 use crate::awaited::Awaited;
 use crate::code::beijing_days;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between, same};
+use crate::finding::{CheckResult, Violation, between, same};
 
 /// The last day of a freeze is at most three years ahead.
 const MAX_TERM_DAYS: i64 = 1_096;
 
 impl Freezes {
-    pub(super) fn set_expiry(&mut self, event: &Event, awaited: Option<&Awaited>) -> Checked {
+    pub(super) fn set_expiry(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
         let EventKind::FreezeExpirySet { freeze, account, expires_on, ref document } = event.what
         else {
             return Ok(());
         };
         if document.is_empty() && awaited.is_none() {
-            return Err(Wrong::new("document of a renewal", "one", "none"));
+            return Err(Violation::new("document of a renewal", "one", "none"));
         }
         let days_left = expires_on.days() - beijing_days(event.ledger_time_ms);
         between("days until the last day of the freeze", (0, MAX_TERM_DAYS), days_left)?;
@@ -27,7 +27,7 @@ impl Freezes {
 
     /// Checks that this freeze is the next to expire. Freezes expire in order of their last day,
     /// then their number.
-    pub(super) fn check_expired(&self, event: &Event, freeze: u64) -> Checked {
+    pub(super) fn check_expired(&self, event: &Event, freeze: u64) -> CheckResult {
         let today = beijing_days(event.ledger_time_ms);
         let dated = self.standing.iter().filter_map(|(id, it)| Some((it.expires_on?, *id)));
         let next = dated.min().filter(|(last_day, _)| last_day.days() < today);

@@ -6,16 +6,20 @@ use crate::awaited::Awaited;
 use crate::cluster::FREEZES_HAVE_TERMS;
 use crate::code::CashPot;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, between};
+use crate::finding::{CheckResult, Violation, between};
 use crate::pledges::must_post;
 use crate::posting::{Posting, money_paid_into};
 use crate::terms::FreezeTarget;
 
 impl Freeze {
     /// Audits the payment of frozen money out of the market on a court's order.
-    pub(super) fn pay_out(&mut self, event: &Event) -> Checked {
+    pub(super) fn pay_out(&mut self, event: &Event) -> CheckResult {
         let FreezeTarget::Money { account, bank, .. } = self.target else {
-            return Err(Wrong::new("target of the freeze", "money", format!("{:?}", self.target)));
+            return Err(Violation::new(
+                "target of the freeze",
+                "money",
+                format!("{:?}", self.target),
+            ));
         };
         let fen = match event.postings.last() {
             Some(Posting::CashPot { fen, .. }) => *fen,

@@ -4,7 +4,7 @@ use super::{Freeze, Freezes};
 use crate::awaited::Awaited;
 use crate::books::Books;
 use crate::event::{Event, EventKind};
-use crate::finding::Checked;
+use crate::finding::CheckResult;
 use crate::pledges::must_post;
 use crate::terms::FreezeTarget::{self, Money, Tonnes};
 
@@ -62,7 +62,7 @@ impl Freezes {
         freeze_and_account: (u64, u64),
         amount: i64,
         books: &Books,
-    ) -> Checked {
+    ) -> CheckResult {
         let freeze = self.get_mut(freeze_and_account)?;
         must_post(event, &freeze.take_free(amount, books))?;
         freeze.queued -= amount;

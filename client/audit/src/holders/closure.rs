@@ -3,7 +3,7 @@
 use super::Holders;
 use crate::auditor::Auditor;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong};
+use crate::finding::{CheckResult, Violation};
 use crate::kept::kept;
 use crate::posting::Posting;
 
@@ -17,7 +17,7 @@ pub(super) struct Closure {
 kept!(Closure: successor, document, closed_at_ms);
 
 impl Auditor {
-    pub(crate) fn close_account(&mut self, event: &Event) -> Checked {
+    pub(crate) fn close_account(&mut self, event: &Event) -> CheckResult {
         let EventKind::AccountClosed { account, successor, document } = &event.what else {
             return Ok(());
         };
@@ -25,12 +25,12 @@ impl Auditor {
             self.books.account(successor)?;
             self.holders.check_open(successor)?;
             if successor == *account {
-                return Err(Wrong::new("successor", "another one", successor));
+                return Err(Violation::new("successor", "another one", successor));
             }
         }
         if let Some(obstacle) = self.obstacle(*account)? {
             let what = format!("what account {account} has when it is closed");
-            return Err(Wrong::new(what, "nothing", obstacle));
+            return Err(Violation::new(what, "nothing", obstacle));
         }
         let (successor, document) = (*successor, document.clone());
         let closure = Closure { successor, document, closed_at_ms: event.ledger_time_ms };
@@ -40,7 +40,7 @@ impl Auditor {
 
     /// Returns the first obstacle to closing the account. Pledges and open withdrawals show up as
     /// its tonnes and money.
-    fn obstacle(&self, account: u64) -> Checked<Option<&'static str>> {
+    fn obstacle(&self, account: u64) -> CheckResult<Option<&'static str>> {
         let books = self.books.account(account)?;
         let obstacles = [
             ("tonnes", books.holdings.values().flatten().any(|tonnes| *tonnes != 0)),
@@ -49,7 +49,7 @@ impl Auditor {
             ("a pending recall", self.compliance.has_pending_recall(account)),
             ("offsets", self.compliance.has_offsets_left(account)),
             ("tonnes locked for it", self.locks.has_for(account)),
-            ("a freeze", self.freezes.standing_after(0).any(|(_, one)| one.account == account)),
+            ("a freeze", self.freezes.active_after(0).any(|(_, one)| one.account == account)),
             ("a restriction", self.holders.restrictions.contains_key(&account)),
             ("a surrender", self.compliance.has_surrender_waiting(account)),
             ("an obligation", self.compliance.has_unmet_obligation(account)),
@@ -57,7 +57,7 @@ impl Auditor {
             ("a trade", self.day.as_ref().is_some_and(|day| day.has_trade_waiting(account))),
             (
                 "its use as a province's own account",
-                self.compliance.is_provinces_own(account, &self.books),
+                self.compliance.is_provincial_account(account, &self.books),
             ),
         ];
         Ok(obstacles.into_iter().find_map(|(obstacle, stands)| stands.then_some(obstacle)))
@@ -66,7 +66,7 @@ impl Auditor {
 
 impl Holders {
     /// Checks that the event does not involve a closed account. Trades are checked separately.
-    pub(crate) fn check_none_closed(&self, event: &Event) -> Checked {
+    pub(crate) fn check_none_closed(&self, event: &Event) -> CheckResult {
         if self.closed.is_empty() {
             return Ok(());
         }
@@ -98,10 +98,10 @@ impl Holders {
         self.closed.contains_key(&account)
     }
 
-    pub(super) fn check_open(&self, account: u64) -> Checked {
+    pub(super) fn check_open(&self, account: u64) -> CheckResult {
         match self.is_closed(account) {
             false => Ok(()),
-            true => Err(Wrong::new("account", "one that is open", account)),
+            true => Err(Violation::new("account", "one that is open", account)),
         }
     }
 }

@@ -9,11 +9,11 @@ use registry_proto::registry as wire;
 use super::restrictions::Restriction;
 use super::{Holders, deeds, restrictions};
 use crate::code::{Authority, RestrictionScope};
-use crate::finding::{Checked, Wrong};
+use crate::finding::{CheckResult, Violation};
 use crate::terms::DailyLimits;
 
 impl Holders {
-    pub(crate) fn compare(&self, found: &wire::Account) -> Checked {
+    pub(crate) fn compare(&self, found: &wire::Account) -> CheckResult {
         let account = found.account_id;
         let standing = self.restrictions.get(&account).into_iter().flatten();
         let standing: Vec<_> = standing.map(listed).collect();
@@ -36,10 +36,10 @@ impl Holders {
 }
 
 /// Checks equality, and formats the message only on a mismatch, because most accounts match.
-fn alike<T: PartialEq + Debug>(what: impl Fn() -> String, expected: &T, found: &T) -> Checked {
+fn alike<T: PartialEq + Debug>(what: impl Fn() -> String, expected: &T, found: &T) -> CheckResult {
     match expected == found {
         true => Ok(()),
-        false => Err(Wrong::new(what(), format!("{expected:?}"), format!("{found:?}"))),
+        false => Err(Violation::new(what(), format!("{expected:?}"), format!("{found:?}"))),
     }
 }
 

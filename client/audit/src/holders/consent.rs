@@ -4,11 +4,11 @@ use crate::actors::by_firm;
 use crate::books::Books;
 use crate::code::beijing_days;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, between, same};
+use crate::finding::{CheckResult, between, same};
 
 const MAX_DAYS_AHEAD: i64 = 1_096;
 
-pub(crate) fn check_consent(event: &Event, books: &Books) -> Checked {
+pub(crate) fn check_consent(event: &Event, books: &Books) -> CheckResult {
     let EventKind::ConsentSet { account, bank, until } = event.what else { return Ok(()) };
     books.account(account)?;
     by_firm(event, account)?;

@@ -11,7 +11,7 @@ use crate::awaited::Awaited;
 use crate::code::beijing_days;
 use crate::compliance::set_aside;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong};
+use crate::finding::{CheckResult, Violation};
 use crate::kept::kept;
 use crate::parameters::Parameters;
 use crate::posting::Posting;
@@ -19,7 +19,7 @@ use crate::terms::DailyLimits;
 
 /// A limit-controlled operation: the tonnes and money of an account that an event commits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Deed {
+pub(crate) struct LimitedOperation {
     account: u64,
     tonnes: i64,
     fen: i64,
@@ -38,7 +38,7 @@ pub(super) struct Limited {
 
 kept!(Limited: limits, day, tonnes, fen);
 
-impl Deed {
+impl LimitedOperation {
     /// Returns the limit-controlled operation of an event, if it is one. The form of its postings
     /// has already been checked.
     fn of(event: &Event) -> Option<Self> {
@@ -87,14 +87,14 @@ impl Deed {
 
     /// Checks that the maker and checker are two representatives of the firm or two officers, never
     /// one of each.
-    pub(crate) fn check_pair(&self, maker: &str, checker: &str) -> Checked {
+    pub(crate) fn check_pair(&self, maker: &str, checker: &str) -> CheckResult {
         let by_officers = self.open_to_officers && is_officer(maker);
         for (what, person) in [("first person", maker), ("second person", checker)] {
             if by_officers && !is_officer(person) {
-                return Err(Wrong::new(what, "an officer of the registry", person));
+                return Err(Violation::new(what, "an officer of the registry", person));
             }
             if !by_officers && !is_of_firm(person, self.account) {
-                return Err(Wrong::new(what, format!("firm/{}", self.account), person));
+                return Err(Violation::new(what, format!("firm/{}", self.account), person));
             }
         }
         Ok(())
@@ -105,7 +105,7 @@ impl Limited {
     /// Adds the operation to the day's totals and returns true, if it fits within the limits. Only
     /// the assets that it commits are checked, so an exceeded limit on tonnes does not block money,
     /// and vice versa.
-    fn count(&mut self, deed: &Deed, today: i64) -> bool {
+    fn count(&mut self, deed: &LimitedOperation, today: i64) -> bool {
         if self.day != today {
             (self.day, self.tonnes, self.fen) = (today, 0, 0);
         }
@@ -123,14 +123,14 @@ impl Limited {
 impl Holders {
     /// Sets or removes an account's limits. Changing the limits keeps the day's totals, and
     /// removing them resets the totals.
-    pub(crate) fn set_limits(&mut self, account: u64, limits: Option<DailyLimits>) -> Checked {
+    pub(crate) fn set_limits(&mut self, account: u64, limits: Option<DailyLimits>) -> CheckResult {
         let Some(limits) = limits else {
             self.limited.remove(&account);
             return Ok(());
         };
         let least = limits.tonnes.min(limits.fen);
         if least < 0 {
-            return Err(Wrong::new(of_account(account), "0 or more", least));
+            return Err(Violation::new(of_account(account), "0 or more", least));
         }
         let new = Limited { limits, day: 0, tonnes: 0, fen: 0 };
         self.limited.entry(account).or_insert(new).limits = limits;
@@ -140,7 +140,7 @@ impl Holders {
     /// Counts a limit-controlled operation, and returns the approval that must or may follow it.
     /// Returns `None` for other events.
     pub(crate) fn commit(&mut self, event: &Event, parameters: &Parameters) -> Option<Awaited> {
-        let deed = Deed::of(event)?;
+        let deed = LimitedOperation::of(event)?;
         let cancels = matches!(event.what, EventKind::UnitsCancelled { .. });
         if cancels && !is_of_firm(&event.actor, deed.account) {
             return Some(Awaited::SecondPerson(deed));
@@ -162,7 +162,7 @@ impl Holders {
     }
 
     /// Removes an operation from the day's totals, because it turned out to have a checker.
-    pub(crate) fn uncount(&mut self, deed: &Deed) {
+    pub(crate) fn uncount(&mut self, deed: &LimitedOperation) {
         if let Some(limited) = self.limited.get_mut(&deed.account) {
             limited.tonnes -= i128::from(deed.tonnes);
             limited.fen -= i128::from(deed.fen);

@@ -7,7 +7,7 @@ use super::Holders;
 use crate::awaited::Awaited;
 use crate::code::{Authority, PositionPart, RestrictionScope as Scope, TransferCause};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong};
+use crate::finding::{CheckResult, Violation};
 use crate::goods::in_account;
 use crate::kept::kept;
 use crate::posting::Posting;
@@ -34,7 +34,7 @@ kept!(Restriction: number, by, scope, reason, document, imposed_at_ms);
 
 impl Holders {
     /// Imposes or lifts a restriction, and returns the approval that must follow.
-    pub(crate) fn restrict(&mut self, event: &Event) -> Checked<Option<Awaited>> {
+    pub(crate) fn restrict(&mut self, event: &Event) -> CheckResult<Option<Awaited>> {
         let by = match &event.what {
             EventKind::AccountRestricted { account, by, scope, reason, document } => {
                 let standing = self.restrictions.entry(*account).or_default();
@@ -48,14 +48,15 @@ impl Holders {
                 });
                 if standing.len() > MAX_STANDING {
                     let expected = format!("at most {MAX_STANDING}");
-                    return Err(Wrong::new(of_account(*account), expected, standing.len()));
+                    return Err(Violation::new(of_account(*account), expected, standing.len()));
                 }
                 *by
             }
             EventKind::RestrictionLifted { account, restriction, .. } => {
                 let mut standing = self.restrictions.remove(account).unwrap_or_default();
                 let place = standing.iter().position(|one| one.number == *restriction);
-                let none = || Wrong::new(of_account(*account), "one that is in force", restriction);
+                let none =
+                    || Violation::new(of_account(*account), "one that is in force", restriction);
                 let lifted = standing.remove(place.ok_or_else(none)?);
                 if !standing.is_empty() {
                     self.restrictions.insert(*account, standing);
@@ -72,7 +73,7 @@ impl Holders {
 
     /// Checks that no restriction forbids the event. The form of its postings has already been
     /// checked.
-    pub(crate) fn check_unrestricted(&self, event: &Event) -> Checked {
+    pub(crate) fn check_unrestricted(&self, event: &Event) -> CheckResult {
         if self.restrictions.is_empty() {
             return Ok(());
         }
@@ -119,7 +120,7 @@ impl Holders {
 
     /// Checks that both parties of newly accepted trades were allowed to trade. In an `enforced`
     /// sale the seller's restrictions do not apply, because the sale is involuntary.
-    pub(crate) fn check_trades(&self, trades: &[TradeLine], enforced: bool) -> Checked {
+    pub(crate) fn check_trades(&self, trades: &[TradeLine], enforced: bool) -> CheckResult {
         if self.restrictions.is_empty() && self.closed.is_empty() {
             return Ok(());
         }
@@ -142,7 +143,7 @@ impl Holders {
 
     /// Checks that the account has no active restriction of these scopes that was imposed at or
     /// before `at_ms`.
-    pub(crate) fn check_free(&self, account: u64, scopes: &[Scope], at_ms: i64) -> Checked {
+    pub(crate) fn check_free(&self, account: u64, scopes: &[Scope], at_ms: i64) -> CheckResult {
         let forbids = |one: &&Restriction| {
             one.imposed_at_ms <= at_ms && (one.scope == Scope::All || scopes.contains(&one.scope))
         };
@@ -150,7 +151,7 @@ impl Holders {
             None => Ok(()),
             Some(one) => {
                 let found = format!("{} ({})", one.number, one.scope);
-                Err(Wrong::new(of_account(account), "none that forbids this", found))
+                Err(Violation::new(of_account(account), "none that forbids this", found))
             }
         }
     }

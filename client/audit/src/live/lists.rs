@@ -8,7 +8,7 @@ use registry_proto::registry::{
 };
 
 use super::{Audit, PAGE_SIZE};
-use crate::cluster::{DATED_PARAMETERS, WHOLE_MARKET};
+use crate::cluster::{DATED_PARAMETERS, RULES_V9};
 use crate::finding::AuditError;
 use crate::lists::Row;
 use crate::registry::{Answer, Registry};
@@ -63,7 +63,7 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         if self.auditor.cluster.rules_version() >= DATED_PARAMETERS {
             self.parameters().await?;
         }
-        if self.auditor.cluster.rules_version() >= WHOLE_MARKET {
+        if self.auditor.cluster.rules_version() >= RULES_V9 {
             self.rows::<CarryOverApplication>().await?;
             self.rows::<Offset>().await?;
             self.rows::<OffsetInstruction>().await?;

@@ -1,18 +1,18 @@
 //! From version 12 of the rules, checks that no row contradicts another parameter or the calendar.
 
 use super::value::Value;
-use super::{Stretch, within};
+use super::{InclusiveSpan, within};
 use crate::auditor::Auditor;
 use crate::code::{Date, ParameterName as Name, beijing_days};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, same};
+use crate::finding::{CheckResult, same};
 
 /// 29 February as MMDD.
 const LEAP_DAY: i64 = 229;
 
 impl Auditor {
     /// Checks a row before it is entered.
-    pub(crate) fn check_plausible(&self, event: &Event) -> Checked {
+    pub(crate) fn check_plausible(&self, event: &Event) -> CheckResult {
         let EventKind::ParameterSet { name, year, ref value, valid_from, .. } = event.what else {
             return Ok(());
         };
@@ -46,7 +46,7 @@ impl Auditor {
 
     /// Returns whether every listed day exists, and no listed day remains a trading day because the
     /// row takes effect after it.
-    fn closes_all(&self, year: u64, days: &[Stretch], today: i64, from: i64) -> bool {
+    fn closes_all(&self, year: u64, days: &[InclusiveSpan], today: i64, from: i64) -> bool {
         let names_leap_day =
             days.iter().any(|(first, last)| *first == LEAP_DAY || *last == LEAP_DAY);
         if names_leap_day && Date::from_text(&format!("{year}-02-29")).is_none() {

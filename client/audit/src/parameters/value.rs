@@ -1,9 +1,9 @@
 //! Parses parameter values. Each value has exactly one valid text form.
 
-use super::{Stretch, WHOLE_BP};
+use super::{InclusiveSpan, WHOLE_BP};
 use crate::code::{Date, ParameterName as Name};
 
-const MAX_STRETCHES: usize = 40;
+const MAX_SPANS: usize = 40;
 const WEEK_MINUTES: i64 = 10_080;
 /// A leap year, so that every month and day is valid in it.
 const LEAP_YEAR: u32 = 2000;
@@ -18,7 +18,7 @@ pub(super) enum Value {
     ///
     /// For a cover, the entries are its sources in order: 1 for the reserve and 0 for the other
     /// source. For the index, each entry is a vintage and its weight.
-    Stretches(Vec<Stretch>),
+    Stretches(Vec<InclusiveSpan>),
 }
 
 impl Value {
@@ -111,19 +111,19 @@ fn basis_points(text: &str) -> Option<i64> {
 }
 
 /// Parses comma-separated ranges, each of which must start after the previous range ends.
-fn in_order(text: &str, stretch: fn(&str) -> Option<Stretch>) -> Option<Vec<Stretch>> {
-    let all: Vec<Stretch> = text.split(',').map(stretch).collect::<Option<_>>()?;
+fn in_order(text: &str, stretch: fn(&str) -> Option<InclusiveSpan>) -> Option<Vec<InclusiveSpan>> {
+    let all: Vec<InclusiveSpan> = text.split(',').map(stretch).collect::<Option<_>>()?;
     let apart = all.windows(2).all(|pair| pair[0].1 < pair[1].0);
-    (apart && all.len() <= MAX_STRETCHES).then_some(all)
+    (apart && all.len() <= MAX_SPANS).then_some(all)
 }
 
 /// Parses hours such as `09:30-11:30,13:00-15:00` into ranges of seconds of the day.
-pub(crate) fn read_hours(text: &str) -> Option<Vec<Stretch>> {
+pub(crate) fn read_hours(text: &str) -> Option<Vec<InclusiveSpan>> {
     in_order(text, hours)
 }
 
 /// Parses one range of hours, such as `09:30-11:30`.
-fn hours(text: &str) -> Option<Stretch> {
+fn hours(text: &str) -> Option<InclusiveSpan> {
     let second = |text: &str| {
         let (hour, minute) = text.split_once(':')?;
         let (hour, minute) = (digits(hour, 2)?, digits(minute, 2)?);
@@ -134,7 +134,7 @@ fn hours(text: &str) -> Option<Stretch> {
 }
 
 /// Parses a range of days such as `01-01..01-03`, or one day such as `04-06`.
-fn days(text: &str) -> Option<Stretch> {
+fn days(text: &str) -> Option<InclusiveSpan> {
     let day = |text: &str| Date::from_text(&format!("{LEAP_YEAR}-{text}")).map(Date::month_and_day);
     match text.split_once("..") {
         Some((first, last)) => day(first).zip(day(last)).filter(|(first, last)| first < last),
@@ -144,9 +144,9 @@ fn days(text: &str) -> Option<Stretch> {
 
 /// Parses sources of cover such as `reserve,fees`: the reserve and one other source, each at most
 /// once.
-fn sources(text: &str, other: &str) -> Option<Vec<Stretch>> {
+fn sources(text: &str, other: &str) -> Option<Vec<InclusiveSpan>> {
     let source = |name| [(other, 0), ("reserve", 1)].into_iter().find(|(known, _)| *known == name);
-    let all: Vec<Stretch> = text
+    let all: Vec<InclusiveSpan> = text
         .split(',')
         .map(|name| source(name).map(|(_, code)| (code, code)))
         .collect::<Option<_>>()?;
@@ -154,18 +154,18 @@ fn sources(text: &str, other: &str) -> Option<Vec<Stretch>> {
 }
 
 /// Parses index weights such as `2024=40,2025=60`.
-fn weights(text: &str) -> Option<Vec<Stretch>> {
+fn weights(text: &str) -> Option<Vec<InclusiveSpan>> {
     let weight = |text: &str| {
         let (vintage, per_cent) = text.split_once('=')?;
         digits(vintage, 4).zip(basis_points(per_cent).filter(|bp| *bp <= WHOLE_BP))
     };
-    let all: Vec<Stretch> = text.split(',').map(weight).collect::<Option<_>>()?;
+    let all: Vec<InclusiveSpan> = text.split(',').map(weight).collect::<Option<_>>()?;
     let in_order = all.windows(2).all(|pair| pair[0].0 < pair[1].0);
     (in_order && all.iter().map(|(_, bp)| bp).sum::<i64>() == WHOLE_BP).then_some(all)
 }
 
 /// Parses a range of vintages such as `2025-2026`.
-fn vintages(text: &str) -> Option<Stretch> {
+fn vintages(text: &str) -> Option<InclusiveSpan> {
     let (first, last) = text.split_once('-')?;
     digits(first, 4).zip(digits(last, 4)).filter(|(first, last)| first <= last)
 }

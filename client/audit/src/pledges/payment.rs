@@ -1,11 +1,11 @@
 //! Audits the pledgor's payments on a claim. Full payment releases all collateral.
 
-use super::{Pledges, Stage, holds, must_post, unfrozen, unstayed};
+use super::{Pledges, Stage, check_not_stayed, holds, must_post, unfrozen};
 use crate::awaited::Awaited;
 use crate::books::Books;
 use crate::code::{CashPart, CashPot};
 use crate::event::Event;
-use crate::finding::{Checked, same};
+use crate::finding::{CheckResult, same};
 use crate::posting::Posting;
 use crate::terms::PledgeParties;
 
@@ -16,9 +16,9 @@ impl Pledges {
         parties: &PledgeParties,
         (fen, left_fen): (i64, i64),
         books: &Books,
-    ) -> Checked<Vec<Awaited>> {
+    ) -> CheckResult<Vec<Awaited>> {
         let pledge = self.in_stage(parties, &[Stage::Defaulted, Stage::Enforcing])?;
-        unstayed(pledge)?;
+        check_not_stayed(pledge)?;
         unfrozen(books, parties.pledgor)?;
         holds("a payment within the claim", (1..=pledge.due_fen()).contains(&fen))?;
         pledge.proceeds_fen += fen;

@@ -11,7 +11,7 @@ use crate::cluster::FINANCIAL_CONTROLS;
 use crate::code::{Instrument, PledgeState, beijing_days};
 use crate::compliance::in_force;
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same};
+use crate::finding::{CheckResult, Violation, same};
 use crate::kept::kept;
 use crate::pledges::Stage;
 use crate::posting::Posting;
@@ -54,10 +54,10 @@ impl Cancellations {
     }
 }
 
-fn equal<T: PartialEq + Debug>(what: &str, expected: &T, found: &T) -> Checked {
+fn equal<T: PartialEq + Debug>(what: &str, expected: &T, found: &T) -> CheckResult {
     match expected == found {
         true => Ok(()),
-        false => Err(Wrong::new(what, format!("{expected:?}"), format!("{found:?}"))),
+        false => Err(Violation::new(what, format!("{expected:?}"), format!("{found:?}"))),
     }
 }
 
@@ -77,26 +77,26 @@ fn state_of(stage: Stage) -> PledgeState {
 }
 
 impl Auditor {
-    pub(crate) fn check_certificate(&self, event: &Event) -> Checked {
+    pub(crate) fn check_certificate(&self, event: &Event) -> CheckResult {
         match &event.what {
             EventKind::PledgeCertified { parties, pledgor_uscc, pledgor_name, .. } => {
-                self.check_called(parties.pledgor, pledgor_uscc, pledgor_name)?;
+                self.check_certified_holder(parties.pledgor, pledgor_uscc, pledgor_name)?;
                 self.check_certified_pledge(&event.what)
             }
             EventKind::ComplianceCertified { account, uscc, name, .. } => {
-                self.check_called(*account, uscc, name)?;
+                self.check_certified_holder(*account, uscc, name)?;
                 self.check_certified_year(event)
             }
             EventKind::CancellationCertified { account, uscc, name, .. } => {
-                self.check_called(*account, uscc, name)?;
+                self.check_certified_holder(*account, uscc, name)?;
                 self.check_certified_cancellation(&event.what)
             }
             EventKind::SurrenderCertified { account, uscc, name, .. } => {
-                self.check_called(*account, uscc, name)?;
+                self.check_certified_holder(*account, uscc, name)?;
                 self.check_certified_surrender(&event.what)
             }
             EventKind::StatementCertified { account, uscc, name, figures } => {
-                self.check_called(*account, uscc, name)?;
+                self.check_certified_holder(*account, uscc, name)?;
                 self.check_certified_period(*account, figures, event.number)
             }
             _ => Ok(()),
@@ -105,12 +105,12 @@ impl Auditor {
 
     /// Checks the certified credit code and name. Skipped for imported accounts, for which the
     /// events carry only a hash.
-    fn check_called(&self, account: u64, uscc: &str, name: &str) -> Checked {
+    fn check_certified_holder(&self, account: u64, uscc: &str, name: &str) -> CheckResult {
         let Some(holder) = &self.books.account(account)?.holder else { return Ok(()) };
         equal("certified holder", &holder.called, &(uscc.to_owned(), name.to_owned()))
     }
 
-    fn check_certified_pledge(&self, what: &EventKind) -> Checked {
+    fn check_certified_pledge(&self, what: &EventKind) -> CheckResult {
         let EventKind::PledgeCertified { parties, pledgor_uscc, pledgor_name, .. } = what else {
             return Ok(());
         };
@@ -132,7 +132,7 @@ impl Auditor {
         equal("certified pledge", &expected, what)
     }
 
-    fn check_certified_year(&self, event: &Event) -> Checked {
+    fn check_certified_year(&self, event: &Event) -> CheckResult {
         let EventKind::ComplianceCertified {
             account,
             year,
@@ -176,7 +176,7 @@ impl Auditor {
         deadline.map_or(Ok(()), |_| same("certified tonnes in time", timely, in_time.into()))
     }
 
-    fn check_certified_cancellation(&self, what: &EventKind) -> Checked {
+    fn check_certified_cancellation(&self, what: &EventKind) -> CheckResult {
         let EventKind::CancellationCertified {
             account,
             cancellation,
@@ -197,7 +197,7 @@ impl Auditor {
         row.map_or(Ok(()), |row| equal("certified cancellation", row, &said))
     }
 
-    fn check_certified_surrender(&self, what: &EventKind) -> Checked {
+    fn check_certified_surrender(&self, what: &EventKind) -> CheckResult {
         let EventKind::SurrenderCertified {
             account,
             surrender,
@@ -240,7 +240,7 @@ impl Auditor {
         account: u64,
         figures: &StatementFigures,
         now: u64,
-    ) -> Checked {
+    ) -> CheckResult {
         let StatementFigures { from, to, after_event, through_event, goods, cash, .. } = figures;
         let is_in_order = from <= to && after_event <= through_event && *through_event < now;
         same("whether the period is over, and ends after it begins", true, is_in_order)?;

@@ -14,7 +14,7 @@ use registry_proto::registry as proto;
 
 use crate::code::{Date, SigningRole, beijing_days};
 use crate::event::{Event, EventKind};
-use crate::finding::{Checked, Wrong, same, same_hash};
+use crate::finding::{CheckResult, Violation, same, same_hash};
 use crate::kept::kept;
 use crate::pledges::Pledges;
 use crate::proposals::Proposals;
@@ -43,7 +43,7 @@ struct Signed {
 
 /// Returns the operation that produces this event, if the event binds its actor and so can require
 /// a signature.
-fn operation_behind(event: &Event) -> Option<Operation> {
+fn operation_of(event: &Event) -> Option<Operation> {
     Some(match event.what {
         EventKind::TradesAccepted { .. } => Operation::SubmitTrades,
         EventKind::DayClosed { .. } => Operation::SubmitManifest,
@@ -65,7 +65,7 @@ impl Signatures {
         event: &Event,
         cluster_id: &str,
         books: (&Pledges, &Proposals),
-    ) -> Checked {
+    ) -> CheckResult {
         if let Some(signed) = &self.signed {
             let goes_on = (signed.log_index, &signed.actor) == (event.log_index, &event.actor)
                 && !matches!(event.what, EventKind::RequestSigned { .. });
@@ -86,23 +86,29 @@ impl Signatures {
                 Ok(())
             }
             EventKind::RequestSigned { .. } => self.take_signature(event, cluster_id, books.0),
-            _ => operation_behind(event).map_or(Ok(()), |it| self.take_deed(event, it, books.1)),
+            _ => operation_of(event)
+                .map_or(Ok(()), |it| self.check_signed_operation(event, it, books.1)),
         }
     }
 
-    fn check_holder(&self, key: &[u8; 32], actor: &str) -> Checked {
+    fn check_holder(&self, key: &[u8; 32], actor: &str) -> CheckResult {
         let holder = self.keys.get(key).and_then(Option::as_deref);
         same("holder of the key", holder.unwrap_or("nobody"), actor)
     }
 
-    fn take_signature(&mut self, event: &Event, cluster_id: &str, pledges: &Pledges) -> Checked {
+    fn take_signature(
+        &mut self,
+        event: &Event,
+        cluster_id: &str,
+        pledges: &Pledges,
+    ) -> CheckResult {
         let EventKind::RequestSigned { operation, request, request_sha256, key, signature } =
             &event.what
         else {
             return Ok(());
         };
         self.check_holder(key, &event.actor)?;
-        let unknown = || Wrong::new("operation", "one that is signed", operation);
+        let unknown = || Violation::new("operation", "one that is signed", operation);
         let operation = Operation::of_number(*operation).ok_or_else(unknown)?;
         // A chunk's bytes are only in the Raft log. The manifest's signature covers its trades
         // again.
@@ -111,18 +117,23 @@ impl Signatures {
         }
         let signature = RequestSignature { key: PublicKey(*key), signature: *signature };
         same("whether the signature is valid", true, signature.fits(cluster_id, request_sha256))?;
-        let is_seen = has_seen(operation, request, pledges);
+        let is_seen = names_current_version(operation, request, pledges);
         same("whether this is what was signed", true, is_seen)?;
         let (log_index, actor, request) = (event.log_index, event.actor.clone(), request.clone());
         self.signed = Some(Signed { log_index, actor, operation, request });
         Ok(())
     }
 
-    fn take_deed(&mut self, event: &Event, operation: Operation, proposals: &Proposals) -> Checked {
+    fn check_signed_operation(
+        &mut self,
+        event: &Event,
+        operation: Operation,
+        proposals: &Proposals,
+    ) -> CheckResult {
         let demanded = self.demanded.take();
         if let Some(signed) = self.signed.take() {
             let is_done =
-                signed.operation == operation && asks_for(&signed.request, event, proposals);
+                signed.operation == operation && request_matches(&signed.request, event, proposals);
             same("whether this is what was signed", true, is_done)?;
         } else if demanded != Some((SigningRole::Registry, None)) {
             let role = event.actor.split('/').next().unwrap_or_default();
@@ -146,7 +157,7 @@ fn says<M: Message + Default>(request: &[u8], holds: impl FnOnce(M) -> bool) -> 
 
 /// Returns whether a request names its pledge's current version. This is checked at the signature,
 /// because the request's first events may change the version before its main event.
-fn has_seen(operation: Operation, request: &[u8], pledges: &Pledges) -> bool {
+fn names_current_version(operation: Operation, request: &[u8], pledges: &Pledges) -> bool {
     let now = |number| pledges.get(number).ok().map(|pledge| pledge.version);
     match operation {
         Operation::AcceptPledge | Operation::AcceptSubstitution => {
@@ -166,7 +177,7 @@ fn has_seen(operation: Operation, request: &[u8], pledges: &Pledges) -> bool {
 
 /// Returns whether the signed request matches everything that the event does. The request is known
 /// to be for the event's operation.
-fn asks_for(request: &[u8], event: &Event, proposals: &Proposals) -> bool {
+fn request_matches(request: &[u8], event: &Event, proposals: &Proposals) -> bool {
     match &event.what {
         EventKind::DayClosed { date, trades_sha256, .. } => {
             says(request, |it: proto::SubmitManifestRequest| {

@@ -46,7 +46,7 @@ pub(crate) struct Audit {
 }
 
 /// The `raft_state` reported by a node that serves a copy of a data folder.
-const COPY: &str = "copy";
+const COPY_RAFT_STATE: &str = "copy";
 const RIGHT: &str = "the books are right";
 
 /// A SHA-256 hash, parsed from 64 hexadecimal digits.
@@ -61,12 +61,12 @@ pub(super) fn sha256(text: &str) -> Result<Sha256, String> {
 impl Audit {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match &self.file {
-            Some(path) => self.of_file(path),
-            None => self.of_node(global).await,
+            Some(path) => self.run_on_file(path),
+            None => self.run_on_node(global).await,
         }
     }
 
-    fn of_file(&self, path: &Path) -> Result<Page> {
+    fn run_on_file(&self, path: &Path) -> Result<Page> {
         let report = audit_file(files::open(path)?, self.checkpoint)?;
         let statement = report.statement;
         let record = counts(&report.counts)
@@ -79,7 +79,7 @@ impl Audit {
     }
 
     /// Audits the running registry or, with `--stale-ok`, the local state of one node or copy.
-    async fn of_node(&self, global: &Global) -> Result<Page> {
+    async fn run_on_node(&self, global: &Global) -> Result<Page> {
         let reads = global.reads()?;
         let before = self.before()?;
         let known_events = before.event_count();
@@ -91,7 +91,7 @@ impl Audit {
         let (report, state) = Box::pin(audit).await?;
         progress.finish();
         if let Some(path) = &self.state {
-            keep(&state, path)?;
+            save_state(&state, path)?;
         }
         let record = counts(&report.counts)
             .with("accounts_compared", report.accounts)
@@ -113,9 +113,9 @@ impl Audit {
             .with("root_sha256", hex(&report.root_sha256))
             .with("checkpoint", state.checkpoint().map(|at| at.to_string()).unwrap_or_default())
             .with("events_audited_before", known_events);
-        let (record, note) = match as_it_stands(global).await? {
+        let (record, note) = match served_copy_status(global).await? {
             None => (record, None),
-            Some(copy) => of_copy(record, &copy, report.stamp.log_index),
+            Some(copy) => with_copy_fields(record, &copy, report.stamp.log_index),
         };
         let page = page(&report.counts, record).stamp(stamp(Some(report.stamp)));
         Ok(match note {
@@ -156,7 +156,7 @@ fn refused(error: StateError, path: &Path) -> anyhow::Error {
 }
 
 /// Saves the audit state atomically, so the file always holds the complete old or new state.
-fn keep(state: &AuditState, path: &Path) -> Result<()> {
+fn save_state(state: &AuditState, path: &Path) -> Result<()> {
     let written = OutputFile::create(path, Audience::Owner).and_then(|mut file| {
         state.write(&mut file)?;
         file.finish()
@@ -166,19 +166,23 @@ fn keep(state: &AuditState, path: &Path) -> Result<()> {
 
 /// Returns the endpoint's status if it serves a copy of a data folder, and `None` for a node of a
 /// cluster.
-async fn as_it_stands(global: &Global) -> Result<Option<GetStatusReply>> {
+async fn served_copy_status(global: &Global) -> Result<Option<GetStatusReply>> {
     if !global.stale_ok {
         return Ok(None);
     }
     let endpoints = global.endpoints()?;
     let Some(endpoint) = endpoints.first() else { return Ok(None) };
     let status = global.operator()?.status(endpoint, 0).await?;
-    Ok((status.raft_state == COPY).then_some(status))
+    Ok((status.raft_state == COPY_RAFT_STATE).then_some(status))
 }
 
 /// Adds the copy's log indexes to `record`. Also returns a note if the copy has unapplied log
 /// entries, which the audit did not cover.
-fn of_copy(record: Record, copy: &GetStatusReply, log_index: u64) -> (Record, Option<String>) {
+fn with_copy_fields(
+    record: Record,
+    copy: &GetStatusReply,
+    log_index: u64,
+) -> (Record, Option<String>) {
     let last = copy.last_log_index;
     let record = record.with("copy_log_index", log_index).with("copy_last_log_index", last);
     let left_out = (last > log_index).then(|| {

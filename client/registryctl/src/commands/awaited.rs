@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use crate::args::Global;
 use crate::output::{self, Format};
 
-const INTERVAL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Polls `look` until it succeeds. On timeout, returns its last description of the unmet condition.
 pub(crate) async fn awaited<T>(
@@ -31,7 +31,7 @@ pub(crate) async fn awaited<T>(
             ));
             is_told = true;
         }
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

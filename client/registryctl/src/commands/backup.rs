@@ -118,7 +118,7 @@ pub(crate) struct Restore {
 }
 
 /// The fields that `registry-node` reports after a restore, in display order.
-const RESTORED: [&str; 19] = [
+const RESTORE_REPORT_FIELDS: [&str; 19] = [
     titled("cluster_id"),
     titled("node_name"),
     titled("data_dir"),
@@ -141,7 +141,8 @@ const RESTORED: [&str; 19] = [
 ];
 
 const MB: u64 = 1_000_000;
-const NOBODY: &str = "no active node responds; to back up a superseded node, name it with --node";
+const NO_ACTIVE_NODE: &str =
+    "no active node responds; to back up a superseded node, name it with --node";
 
 impl BackupCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
@@ -184,7 +185,7 @@ impl Create {
         });
         let created = Box::pin(created).await?;
         progress.finish();
-        let record = of_manifest(&created.manifest)
+        let record = manifest_record(&created.manifest)
             .with("folder", self.out.display().to_string())
             .with("bytes", created.bytes)
             .with("resumed_bytes", created.resumed_bytes)
@@ -214,7 +215,7 @@ impl Create {
         let Some(newest) = answering.iter().map(|(_, status)| status.applied_log_index).max()
         else {
             let error = statuses.into_iter().find_map(|node| node.status.err());
-            return Err(error.map_or_else(|| Usage(NOBODY.to_owned()).into(), Into::into));
+            return Err(error.map_or_else(|| Usage(NO_ACTIVE_NODE.to_owned()).into(), Into::into));
         };
         if let Some(name) = &self.node {
             let names: Vec<&str> = answering.iter().map(|(_, of)| of.node_name.as_str()).collect();
@@ -287,13 +288,13 @@ impl Verify {
     fn page(&self, backup: Option<&VerifiedBackup>, archive: Option<&ArchiveReport>) -> Page {
         let mut record = Record::default();
         if let Some(backup) = backup {
-            record = of_manifest(&backup.manifest)
+            record = manifest_record(&backup.manifest)
                 .with("bytes", backup.bytes)
                 .with("signed_by_node", backup.signer.node_id)
                 .with("signed_at_ms", backup.signer.signed_at_ms);
         }
         if let Some(archive) = archive {
-            record = of_archive(record, archive);
+            record = with_archive_fields(record, archive);
         }
         let headline = match (backup, archive) {
             (Some(backup), None) => format!(
@@ -374,7 +375,7 @@ impl Restore {
         let restored = restore(&options).await?;
         let text = |key: &str| restored[key].as_str().unwrap_or_default().to_owned();
         let mut record = Record::default();
-        for key in RESTORED {
+        for key in RESTORE_REPORT_FIELDS {
             record = record.with(key, restored[key].clone());
         }
         let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
@@ -396,7 +397,7 @@ fn authority(path: &Path) -> Result<PeerAuthority> {
     authority.map_err(|error| Usage(format!("--peer-ca: {error}")).into())
 }
 
-fn of_manifest(manifest: &BackupManifest) -> Record {
+fn manifest_record(manifest: &BackupManifest) -> Record {
     Record::default()
         .with("cluster_id", manifest.cluster_id.as_str())
         .with("recovery_epoch", manifest.recovery_epoch)
@@ -413,7 +414,7 @@ fn of_manifest(manifest: &BackupManifest) -> Record {
         .with("files", manifest.files.len())
 }
 
-fn of_archive(record: Record, archive: &ArchiveReport) -> Record {
+fn with_archive_fields(record: Record, archive: &ArchiveReport) -> Record {
     let last = archive.next_index.checked_sub(1).filter(|_| archive.last.is_some());
     record
         .with("archive_cluster_id", archive.cluster_id.as_str())

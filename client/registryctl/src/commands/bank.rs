@@ -8,8 +8,8 @@ use registry_client::proto::{DepositRequest, ListBanksRequest, OpenBankRequest};
 
 use super::bank_import::Import;
 use super::cash_flow::{
-    Answer, Fee, PayOut, Reconciliation, Reject, Report, ReserveCommand, ReturnTonnes,
-    SuspenseCommand, Withdraw, Withdrawals, note_missing,
+    Fee, PayOut, Reconciliation, Reject, Report, ReserveCommand, ReturnTonnes, SuspenseCommand,
+    Withdraw, WithdrawalRef, Withdrawals, note_missing,
 };
 use super::instructions::Instructions;
 use super::trading_fees::TradingFees;
@@ -72,7 +72,7 @@ pub(crate) enum CashCommand {
     /// confirm-withdrawal`, or refuses with `cash reject-withdrawal`.
     Withdraw(Withdraw),
     /// Confirm that your bank has paid a withdrawal out (bank).
-    ConfirmWithdrawal(Answer),
+    ConfirmWithdrawal(WithdrawalRef),
     /// Reject a withdrawal and return the money to the account (bank).
     RejectWithdrawal(Reject),
     /// List withdrawals that await the bank (registry, auditor, bank, firm).

@@ -7,7 +7,7 @@ use clap::Args;
 use registry_client::preflight::{Stopping, VotersLeft, check_stop};
 use registry_client::{NodeStatus, common_log_index};
 
-use super::cluster::no_answer;
+use super::cluster::error_if_all_unreachable;
 use super::failover::check_lines;
 use super::health::Health;
 use crate::args::Global;
@@ -26,19 +26,19 @@ impl CanStop {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let operator = global.operator()?;
         let first = operator.statuses_of_all(0).await;
-        if let Some(error) = no_answer(&first) {
+        if let Some(error) = error_if_all_unreachable(&first) {
             return Err(error);
         }
         let at_log_index = common_log_index(&first);
         let nodes = operator.statuses_again(&first, at_log_index).await;
-        let stopped = self.meant(&known(&nodes))?;
+        let stopped = self.resolve_nodes(&known(&nodes))?;
         let faults = Health::new(&nodes).faults();
-        Ok(Answer { nodes: &nodes, stopped, faults }.page(at_log_index))
+        Ok(StopAssessment { nodes: &nodes, stopped, faults }.page(at_log_index))
     }
 
     /// Resolves the names or ids on the command line to known nodes.
-    fn meant(&self, known: &BTreeMap<u64, String>) -> Result<BTreeMap<u64, String>> {
-        let mut meant = BTreeMap::new();
+    fn resolve_nodes(&self, known: &BTreeMap<u64, String>) -> Result<BTreeMap<u64, String>> {
+        let mut resolve_nodes = BTreeMap::new();
         for asked in &self.nodes {
             let is_it = |(id, name): &(&u64, &String)| *name == asked || id.to_string() == *asked;
             let Some((id, name)) = known.iter().find(is_it) else {
@@ -48,9 +48,9 @@ impl CanStop {
                     names.join(", ")
                 )));
             };
-            meant.insert(*id, name.clone());
+            resolve_nodes.insert(*id, name.clone());
         }
-        Ok(meant)
+        Ok(resolve_nodes)
     }
 }
 
@@ -72,7 +72,7 @@ fn known(nodes: &[NodeStatus]) -> BTreeMap<u64, String> {
     known
 }
 
-struct Answer<'a> {
+struct StopAssessment<'a> {
     nodes: &'a [NodeStatus],
     /// The nodes to stop, by id.
     stopped: BTreeMap<u64, String>,
@@ -80,7 +80,7 @@ struct Answer<'a> {
     faults: Vec<String>,
 }
 
-impl Answer<'_> {
+impl StopAssessment<'_> {
     fn page(&self, at_log_index: u64) -> Page {
         let ids: BTreeSet<u64> = self.stopped.keys().copied().collect();
         let found = check_stop(self.nodes, at_log_index, &ids);
@@ -98,14 +98,14 @@ impl Answer<'_> {
             .many("voters", found.left.iter().map(line).collect())
             .many("checks", check_lines(&found.checks));
         if !is_safe {
-            let (why, first) = self.against(&found);
+            let (why, first) = self.objection_and_advice(&found);
             return page.with_alarm(Alarm { text: why, exit_code: exit::OTHER, hint: first });
         }
         self.cautions(&found, leader).into_iter().fold(page, Page::note)
     }
 
     /// Returns why the nodes cannot be stopped, and the step to take first.
-    fn against(&self, found: &Stopping) -> (String, String) {
+    fn objection_and_advice(&self, found: &Stopping) -> (String, String) {
         if !self.faults.is_empty() {
             let why = format!("the cluster does not serve: {}", self.faults.join("; "));
             return (why, "fix that first, see `cluster status`".to_owned());
@@ -124,14 +124,14 @@ impl Answer<'_> {
                     .to_owned()
             }
             Some("leader") => "wait until `cluster status` names a leader".to_owned(),
-            Some("voters left") => self.before_stopping(&found.left),
+            Some("voters left") => self.too_few_voters_advice(&found.left),
             _ => "see `cluster status`, which compares the nodes' states".to_owned(),
         };
         (why, first)
     }
 
     /// Returns the advice for the case that too few voters would remain.
-    fn before_stopping(&self, left: &[VotersLeft]) -> String {
+    fn too_few_voters_advice(&self, left: &[VotersLeft]) -> String {
         let short: Vec<&VotersLeft> = left.iter().filter(|of| of.left < of.needed).collect();
         let missing: Vec<&str> =
             short.iter().flat_map(|of| &of.missing).map(String::as_str).collect();
@@ -242,9 +242,9 @@ mod tests {
     fn answer(silent: &[u64], asked: &[&str]) -> (Value, Option<Alarm>) {
         let nodes = nodes(silent);
         let command = CanStop { nodes: asked.iter().map(|name| (*name).to_owned()).collect() };
-        let stopped = command.meant(&known(&nodes)).expect("known nodes");
+        let stopped = command.resolve_nodes(&known(&nodes)).expect("known nodes");
         let faults = Health::new(&nodes).faults();
-        let page = Answer { nodes: &nodes, stopped, faults }.page(0);
+        let page = StopAssessment { nodes: &nodes, stopped, faults }.page(0);
         let alarm = page.alarm();
         (page.json(), alarm)
     }
@@ -261,7 +261,7 @@ mod tests {
             );
         }
         let unknown = CanStop { nodes: vec!["sh-9".to_owned()] };
-        let refused = unknown.meant(&known(&nodes(&[]))).expect_err("no such node");
+        let refused = unknown.resolve_nodes(&known(&nodes(&[]))).expect_err("no such node");
         assert_eq!(exit::code(&refused), 2);
         assert!(refused.to_string().contains("sh-1, sh-2"), "{refused}");
     }

@@ -58,7 +58,7 @@ pub(crate) struct BankMoney {
 
 /// The withdrawal that a bank confirms or rejects.
 #[derive(Debug, Args)]
-pub(crate) struct Answer {
+pub(crate) struct WithdrawalRef {
     /// Code of your own bank, as `whoami` shows it.
     #[arg(long)]
     bank: u32,
@@ -70,7 +70,7 @@ pub(crate) struct Answer {
 #[derive(Debug, Args)]
 pub(crate) struct Reject {
     #[command(flatten)]
-    answer: Answer,
+    answer: WithdrawalRef,
     /// Reason, which stays in the record.
     ///
     /// At most 200 letters or 66 Chinese characters.
@@ -144,7 +144,7 @@ pub(crate) enum SuspenseCommand {
     /// Allocate money in suspense to its owner's account.
     Allocate(Allocate),
     /// Return money in suspense to its sender.
-    Return(GiveBack),
+    Return(SuspenseReturnArgs),
 }
 
 #[derive(Debug, Args)]
@@ -174,7 +174,7 @@ pub(crate) struct Allocate {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct GiveBack {
+pub(crate) struct SuspenseReturnArgs {
     #[command(flatten)]
     money: BankMoney,
     /// Reference of the decision, kept for auditors.
@@ -333,7 +333,7 @@ impl BankMoney {
     }
 }
 
-impl Answer {
+impl WithdrawalRef {
     pub(super) async fn confirm(&self, global: &Global) -> Result<Page> {
         let request = ConfirmWithdrawalRequest {
             request_id: global.write_id(),
@@ -522,7 +522,7 @@ impl SuspenseDeposit {
     }
 }
 
-impl GiveBack {
+impl SuspenseReturnArgs {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = ReturnSuspenseRequest {
             request_id: global.write_id(),

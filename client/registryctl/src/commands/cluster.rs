@@ -163,12 +163,12 @@ impl Bootstrap {
 /// Shows the cluster topology as reported by the most up-to-date node.
 async fn record(global: &Global) -> Result<Page> {
     let nodes = global.operator()?.statuses_of_all(0).await;
-    if let Some(error) = no_answer(&nodes) {
+    if let Some(error) = error_if_all_unreachable(&nodes) {
         return Err(error);
     }
     let newest = Health::new(&nodes).newest();
     let mut topology = newest.and_then(|status| status.topology.clone()).unwrap_or_default();
-    name_founders(&mut topology, &nodes);
+    fill_initial_member_names(&mut topology, &nodes);
     let restoration = newest.and_then(|status| status.restoration.as_ref());
     Ok(record_page(&topology, &Health::new(&nodes).answered(), restoration))
 }
@@ -183,8 +183,8 @@ fn record_page(
     let silent = |node: &&NodeRecord| node.standing == "voter" && !answered.contains(&node.node_id);
     let silent: Vec<&NodeRecord> = topology.nodes.iter().filter(silent).collect();
     let names: Vec<&str> = silent.iter().map(|node| node.node_name.as_str()).collect();
-    let record =
-        cluster::topology_beside(topology, &silent).with("silent_voters", names.join(", "));
+    let record = cluster::topology_with_unreachable(topology, &silent)
+        .with("silent_voters", names.join(", "));
     let record = match restoration {
         Some(of) => record.and(cluster::restoration(of)),
         None => record,
@@ -208,7 +208,7 @@ fn record_page(
 
 /// Fills in the names and addresses of the initial members from any node that knows them. The
 /// ledger's topology does not store them, so a node that joined later cannot report them.
-fn name_founders(topology: &mut Topology, nodes: &[NodeStatus]) {
+fn fill_initial_member_names(topology: &mut Topology, nodes: &[NodeStatus]) {
     let records = nodes.iter().filter_map(|node| node.status.as_ref().ok()?.topology.as_ref());
     let told: Vec<&NodeRecord> = records.flat_map(|of| &of.nodes).collect();
     for node in topology.nodes.iter_mut().filter(|node| node.node_name.is_empty()) {
@@ -224,12 +224,12 @@ fn name_founders(topology: &mut Topology, nodes: &[NodeStatus]) {
 /// Returns the cluster's verdict and one line for each node.
 pub(crate) async fn status(operator: &OperatorClient, at_index: Option<u64>) -> Result<Page> {
     let first = operator.statuses_of_all(0).await;
-    if let Some(error) = no_answer(&first) {
+    if let Some(error) = error_if_all_unreachable(&first) {
         return Err(error);
     }
     let at_index = at_index.unwrap_or_else(|| common_log_index(&first));
     let nodes = operator.statuses_again(&first, at_index).await;
-    match no_answer(&nodes) {
+    match error_if_all_unreachable(&nodes) {
         Some(error) => Err(error),
         None => Ok(page(&nodes, at_index)),
     }
@@ -237,7 +237,7 @@ pub(crate) async fn status(operator: &OperatorClient, at_index: Option<u64>) -> 
 
 /// Returns an error if no node responded. It has the kind of the first error and, for connection
 /// errors, lists the cause at every endpoint.
-pub(super) fn no_answer(nodes: &[NodeStatus]) -> Option<anyhow::Error> {
+pub(super) fn error_if_all_unreachable(nodes: &[NodeStatus]) -> Option<anyhow::Error> {
     let first = nodes.first()?.status.as_ref().err()?;
     if nodes.iter().any(|node| node.status.is_ok()) {
         return None;
@@ -305,7 +305,7 @@ fn page(nodes: &[NodeStatus], at_index: u64) -> Page {
         );
     }
     page = page.many("nodes", nodes.iter().map(|node| line(node, &health, at_index)).collect());
-    let alarms = alarms_told(nodes);
+    let alarms = alarm_lines(nodes);
     if !alarms.is_empty() {
         page = page.many("node_alarms", alarms);
     }
@@ -325,7 +325,7 @@ fn alarm(text: String) -> Alarm {
 }
 
 /// An alarm and the nodes that report it.
-struct Told<'a> {
+struct ReportedAlarm<'a> {
     text: &'a str,
     /// The alarm's code and runbook. Both are empty if the node runs an older release.
     code: (&'a str, &'a str),
@@ -333,8 +333,8 @@ struct Told<'a> {
 }
 
 /// Returns one line for each distinct alarm, with the nodes that report it.
-fn alarms_told(nodes: &[NodeStatus]) -> Vec<Record> {
-    let mut told: Vec<Told<'_>> = Vec::new();
+fn alarm_lines(nodes: &[NodeStatus]) -> Vec<Record> {
+    let mut told: Vec<ReportedAlarm<'_>> = Vec::new();
     for status in nodes.iter().filter_map(|node| node.status.as_ref().ok()) {
         let coded = status.alarm_list.iter().map(|of| (&*of.text, (&*of.code, &*of.runbook)));
         let is_coded = |text: &String| status.alarm_list.iter().any(|of| of.text == *text);
@@ -345,12 +345,12 @@ fn alarms_told(nodes: &[NodeStatus]) -> Vec<Record> {
                     same.code = same.code.max(code);
                     same.by.push(&status.node_name);
                 }
-                None => told.push(Told { text, code, by: vec![&status.node_name] }),
+                None => told.push(ReportedAlarm { text, code, by: vec![&status.node_name] }),
             }
         }
     }
     let has_codes = told.iter().any(|told| !told.code.0.is_empty());
-    let line = |Told { text, code, by }: Told<'_>| {
+    let line = |ReportedAlarm { text, code, by }: ReportedAlarm<'_>| {
         let record = Record::default().with("nodes", by.join(" "));
         match has_codes {
             true => record.with("code", code.0).with("alarm", text).with_wide("runbook", code.1),
@@ -454,7 +454,7 @@ mod tests {
             clock_offset_ms: 0,
         };
         let nodes = [node("a:1", "refused"), node("b:1", "no answer within 5000 ms")];
-        let error = no_answer(&nodes).expect("none answered");
+        let error = error_if_all_unreachable(&nodes).expect("none answered");
         assert_eq!(exit::code(&error), 4);
         let told = error.to_string();
         assert!(told.contains("a:1: refused; b:1: no answer"), "{told}");
@@ -463,7 +463,7 @@ mod tests {
             status: Ok(Default::default()),
             clock_offset_ms: 0,
         };
-        assert!(no_answer(&[nodes[0].clone(), answered]).is_none());
+        assert!(error_if_all_unreachable(&[nodes[0].clone(), answered]).is_none());
     }
 
     fn node(name: &str, superseded_by_epoch: u64, alarms: &[&str]) -> NodeStatus {
@@ -540,7 +540,7 @@ mod tests {
             }),
             ..node("sh-1", 0, &[])
         };
-        name_founders(&mut of_late, &[node("sh-4", 0, &[]), of_founder]);
+        fill_initial_member_names(&mut of_late, &[node("sh-4", 0, &[]), of_founder]);
         assert_eq!(of_late, record(["sh-1", "sh-4"]));
     }
 

@@ -43,7 +43,7 @@ pub(crate) enum ControlCommand {
     /// chose another period.
     List(List),
     /// Show a proposal's full content and its hash.
-    Show(Which),
+    Show(ProposalRef),
     /// Approve another person's proposal, which executes it immediately.
     ///
     /// Review it with `control show` first. A registry officer approves proposals from another
@@ -53,7 +53,7 @@ pub(crate) enum ControlCommand {
     /// Decline another person's proposal, so that it can no longer be approved.
     Decline(Decline),
     /// Withdraw your own proposal.
-    Withdraw(Which),
+    Withdraw(ProposalRef),
     /// Propose to record which identities belong to one person (registry).
     ///
     /// These identities then cannot approve each other's proposals.
@@ -74,7 +74,7 @@ pub(crate) struct List {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Which {
+pub(crate) struct ProposalRef {
     /// Number of the proposal, as `control list` shows it.
     #[arg(long)]
     proposal: u64,
@@ -276,7 +276,7 @@ async fn with_effects_of(page: Page, global: &Global, command: &ControlledComman
 }
 
 fn with_notice(page: Page, command: &Command) -> Page {
-    if pledge::is_about_one(command) { page.with_notice(pledge::NOTICE) } else { page }
+    if pledge::concerns_pledge(command) { page.with_notice(pledge::NOTICE) } else { page }
 }
 
 impl ControlCommand {

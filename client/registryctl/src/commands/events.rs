@@ -32,7 +32,7 @@ pub(crate) enum EventsCommand {
 #[derive(Debug, Args)]
 pub(crate) struct List {
     #[command(flatten)]
-    about: AboutWhat,
+    about: EventFilterArgs,
     /// Start after the event with this number; 0 starts with the first event.
     #[arg(long, default_value_t = 0)]
     after: u64,
@@ -44,7 +44,7 @@ pub(crate) struct List {
 #[derive(Debug, Args)]
 pub(crate) struct Watch {
     #[command(flatten)]
-    about: AboutWhat,
+    about: EventFilterArgs,
     /// Start after the event with this number; 0 starts with the first event.
     #[arg(long, default_value_t = 0)]
     after: u64,
@@ -53,7 +53,7 @@ pub(crate) struct Watch {
 /// An optional filter that selects the events of one subject. Without it, all events are shown.
 #[derive(Debug, Args)]
 #[group(multiple = false)]
-pub(crate) struct AboutWhat {
+pub(crate) struct EventFilterArgs {
     /// Only events of this account, by its number. Its trades are listed under their settlement
     /// day: use --date.
     #[arg(long)]
@@ -87,7 +87,7 @@ fn trade_key(text: &str) -> Result<TradeKey, Box<dyn Error + Send + Sync>> {
     Ok(TradeKey { date: date.parse::<Day>()?.into(), trade_number })
 }
 
-impl AboutWhat {
+impl EventFilterArgs {
     async fn filter(&self, global: &Global) -> Result<Option<EventFilter>> {
         let account = match &self.account {
             Some(account) => Some(account.number(global).await?),

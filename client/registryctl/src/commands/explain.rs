@@ -54,8 +54,8 @@ mod tests {
             let expected = serde_json::json!({
                 "reason": "TICK",
                 "code": "INVALID_ARGUMENT",
-                "meaning": "Not a whole number of ticks.",
-                "what_to_do": "Send whole fen (0.01 yuan).",
+                "meaning": "The price is not a multiple of the tick, which is 0.01 yuan.",
+                "what_to_do": "Give the price with at most two decimal places.",
             });
             assert_eq!(told, expected);
         }

@@ -19,7 +19,7 @@ use crate::views::event;
 
 /// A feed that has not been current for this long is reported as cut off.
 const CUT_OFF: Duration = Duration::from_secs(10);
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const STALENESS_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The callback that receives each reply of a watch.
 pub(super) type OnReply = Box<dyn FnMut(&WatchEventsReply) -> ControlFlow<()> + Send>;
@@ -91,7 +91,7 @@ where
         })
     });
     let mut watch = pin!(watch(on_reply));
-    let mut looks = tokio::time::interval(LOOK_EVERY);
+    let mut looks = tokio::time::interval(STALENESS_CHECK_INTERVAL);
     let ended = loop {
         tokio::select! {
             ended = &mut watch => break ended,

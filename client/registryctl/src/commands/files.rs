@@ -25,7 +25,7 @@ const TEXT_COLUMNS: [&str; 5] = ["uscc", "name", "kind", "instrument", "traded_a
 
 /// Extensions of office formats that we cannot write. Office programs would fail to open our output
 /// under such a name.
-const NEVER_WRITTEN: [&str; 7] = ["xls", "xlsm", "et", "ods", "doc", "docx", "pdf"];
+const UNSUPPORTED_EXTENSIONS: [&str; 7] = ["xls", "xlsm", "et", "ods", "doc", "docx", "pdf"];
 
 /// The rows of a file, with their line numbers.
 #[derive(Clone, Debug)]
@@ -156,7 +156,7 @@ pub(super) fn plain_name(text: &str) -> Result<PathBuf, String> {
 /// Parses the name of an output table, rejecting office formats that we cannot write.
 pub(super) fn table_name(text: &str) -> Result<PathBuf, String> {
     let path = PathBuf::from(text);
-    match NEVER_WRITTEN.iter().find(|kind| is_called(&path, kind)) {
+    match UNSUPPORTED_EXTENSIONS.iter().find(|kind| is_called(&path, kind)) {
         Some(kind) => Err(format!("this command writes no .{kind} file: choose another name")),
         None => Ok(path),
     }
@@ -244,7 +244,8 @@ mod tests {
         let advice = error.downcast_ref::<Advice>().expect("advice");
         assert!(advice.0.starts_with("write a point before decimals"), "{advice}");
         assert!(error.downcast_ref::<Fault>().is_some() && exit::code(&error) == 1);
-        let asked = crate::advice::Asked { task: crate::task::Task::Read, role: String::new() };
+        let asked =
+            crate::advice::AdviceContext { task: crate::task::Task::Read, role: String::new() };
         let cell = &exit::as_json(&error, &asked)["cell"];
         assert_eq!((&cell["file"], &cell["line"]), (&"day.xlsx".into(), &3.into()));
         assert_eq!(cell["remedy"], advice.0);

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::files;
 use super::files::output_file::{self, Audience};
 use crate::args::Global;
-use crate::date::AskedDay;
+use crate::date::DaySelector;
 use crate::exit::Usage;
 use crate::language::{say, worded};
 use crate::output::{Page, Record, title, under_titles};
@@ -29,7 +29,7 @@ const READS_IN_FLIGHT: usize = 32;
 pub(crate) struct Instructions {
     /// Settlement day, which must have been delivered, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
-    date: AskedDay,
+    date: DaySelector,
     /// Code of the settlement bank, as `bank list` shows it. Default for a bank: its own code.
     #[arg(long)]
     bank: Option<u32>,
@@ -338,7 +338,7 @@ mod tests {
             (Some(Xlsx), "p.csv", None),
         ];
         for (format, name, expected) in cases {
-            let command = Instructions { date: AskedDay::Latest, bank: None, format, out: None };
+            let command = Instructions { date: DaySelector::Latest, bank: None, format, out: None };
             assert_eq!(command.format_of(Path::new(name)).ok(), expected, "{name}");
         }
     }

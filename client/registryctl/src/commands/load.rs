@@ -56,7 +56,7 @@ impl LoadPopulation {
             None => Vec::new(),
         };
         if self.checker.dry_run {
-            return Ok(understood(&self.population.display().to_string(), &notes, &population));
+            return Ok(dry_run_page(&self.population.display().to_string(), &notes, &population));
         }
         let reference_price_fen = parse_fen(&self.reference_price).context("--reference-price")?;
         let mut options = LoadOptions::new(&self.run, reference_price_fen)
@@ -87,7 +87,7 @@ impl LoadPopulation {
 }
 
 /// Returns the dry-run page, which shows how the file of firms was parsed.
-fn understood(file: &str, notes: &[String], population: &Population) -> Page {
+fn dry_run_page(file: &str, notes: &[String], population: &Population) -> Page {
     let firms = population.firms();
     let tonnes: i128 = firms.iter().map(|firm| i128::from(firm.holding_tco2e)).sum();
     let fen: i128 = firms.iter().map(|firm| i128::from(firm.cash_fen)).sum();

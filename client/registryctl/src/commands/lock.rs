@@ -32,9 +32,9 @@ pub(crate) enum LockCommand {
     /// officers cannot.
     Offer(Offer),
     /// Withdraw an offer that is not accepted yet (firm, registry).
-    Withdraw(Which),
+    Withdraw(LockRef),
     /// Accept an offer, and gain sole control of the lock (clearing house).
-    Accept(Which),
+    Accept(LockRef),
     /// Release locked allowances to their holder (clearing house).
     Release(Part),
     /// Transfer locked allowances to your own or another account (clearing house).
@@ -63,7 +63,7 @@ pub(crate) struct Offer {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Which {
+pub(crate) struct LockRef {
     /// Number of the lock, as `lock list` shows it.
     #[arg(long)]
     lock: u64,
@@ -75,7 +75,7 @@ pub(crate) struct Which {
 #[derive(Debug, Args)]
 pub(crate) struct Part {
     #[command(flatten)]
-    which: Which,
+    which: LockRef,
     /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
@@ -135,7 +135,7 @@ impl LockCommand {
     }
 }
 
-impl Which {
+impl LockRef {
     async fn caller(&self, global: &Global) -> Result<u64> {
         own::account(self.account.as_ref(), global).await
     }

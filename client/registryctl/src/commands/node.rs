@@ -233,7 +233,7 @@ impl Move {
         let has_it = member.is_some_and(|of| of.matched_log_index >= decided_at);
         if leader.node_id != *node_id && !has_it {
             let name = &leader.node_name;
-            return Err(match self.dialled_elsewhere(leader) {
+            return Err(match self.outdated_dial_address(leader) {
                 None => format!("{name}, which leads, does not reach node {node_id} yet"),
                 Some(address) => format!(
                     "{name}, which leads, does not reach node {node_id}: it dials {address}, \
@@ -243,7 +243,7 @@ impl Move {
             });
         }
         let answers = nodes.iter().filter_map(|node| node.status.as_ref().ok());
-        let elsewhere = answers.filter(|by| self.dialled_elsewhere(by).is_some());
+        let elsewhere = answers.filter(|by| self.outdated_dial_address(by).is_some());
         let elsewhere: Vec<&str> = elsewhere.map(|by| by.node_name.as_str()).collect();
         let followed = format!("node {node_id} follows, and clients reach it at {client_address}");
         Ok(match &elsewhere[..] {
@@ -258,7 +258,7 @@ impl Move {
 
     /// Returns the address at which node `by` dials the moved node, if it differs from the new
     /// address. Nodes of older releases do not report this address.
-    fn dialled_elsewhere<'a>(&self, by: &'a GetStatusReply) -> Option<&'a str> {
+    fn outdated_dial_address<'a>(&self, by: &'a GetStatusReply) -> Option<&'a str> {
         let moved = by.members.iter().find(|of| of.node_id == self.node_id)?;
         let address = moved.peer_address.as_str();
         let is_elsewhere = !address.is_empty() && address != self.peer_address;

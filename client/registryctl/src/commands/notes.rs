@@ -5,16 +5,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use crate::output::{self, Format};
 
 /// Whether notes are printed. They are suppressed for machine-readable output.
-static ARE_TOLD: AtomicBool = AtomicBool::new(false);
+static NOTES_ENABLED: AtomicBool = AtomicBool::new(false);
 
 /// Enables notes if the output format is a table.
 pub(crate) fn tell_with(format: Format) {
-    ARE_TOLD.store(format == Format::Table, Ordering::Relaxed);
+    NOTES_ENABLED.store(format == Format::Table, Ordering::Relaxed);
 }
 
 /// Prints a note on standard error if notes are enabled. Write errors are ignored.
 pub(crate) fn tell(note: &str) {
-    if ARE_TOLD.load(Ordering::Relaxed) {
+    if NOTES_ENABLED.load(Ordering::Relaxed) {
         output::note(&format!("note: {note}"));
     }
 }

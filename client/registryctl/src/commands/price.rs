@@ -10,7 +10,7 @@ use registry_client::proto::{
 
 use super::control;
 use crate::args::Global;
-use crate::date::{self, AskedDay, Day};
+use crate::date::{self, Day, DaySelector};
 use crate::instrument_arg::instrument;
 use crate::later;
 use crate::output::{Page, Record};
@@ -43,7 +43,7 @@ pub(crate) struct Show {
     instrument: Option<String>,
     /// Trading day, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
-    date: AskedDay,
+    date: DaySelector,
 }
 
 #[derive(Debug, Args)]
@@ -101,7 +101,7 @@ impl PriceCommand {
 impl Show {
     async fn run(&self, global: &Global) -> Result<Page> {
         // Prefer this call, because nodes of every release support it.
-        if let (Some(instrument), AskedDay::Named(day)) = (&self.instrument, &self.date) {
+        if let (Some(instrument), DaySelector::Named(day)) = (&self.instrument, &self.date) {
             let request = GetDailyPriceRequest {
                 instrument: instrument.clone(),
                 date: day.to_string(),
@@ -112,8 +112,8 @@ impl Show {
         }
         let request = GetPriceBoardRequest {
             date: match &self.date {
-                AskedDay::Latest => String::new(),
-                AskedDay::Named(day) => day.to_string(),
+                DaySelector::Latest => String::new(),
+                DaySelector::Named(day) => day.to_string(),
             },
             instrument: self.instrument.clone().unwrap_or_default(),
             consistency: global.consistency(),

@@ -8,7 +8,7 @@ use registry_client::proto::{
 };
 
 use crate::args::Global;
-use crate::date::{self, AskedDay, Day};
+use crate::date::{self, Day, DaySelector};
 use crate::later;
 use crate::output::Page;
 use crate::views::{publication, stamp};
@@ -35,7 +35,7 @@ pub(crate) enum PublishCommand {
 pub(crate) struct Report {
     /// A day whose trades the registry and the exchange have reconciled, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
-    date: AskedDay,
+    date: DaySelector,
 }
 
 #[derive(Debug, Args)]
@@ -88,8 +88,8 @@ impl PublishCommand {
 impl Report {
     async fn run(&self, global: &Global) -> Result<Page> {
         let date = match &self.date {
-            AskedDay::Latest => String::new(),
-            AskedDay::Named(day) => day.to_string(),
+            DaySelector::Latest => String::new(),
+            DaySelector::Named(day) => day.to_string(),
         };
         let request = GetDailyReportRequest { date, consistency: global.consistency() };
         let reply = global.reads()?.get_daily_report(request).await;

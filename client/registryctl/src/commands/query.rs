@@ -10,11 +10,11 @@ use registry_client::proto::{
 
 use crate::account_arg::AccountArg;
 use crate::args::Global;
-use crate::date::{self, AskedDay, Day};
+use crate::date::{self, Day, DaySelector};
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::own;
-use crate::views::query::Sees;
+use crate::views::query::Visibility;
 use crate::views::{query, stamp, trade_story};
 use crate::words::BEIJING_TIME;
 
@@ -114,7 +114,7 @@ pub(crate) struct Position {
 pub(crate) struct Trade {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
-    date: AskedDay,
+    date: DaySelector,
     /// Number of the trade at the exchange.
     #[arg(long)]
     trade: u64,
@@ -175,10 +175,10 @@ impl Account {
     }
 
     /// Returns the parts of an account that the node shows to this caller.
-    fn sees(&self, global: &Global) -> Result<Sees> {
+    fn sees(&self, global: &Global) -> Result<Visibility> {
         // If the TLS certificate has no role, let the node reject the request.
         let role = global.own_identity()?.holder().map(|holder| holder.role);
-        Ok(Sees::of(&role.unwrap_or_default(), self.bank))
+        Ok(Visibility::of(&role.unwrap_or_default(), self.bank))
     }
 }
 

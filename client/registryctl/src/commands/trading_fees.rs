@@ -17,7 +17,7 @@ use crate::output::{Page, Record};
 use crate::views::{account, stamp};
 
 /// Rejections that concern only one account, so that the other accounts can still be charged.
-const OF_THE_ACCOUNT: [&str; 3] = ["INSUFFICIENT_CASH", "ACCOUNT_FROZEN", "ACCOUNT_CLOSED"];
+const PER_ACCOUNT_REJECTIONS: [&str; 3] = ["INSUFFICIENT_CASH", "ACCOUNT_FROZEN", "ACCOUNT_CLOSED"];
 
 #[derive(Debug, Args)]
 pub(crate) struct TradingFees {
@@ -71,7 +71,9 @@ impl TradingFees {
             match registry.charge_trading_fees(self.request(global, account_id, bank_id)).await {
                 Ok(reply) => charged.push(line.with("fee_yuan", reply.fee_yuan)),
                 Err(ClientError::Rejected(why)) if why.reason == "FEES_CHARGED" => paid_before += 1,
-                Err(ClientError::Rejected(why)) if OF_THE_ACCOUNT.contains(&&*why.reason) => {
+                Err(ClientError::Rejected(why))
+                    if PER_ACCOUNT_REJECTIONS.contains(&&*why.reason) =>
+                {
                     unpaid.push(line.with_words("reason", why.reason, why.message));
                 }
                 Err(error @ (ClientError::Rejected(_) | ClientError::Denied { .. })) => {

@@ -17,9 +17,9 @@ use tokio_rustls::TlsAcceptor;
 /// The maximum number of open connections. One browser opens six.
 const CONNECTIONS: usize = 512;
 /// The timeout for a TLS handshake, and for the headers of each request.
-const PATIENCE: Duration = Duration::from_secs(10);
+const HANDSHAKE_AND_HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The delay after a failed `accept`, for example when the process has no file descriptor left.
-const PAUSE: Duration = Duration::from_millis(100);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 pub(super) async fn serve(
     listener: TcpListener,
@@ -29,7 +29,7 @@ pub(super) async fn serve(
     let room = Arc::new(Semaphore::new(CONNECTIONS));
     loop {
         let Ok((stream, _)) = listener.accept().await else {
-            sleep(PAUSE).await;
+            sleep(ACCEPT_RETRY_DELAY).await;
             continue;
         };
         let Ok(place) = Arc::clone(&room).try_acquire_owned() else { continue };
@@ -39,7 +39,9 @@ pub(super) async fn serve(
             match tls {
                 None => answer(stream, router).await,
                 Some(tls) => {
-                    if let Ok(Ok(stream)) = timeout(PATIENCE, tls.accept(stream)).await {
+                    if let Ok(Ok(stream)) =
+                        timeout(HANDSHAKE_AND_HEADER_TIMEOUT, tls.accept(stream)).await
+                    {
                         answer(Box::new(stream), router).await;
                     }
                 }
@@ -52,6 +54,6 @@ pub(super) async fn serve(
 /// Serves one connection. Errors are ignored, because they affect only that browser.
 async fn answer(stream: impl AsyncRead + AsyncWrite + Unpin + 'static, router: Router) {
     let mut http = http1::Builder::new();
-    http.timer(TokioTimer::new()).header_read_timeout(PATIENCE);
+    http.timer(TokioTimer::new()).header_read_timeout(HANDSHAKE_AND_HEADER_TIMEOUT);
     let _ = http.serve_connection(TokioIo::new(stream), TowerToHyperService::new(router)).await;
 }

@@ -3,7 +3,7 @@
 
 use anyhow::{Result, bail};
 
-use super::wall::Shown;
+use super::wall::WallKind;
 use crate::exit::Usage;
 
 /// A page of the console.
@@ -96,11 +96,11 @@ impl Menu {
 
     /// Returns the menu of a wall display. It requires the least privileged role that can read the
     /// page, because the machine is in a public place.
-    pub(super) fn of_wall(wall: Shown, role: &str) -> Result<Self> {
+    pub(super) fn of_wall(wall: WallKind, role: &str) -> Result<Self> {
         let (page, needed) = match wall {
-            Shown::Prices => (&PRICES, "display"),
-            Shown::Settlement => (&SETTLEMENT_WALL, "auditor"),
-            Shown::Public => (&PUBLIC_WALL, "display"),
+            WallKind::Prices => (&PRICES, "display"),
+            WallKind::Settlement => (&SETTLEMENT_WALL, "auditor"),
+            WallKind::Public => (&PUBLIC_WALL, "display"),
         };
         if role != needed {
             bail!(Usage(format!(

@@ -46,7 +46,7 @@ use tokio::net::TcpListener;
 
 use self::guard::{Guard, Key};
 use self::menu::Menu;
-use self::pulse::Pulse;
+use self::pulse::StatusPoller;
 use self::server_certificate::ServerCertificate;
 use self::wall::Wall;
 use crate::args::{Cli, Global};
@@ -87,7 +87,7 @@ struct Site {
     global: Global,
     holder: Holder,
     menu: Menu,
-    pulse: Pulse,
+    pulse: StatusPoller,
     reports: PathBuf,
     published_days: Option<PathBuf>,
     /// The language until the user chooses one. `None` means the browser's language.
@@ -95,7 +95,7 @@ struct Site {
 }
 
 /// The listening socket, its access rules and its link.
-struct Door {
+struct Frontend {
     listener: TcpListener,
     /// A wall has a TLS certificate. The console on the loopback interface has none.
     certificate: Option<Arc<ServerCertificate>>,
@@ -139,7 +139,7 @@ impl Console {
         let is_chinese = language::chosen() == Language::Zh;
         Ok(Site {
             global: global.holding(global.connector()?.with_timeout(VIEW_TIMEOUT)),
-            pulse: Pulse::new(holder.expires_at_ms),
+            pulse: StatusPoller::new(holder.expires_at_ms),
             holder,
             menu,
             reports: self.reports.clone(),
@@ -148,7 +148,7 @@ impl Console {
         })
     }
 
-    async fn on_loopback(&self) -> Result<Door> {
+    async fn on_loopback(&self) -> Result<Frontend> {
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let listener = match (bind(self.port.unwrap_or(USUAL_PORT)).await, self.port) {
             (Ok(listener), _) => listener,
@@ -160,7 +160,7 @@ impl Console {
         let port = listener.local_addr()?.port();
         let key = Key::random().context("cannot get random numbers from the operating system")?;
         let link = format!("http://127.0.0.1:{port}/#key={}", key.text());
-        Ok(Door { listener, certificate: None, guard: Guard::on_loopback(port, key), link })
+        Ok(Frontend { listener, certificate: None, guard: Guard::on_loopback(port, key), link })
     }
 }
 

@@ -18,9 +18,9 @@ use serde_json::{Value, json};
 use tokio::runtime::Handle;
 use tonic::Code;
 
-use super::kept::{KEPT_FOR, Kept};
-use super::routes::TURNS;
-use super::views::{Asked, View};
+use super::kept::{CACHE_TTL, ResponseCache};
+use super::routes::READ_PERMITS;
+use super::views::{QueryParams, View};
 use super::{Site, assets, told};
 use crate::exit::{Usage, client_error};
 use crate::language::{self, Language};
@@ -29,7 +29,7 @@ use crate::language::{self, Language};
 const LONGEST_VALUE: usize = 20;
 
 /// A read in progress. Identical requests that arrive meanwhile share it.
-type Reading = Shared<BoxFuture<'static, Answer>>;
+type SharedRead = Shared<BoxFuture<'static, PublicResponse>>;
 
 #[derive(Clone, Copy)]
 enum Form {
@@ -38,44 +38,45 @@ enum Form {
 }
 
 #[derive(Clone)]
-struct Question {
+struct PublicRequest {
     view: &'static View,
     form: Form,
-    asked: Asked,
+    asked: QueryParams,
 }
 
 #[derive(Clone)]
-struct Answer {
+struct PublicResponse {
     status: StatusCode,
     headers: Vec<(HeaderName, String)>,
     body: Bytes,
 }
 
 pub(super) fn routes(views: impl Iterator<Item = &'static View>) -> Router<Arc<Site>> {
-    let (mut router, kept) = (Router::new(), Arc::new(Kept::new()));
+    let (mut router, kept) = (Router::new(), Arc::new(ResponseCache::new()));
     for (view, form) in views.flat_map(|view| [(view, Form::Json), (view, Form::Csv)]) {
         let kept = Arc::clone(&kept);
         let serve = move |State(site), Query(asked)| {
-            Question { view, form, asked }.serve(site, Arc::clone(&kept))
+            PublicRequest { view, form, asked }.serve(site, Arc::clone(&kept))
         };
-        router = router.route(&Question { view, form, asked: Asked::new() }.address(), get(serve));
+        router = router
+            .route(&PublicRequest { view, form, asked: QueryParams::new() }.address(), get(serve));
     }
     router
 }
 
-impl Question {
-    async fn serve(self, site: Arc<Site>, kept: Arc<Kept<Reading>>) -> Answer {
+impl PublicRequest {
+    async fn serve(self, site: Arc<Site>, kept: Arc<ResponseCache<SharedRead>>) -> PublicResponse {
         let is_plain = |value: &String| {
             (1..=LONGEST_VALUE).contains(&value.len())
                 && value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
         };
         if self.view.checked(&self.asked).is_err() || !self.asked.values().all(is_plain) {
-            return Answer::refusal(StatusCode::BAD_REQUEST, "USAGE");
+            return PublicResponse::refusal(StatusCode::BAD_REQUEST, "USAGE");
         }
         match kept.answer(&self.address(), Instant::now(), || self.begin(site)) {
             Some(reading) => reading.await,
-            None => Answer::refusal(StatusCode::TOO_MANY_REQUESTS, "TOO_MANY_REQUESTS")
-                .with(header::RETRY_AFTER, KEPT_FOR.as_secs().to_string()),
+            None => PublicResponse::refusal(StatusCode::TOO_MANY_REQUESTS, "TOO_MANY_REQUESTS")
+                .with(header::RETRY_AFTER, CACHE_TTL.as_secs().to_string()),
         }
     }
 
@@ -96,11 +97,11 @@ impl Question {
 
     /// Starts the read. If no permit is free, a request with parameters fails instead of queueing,
     /// because reads would pile up while the nodes are slow.
-    fn begin(self, site: Arc<Site>) -> Reading {
-        let busy = || Answer::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE");
+    fn begin(self, site: Arc<Site>) -> SharedRead {
+        let busy = || PublicResponse::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE");
         let turn = match self.asked.is_empty() {
             true => None,
-            false => match TURNS.try_acquire() {
+            false => match READ_PERMITS.try_acquire() {
                 Ok(turn) => Some(turn),
                 Err(_) => return std::future::ready(busy()).boxed().shared(),
             },
@@ -109,24 +110,25 @@ impl Question {
             let _turn = turn;
             language::reading(Language::En, || {
                 let answer = Handle::current().block_on(Box::pin(self.read(&site)));
-                answer.unwrap_or_else(|error| Answer::of_error(&error, &site))
+                answer.unwrap_or_else(|error| PublicResponse::of_error(&error, &site))
             })
         });
         read.map(move |read| read.unwrap_or_else(|_| busy())).boxed().shared()
     }
 
-    async fn read(&self, site: &Site) -> Result<Answer> {
+    async fn read(&self, site: &Site) -> Result<PublicResponse> {
         let (answer, next) = match self.form {
             Form::Json => {
                 let json = told::for_people(self.view.json(site, &self.asked).await?);
-                (Answer::json(StatusCode::OK, &json), self.next(&json))
+                (PublicResponse::json(StatusCode::OK, &json), self.next(&json))
             }
             // A CSV file has no freshness stamp, so a quorum must confirm the data.
             Form::Csv => {
                 let page = self.view.confirmed(site, &self.asked).await?;
                 let next = self.next(&page.clone().into_json());
                 let saved_as = format!(r#"attachment; filename="{}""#, self.file());
-                let answer = Answer::of(StatusCode::OK, assets::CSV, page.into_sheet(None)?);
+                let answer =
+                    PublicResponse::of(StatusCode::OK, assets::CSV, page.into_sheet(None)?);
                 (answer.with(header::CONTENT_DISPOSITION, saved_as), next)
             }
         };
@@ -146,7 +148,7 @@ impl Question {
     }
 }
 
-impl Answer {
+impl PublicResponse {
     fn of(status: StatusCode, kind: &str, body: String) -> Self {
         Self { status, headers: vec![(header::CONTENT_TYPE, kind.to_owned())], body: body.into() }
     }
@@ -181,7 +183,7 @@ impl Answer {
     }
 }
 
-impl IntoResponse for Answer {
+impl IntoResponse for PublicResponse {
     fn into_response(self) -> Response {
         let body = axum::body::Body::from(self.body);
         (self.status, AppendHeaders(self.headers), body).into_response()

@@ -22,19 +22,19 @@ use crate::commands::cluster;
 use crate::commands::drill::now_ms;
 use crate::views::stamp;
 
-const EVERY: Duration = Duration::from_millis(400);
+const POLL_INTERVAL: Duration = Duration::from_millis(400);
 /// How long after its start a confirmed read counts as current. Pages poll every 0.3 s, so a lost
 /// quorum shows within 1.5 s.
-const CURRENT_FOR: Duration = Duration::from_millis(1_100);
+const FRESHNESS_TIMEOUT: Duration = Duration::from_millis(1_100);
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// The longest that an unresponsive node can delay the status of the other nodes.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(700);
 /// The time without a request from a page after which polling stops.
-const IDLE_AFTER: Duration = Duration::from_secs(3);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The result of the latest poll of the ledger.
 #[derive(Clone, Default)]
-pub(super) struct Beat {
+pub(super) struct LedgerStatus {
     /// The start of the last read, if a quorum confirmed it. It is not an `Instant`, which does not
     /// advance while a laptop sleeps.
     confirmed_at: Option<SystemTime>,
@@ -46,22 +46,22 @@ pub(super) struct Beat {
     pub(super) fault: Option<Arc<anyhow::Error>>,
 }
 
-impl Beat {
+impl LedgerStatus {
     pub(super) fn is_current(&self) -> bool {
         let age = self.confirmed_at.and_then(|at| at.elapsed().ok());
-        age.is_some_and(|age| age <= CURRENT_FOR)
+        age.is_some_and(|age| age <= FRESHNESS_TIMEOUT)
     }
 }
 
-pub(super) struct Pulse {
-    wanted: watch::Sender<Option<Wanted>>,
-    ledger: watch::Sender<Beat>,
+pub(super) struct StatusPoller {
+    wanted: watch::Sender<Option<PageActivity>>,
+    ledger: watch::Sender<LedgerStatus>,
     /// The output of `cluster status`, or null for roles that may not request it.
     cluster: watch::Sender<Value>,
     expires_at_ms: watch::Sender<i64>,
 }
 
-impl Pulse {
+impl StatusPoller {
     pub(super) fn new(expires_at_ms: i64) -> Self {
         Self {
             wanted: watch::Sender::new(None),
@@ -72,23 +72,23 @@ impl Pulse {
     }
 
     /// Returns the latest poll result. After an idle period, it first waits for a fresh one.
-    pub(super) async fn look(&self) -> Beat {
+    pub(super) async fn look(&self) -> LedgerStatus {
         let mut ledger = self.ledger.subscribe();
         let now = Instant::now();
         let mut woken_at = now;
         self.wanted.send_modify(|wanted| {
-            woken_at = Wanted::woken_at(*wanted, now);
-            *wanted = Some(Wanted { at: now, woken_at });
+            woken_at = PageActivity::woken_at(*wanted, now);
+            *wanted = Some(PageActivity { at: now, woken_at });
         });
-        let left = (woken_at + CURRENT_FOR).saturating_duration_since(now);
-        let _ = timeout(left, ledger.wait_for(Beat::is_current)).await;
+        let left = (woken_at + FRESHNESS_TIMEOUT).saturating_duration_since(now);
+        let _ = timeout(left, ledger.wait_for(LedgerStatus::is_current)).await;
         self.ledger.borrow().clone()
     }
 
     /// Waits until a quorum fails to confirm the ledger.
     pub(super) async fn lost(&self) {
         while self.look().await.is_current() {
-            sleep(EVERY / 4).await;
+            sleep(POLL_INTERVAL / 4).await;
         }
     }
 
@@ -109,15 +109,15 @@ impl Pulse {
         let role = holder.role.as_str();
         let sees_nodes = STAFF.contains(&role);
         tokio::select! {
-            never = self.while_wanted(EVERY, async || self.read_ledger(global, role).await) => never,
-            never = self.while_wanted(EVERY, async || self.ask_nodes(global).await), if sees_nodes => never,
+            never = self.while_wanted(POLL_INTERVAL, async || self.read_ledger(global, role).await) => never,
+            never = self.while_wanted(POLL_INTERVAL, async || self.ask_nodes(global).await), if sees_nodes => never,
         }
     }
 
     async fn while_wanted(&self, every: Duration, work: impl AsyncFn()) -> Infallible {
         let mut wanted = self.wanted.subscribe();
         loop {
-            let _ = wanted.wait_for(|of| of.is_some_and(|of| of.at.elapsed() < IDLE_AFTER)).await;
+            let _ = wanted.wait_for(|of| of.is_some_and(|of| of.at.elapsed() < IDLE_TIMEOUT)).await;
             let began = Instant::now();
             Box::pin(work()).await;
             sleep_until(began + every).await;
@@ -149,20 +149,20 @@ impl Pulse {
             cluster::status(&operator, None).await
         };
         let status = asked.await.map(|page| page.into_json()).ok();
-        self.cluster.send_modify(|before| *before = remembering(before, status, now_ms()));
+        self.cluster.send_modify(|before| *before = merge_with_last_seen(before, status, now_ms()));
     }
 }
 
 /// The time of the last request from a page, and of the first request after an idle period.
 #[derive(Clone, Copy)]
-struct Wanted {
+struct PageActivity {
     at: Instant,
     woken_at: Instant,
 }
 
-impl Wanted {
+impl PageActivity {
     fn woken_at(before: Option<Self>, now: Instant) -> Instant {
-        before.filter(|of| now - of.at < IDLE_AFTER).map_or(now, |of| of.woken_at)
+        before.filter(|of| now - of.at < IDLE_TIMEOUT).map_or(now, |of| of.woken_at)
     }
 }
 
@@ -186,7 +186,7 @@ async fn position(
 
 /// Merges a new status with the previous one. An unresponsive node stays listed with its known
 /// details and the time when it was last seen, even if no node responds.
-fn remembering(before: &Value, status: Option<Value>, now_ms: i64) -> Value {
+fn merge_with_last_seen(before: &Value, status: Option<Value>, now_ms: i64) -> Value {
     let known = before["nodes"].as_array().map(Vec::as_slice).unwrap_or_default();
     let mut status = status.unwrap_or_else(|| {
         let silent =
@@ -214,10 +214,10 @@ mod tests {
     #[test]
     fn a_dead_node_stays_listed_with_when_it_was_last_seen() {
         let up = json!({ "endpoint": "a:1", "node_name": "wh-1", "city": "wuhan", "term": 2 });
-        let seen = remembering(&Value::Null, Some(json!({ "nodes": [up] })), 100);
+        let seen = merge_with_last_seen(&Value::Null, Some(json!({ "nodes": [up] })), 100);
         let down = json!({ "endpoint": "a:1", "node_name": "", "city": "", "term": null });
-        let silent = remembering(&seen, Some(json!({ "nodes": [down] })), 200);
-        let nobody = remembering(&silent, None, 300);
+        let silent = merge_with_last_seen(&seen, Some(json!({ "nodes": [down] })), 200);
+        let nobody = merge_with_last_seen(&silent, None, 300);
         for status in [&silent, &nobody] {
             let node = &status["nodes"][0];
             assert_eq!((&node["node_name"], &node["city"]), (&json!("wh-1"), &json!("wuhan")));
@@ -229,9 +229,10 @@ mod tests {
     #[test]
     fn a_confirmation_counts_neither_long_after_it_nor_before_it() {
         let now = SystemTime::now();
-        let at = |confirmed_at| Beat { confirmed_at, ..Beat::default() }.is_current();
+        let at =
+            |confirmed_at| LedgerStatus { confirmed_at, ..LedgerStatus::default() }.is_current();
         assert!(!at(None));
-        assert!(!at(Some(now - CURRENT_FOR * 2)));
+        assert!(!at(Some(now - FRESHNESS_TIMEOUT * 2)));
         assert!(!at(Some(now + Duration::from_secs(600))), "the clock was put back");
     }
 }

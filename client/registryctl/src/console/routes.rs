@@ -14,13 +14,13 @@ use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 
 use super::guard::{self, Guard};
-use super::views::{Asked, VIEWS, View};
+use super::views::{QueryParams, VIEWS, View};
 use super::{Site, assets, public, told};
 use crate::account_arg::own_account;
 use crate::language::{self, Language};
 
 /// Limits the number of views that are read concurrently.
-pub(super) static TURNS: Semaphore = Semaphore::const_new(32);
+pub(super) static READ_PERMITS: Semaphore = Semaphore::const_new(32);
 
 pub(super) fn router(site: Arc<Site>, guard: Guard) -> Router {
     let views = VIEWS.iter().filter(|view| site.menu.has_view(view.name));
@@ -41,7 +41,7 @@ fn api(views: impl Iterator<Item = &'static View>) -> Router<Arc<Site>> {
 
 /// Returns the status that pages poll several times a second. It is not a stream, because a browser
 /// opens only six connections to a host and the sixth tab would hang.
-async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<Asked>) -> Response {
+async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<QueryParams>) -> Response {
     let beat = site.pulse.look().await;
     let cluster = site.pulse.cluster();
     let node = |of: &Value| json!({ "city": of["city"], "raft_state": of["raft_state"] });
@@ -66,8 +66,8 @@ async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<Asked>) -> R
 
 /// Reads a view on a blocking thread, because commands expect their own thread and the language is
 /// set per thread.
-async fn read(view: &'static View, site: Arc<Site>, mut asked: Asked) -> Response {
-    let turn = TURNS.acquire().await;
+async fn read(view: &'static View, site: Arc<Site>, mut asked: QueryParams) -> Response {
+    let turn = READ_PERMITS.acquire().await;
     let answered = tokio::task::spawn_blocking(move || {
         // Hold the permit on this thread, because the read continues after the browser disconnects.
         let _turn = turn;
@@ -79,7 +79,7 @@ async fn read(view: &'static View, site: Arc<Site>, mut asked: Asked) -> Respons
     answered.await.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())
 }
 
-async fn answer(view: &View, site: &Site, mut asked: Asked) -> Result<Response> {
+async fn answer(view: &View, site: &Site, mut asked: QueryParams) -> Result<Response> {
     let list = if site.menu.is_wall { None } else { asked.remove("csv") };
     let Some(list) = list else { return Ok(json(view.json(site, &asked).await?)) };
     // A CSV file has no freshness stamp and will be trusted, so a quorum must confirm the data.
@@ -88,7 +88,7 @@ async fn answer(view: &View, site: &Site, mut asked: Asked) -> Result<Response> 
     Ok(([(header::CONTENT_TYPE, assets::CSV)], sheet).into_response())
 }
 
-fn language_of(asked: &mut Asked) -> Language {
+fn language_of(asked: &mut QueryParams) -> Language {
     Language::of_locale(&asked.remove("lang").unwrap_or_default())
 }
 

@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use super::Site;
-use crate::advice::Asked;
+use crate::advice::AdviceContext;
 use crate::exit;
 use crate::language::say;
 use crate::output;
@@ -25,7 +25,7 @@ pub(super) fn for_people(mut answer: Value) -> Value {
 /// Converts an error to a JSON result with its remedy. A rejection by the registry is not an HTTP
 /// error of the console.
 pub(super) fn fault(error: &anyhow::Error, site: &Site) -> Value {
-    let asked = Asked { task: Task::Read, role: site.holder.role.clone() };
+    let asked = AdviceContext { task: Task::Read, role: site.holder.role.clone() };
     let mut told = exit::as_json(error, &asked);
     // A wall display must not reveal node addresses or file names.
     if site.menu.is_wall {

@@ -21,7 +21,7 @@ use crate::output::{Page, Record};
 use crate::views::{event, next, stamp};
 
 /// The parameters of a request.
-pub(super) type Asked = BTreeMap<String, String>;
+pub(super) type QueryParams = BTreeMap<String, String>;
 
 pub(super) struct View {
     pub(super) name: &'static str,
@@ -41,7 +41,7 @@ enum Source {
     /// A page of events. `events list` cannot be used, because it prints as it reads.
     Events,
     /// A function that needs no call to a node.
-    Here(fn(&Site, &Asked) -> Result<Value>),
+    Here(fn(&Site, &QueryParams) -> Result<Value>),
 }
 
 const fn command(name: &'static str, words: &'static [&'static str]) -> View {
@@ -52,52 +52,52 @@ const fn of(name: &'static str, source: Source) -> View {
     View { name, source, asks: &[], own: &[], is_never_stale: false }
 }
 
-const MOST: &str = "--page-size=1000";
+const FULL_PAGE: &str = "--page-size=1000";
 const BANK: &[&str] = &["bank"];
 const PARTY: &[&str] = &["bank", "account"];
 
 pub(super) const VIEWS: &[View] = &[
     command("instruments", &["query", "instruments"]),
     command("board", &["price", "show"]),
-    command("prices", &["price", "list", MOST]).asks(&["instrument", "from"]),
+    command("prices", &["price", "list", FULL_PAGE]).asks(&["instrument", "from"]),
     of("published", Source::Here(published)),
     command("days", &["day", "list", "--page-size=60"]),
     command("day", &["day", "show"]).asks(&["date"]),
-    command("trades", &["day", "trades", MOST]).asks(&["date", "after"]),
-    command("held", &["day", "trades", "--status=held", MOST]).asks(&["date", "after"]),
+    command("trades", &["day", "trades", FULL_PAGE]).asks(&["date", "after"]),
+    command("held", &["day", "trades", "--status=held", FULL_PAGE]).asks(&["date", "after"]),
     command("shortages", &["day", "held"]).asks(&["date"]).never_stale(),
     command("trade", &["query", "trade"]).asks(&["date", "trade"]),
     command("clearing", &["day", "clearing"]).asks(&["date"]),
     command("reconciliation", &["cash", "reconciliation"]).own(BANK),
     command("payments", &["cash", "instructions"]).asks(&["date"]).own(BANK),
-    command("withdrawals", &["cash", "withdrawals", MOST]).asks(&["after"]).own(BANK),
+    command("withdrawals", &["cash", "withdrawals", FULL_PAGE]).asks(&["after"]).own(BANK),
     command("pledge", &["pledge", "verify"]).asks(&["pledge"]).never_stale(),
     command("pledge-story", &["pledge", "show"]).asks(&["pledge"]).never_stale(),
-    command("pledges", &["pledge", "list", "--open", MOST]).asks(&["after"]).own(PARTY),
+    command("pledges", &["pledge", "list", "--open", FULL_PAGE]).asks(&["after"]).own(PARTY),
     command("accounts", &["account", "find", "--page-size=50"]).asks(&["text"]),
     command("overview", &["query", "overview"]).asks(&["account"]).own(PARTY),
     command("statement", &["query", "statement"])
         .asks(&["account", "from-date", "to-date"])
         .own(PARTY),
-    command("locks", &["lock", "list", MOST]).asks(&["account", "after"]).own(&["account"]),
-    command("carry-overs", &["carry-over", "applications", MOST])
+    command("locks", &["lock", "list", FULL_PAGE]).asks(&["account", "after"]).own(&["account"]),
+    command("carry-overs", &["carry-over", "applications", FULL_PAGE])
         .asks(&["account", "after"])
         .own(&["account"]),
-    command("obligations", &["compliance", "shortfall", "--all", MOST])
+    command("obligations", &["compliance", "shortfall", "--all", FULL_PAGE])
         .asks(&["year", "after"])
         .own(&["province"]),
-    command("surrenders", &["compliance", "surrenders", MOST])
+    command("surrenders", &["compliance", "surrenders", FULL_PAGE])
         .asks(&["after"])
         .own(&["province", "account"]),
     command("province", &["compliance", "province"]).own(&["province"]),
     command("parameters", &["parameter", "list"]).asks(&["year"]),
     command("proposals", &["control", "list", "--page-size=100"]).asks(&["after"]),
     command("report", &["publish", "report"]).asks(&["date"]),
-    command("index", &["publish", "index", MOST]).asks(&["from", "to"]),
-    command("status", &["publish", "status", MOST]).asks(&["year", "province", "after"]),
+    command("index", &["publish", "index", FULL_PAGE]).asks(&["from", "to"]),
+    command("status", &["publish", "status", FULL_PAGE]).asks(&["year", "province", "after"]),
     command("summary", &["publish", "summary"]).asks(&["year"]),
-    command("cancellations", &["compliance", "cancellations", MOST]).asks(&["after"]),
-    command("reorganisations", &["account", "reorganisations", MOST]).asks(&["after"]),
+    command("cancellations", &["compliance", "cancellations", FULL_PAGE]).asks(&["after"]),
+    command("reorganisations", &["account", "reorganisations", FULL_PAGE]).asks(&["after"]),
     command("exceptions", &["exceptions"]).asks(&["date"]),
     of("events", Source::Events).asks(&["after"]),
     of("cluster", Source::Here(|site, _| Ok(site.pulse.cluster()))),
@@ -125,7 +125,7 @@ impl View {
         Self { is_never_stale: true, ..self }
     }
 
-    pub(super) async fn json(&self, site: &Site, asked: &Asked) -> Result<Value> {
+    pub(super) async fn json(&self, site: &Site, asked: &QueryParams) -> Result<Value> {
         match self.source {
             Source::Here(look) => look(site, self.checked(asked)?),
             Source::Command(_) | Source::Events => {
@@ -141,7 +141,7 @@ impl View {
 
     /// Reads the view. Without a quorum it falls back to a stale read, if the view allows that, and
     /// the stamp says so.
-    async fn page(&self, site: &Site, asked: &Asked) -> Result<Page> {
+    async fn page(&self, site: &Site, asked: &QueryParams) -> Result<Page> {
         match self.confirmed(site, asked).await {
             Err(error) if is_unavailable(&error) && !self.is_never_stale => {
                 Box::pin(self.read(site, asked, true)).await
@@ -152,7 +152,7 @@ impl View {
 
     /// Reads the view with a quorum's confirmation. Fails immediately once the quorum is known to
     /// be lost.
-    pub(super) async fn confirmed(&self, site: &Site, asked: &Asked) -> Result<Page> {
+    pub(super) async fn confirmed(&self, site: &Site, asked: &QueryParams) -> Result<Page> {
         let asked = self.checked(asked)?;
         tokio::select! {
             biased;
@@ -161,14 +161,14 @@ impl View {
         }
     }
 
-    pub(super) fn checked<'a>(&self, asked: &'a Asked) -> Result<&'a Asked> {
+    pub(super) fn checked<'a>(&self, asked: &'a QueryParams) -> Result<&'a QueryParams> {
         match asked.keys().find(|key| !self.asks.contains(&key.as_str())) {
             Some(key) => bail!(Usage(format!("this view has no parameter {key}"))),
             None => Ok(asked),
         }
     }
 
-    async fn read(&self, site: &Site, asked: &Asked, stale_ok: bool) -> Result<Page> {
+    async fn read(&self, site: &Site, asked: &QueryParams, stale_ok: bool) -> Result<Page> {
         let (global, holder) = (Global { stale_ok, ..site.global.clone() }, &site.holder);
         match self.source {
             Source::Command(words) => {
@@ -181,7 +181,7 @@ impl View {
 
     /// Builds the view's command. Each value is passed as `--flag=value` or after `--`, so it
     /// cannot be parsed as another flag.
-    fn parsed(&self, words: &[&str], holder: &Holder, asked: &Asked) -> Result<Command> {
+    fn parsed(&self, words: &[&str], holder: &Holder, asked: &QueryParams) -> Result<Command> {
         let mut flags = asked.clone();
         let (own, name) = match own_account(holder) {
             Some(account) => ("account", account.to_string()),
@@ -213,7 +213,7 @@ fn no_quorum(call: &'static str) -> anyhow::Error {
 }
 
 /// Returns one page of the events that the caller may see.
-async fn events(global: &Global, holder: &Holder, asked: &Asked) -> Result<Page> {
+async fn events(global: &Global, holder: &Holder, asked: &QueryParams) -> Result<Page> {
     let about = match holder.role.as_str() {
         "bank" => Some(About::BankId(holder.name.parse()?)),
         _ => own_account(holder).map(About::AccountId),
@@ -233,12 +233,12 @@ async fn events(global: &Global, holder: &Holder, asked: &Asked) -> Result<Page>
         .stamp(stamp(reply.stamp)))
 }
 
-fn report(site: &Site, asked: &Asked) -> Result<Value> {
+fn report(site: &Site, asked: &QueryParams) -> Result<Value> {
     drill::shown::one(&site.reports, asked.get("sha256").map_or("", String::as_str))
 }
 
 /// Returns the days with published figures, or null if all of the registry's days are real.
-fn published(site: &Site, _: &Asked) -> Result<Value> {
+fn published(site: &Site, _: &QueryParams) -> Result<Value> {
     Ok(json!({ "days": site.published_days.as_deref().map(published_days).transpose()? }))
 }
 

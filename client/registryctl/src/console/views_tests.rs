@@ -16,7 +16,7 @@ fn view(name: &str) -> (&'static View, &'static [&'static str]) {
     (view, words)
 }
 
-fn asked(pairs: &[(&str, &str)]) -> Asked {
+fn asked(pairs: &[(&str, &str)]) -> QueryParams {
     pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
 }
 

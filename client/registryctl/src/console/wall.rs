@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
 use tokio::net::TcpListener;
 
-use super::Door;
+use super::Frontend;
 use super::guard::{Guard, Key};
 use super::server_certificate::ServerCertificate;
 use crate::exit::Usage;
@@ -22,7 +22,7 @@ pub(super) struct Wall {
     /// renewed certificates without a restart. It labels a day as today only if the clocks of the
     /// screen, the console and the ledger show no later date.
     #[arg(long, value_enum, requires_all = ["listen", "tls_cert", "tls_key"])]
-    wall: Option<Shown>,
+    wall: Option<WallKind>,
     /// With --wall: address and port to listen on, such as 0.0.0.0:7443.
     #[arg(long, value_name = "ADDRESS", requires = "wall")]
     listen: Option<SocketAddr>,
@@ -39,7 +39,7 @@ pub(super) struct Wall {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum Shown {
+pub(super) enum WallKind {
     /// The price board; needs a certificate with the role display.
     Prices,
     /// The latest settlement day; needs an auditor's certificate.
@@ -49,18 +49,18 @@ pub(super) enum Shown {
 }
 
 impl Wall {
-    pub(super) fn shown(&self) -> Option<Shown> {
+    pub(super) fn shown(&self) -> Option<WallKind> {
         self.wall
     }
 
     /// Opens the wall's TLS listener. Returns `None` without `--wall`.
-    pub(super) async fn door(&self) -> Result<Option<Door>> {
+    pub(super) async fn door(&self) -> Result<Option<Frontend>> {
         let (Some(address), Some(cert), Some(tls_key)) =
             (self.listen, &self.tls_cert, &self.tls_key)
         else {
             return Ok(None);
         };
-        if self.wall == Some(Shown::Public) && self.wall_key.is_some() {
+        if self.wall == Some(WallKind::Public) && self.wall_key.is_some() {
             bail!(Usage("the public wall is open to everyone: remove --wall-key".to_owned()));
         }
         let certificate = Arc::new(ServerCertificate::load(cert, tls_key)?);
@@ -70,7 +70,7 @@ impl Wall {
         // A service's output ends up in logs, so print a placeholder instead of the secret.
         let fragment = if key.is_some() { "#key=WALL_KEY" } else { "" };
         let link = format!("https://{}/{fragment}", listener.local_addr()?);
-        Ok(Some(Door {
+        Ok(Some(Frontend {
             listener,
             certificate: Some(certificate),
             guard: Guard::behind_tls(key),

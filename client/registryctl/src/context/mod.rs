@@ -153,7 +153,7 @@ impl Global {
 
     /// Adds advice to an `OTHER_CLUSTER` rejection that names the source of the expected cluster
     /// id. The user may not know that a context or the environment set it.
-    pub(crate) fn told_who_meant_the_cluster(&self, error: anyhow::Error) -> anyhow::Error {
+    pub(crate) fn explain_cluster_mismatch(&self, error: anyhow::Error) -> anyhow::Error {
         let Some(ClientError::Rejected(refused)) = client_error(&error) else { return error };
         let Ok(Some((source, meant))) = self.connection.cluster_id() else { return error };
         let of = refused.metadata.get("cluster_id");

@@ -15,7 +15,7 @@ const FILE: &str = include_str!("examples.txt");
 const PROGRAM: &str = "registryctl";
 /// The maximum width of an example. A longer command is continued with a backslash.
 const LINE: usize = 78;
-const GOES_ON: &str = " \\";
+const CONTINUATION: &str = " \\";
 const INDENT: &str = "      ";
 
 /// An example command line.
@@ -89,8 +89,8 @@ fn in_lines(command: &str) -> String {
         let length = part.chars().count();
         if place == 0 {
             column = length;
-        } else if column + 1 + length + GOES_ON.len() > LINE {
-            shown.push_str(GOES_ON);
+        } else if column + 1 + length + CONTINUATION.len() > LINE {
+            shown.push_str(CONTINUATION);
             shown.push('\n');
             shown.push_str(INDENT);
             column = INDENT.len() + length;

@@ -12,9 +12,9 @@ use super::line::Line;
 
 const FILE: &str = include_str!("said.txt");
 /// The maximum number of suggestions.
-const MOST: usize = 3;
+const MAX_SUGGESTIONS: usize = 3;
 /// The minimum similarity at which a word counts as a typo of a name. Identical words score 1.
-const LIKE: f64 = 0.7;
+const MIN_SIMILARITY: f64 = 0.7;
 /// Verbs that users try for a kind of command, and the names that such commands have here.
 const SHOW: (&[&str], &[&str]) = (
     &[
@@ -31,7 +31,7 @@ const MAKE: (&[&str], &[&str]) = (
 );
 
 /// The words in `said.txt`, each with the commands or flags that it may mean.
-static SAID: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
+static SYNONYMS: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
     let lines = FILE.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let entries = lines.filter_map(|line| line.split_once(": "));
     let each = entries.flat_map(|(said, meant)| {
@@ -48,7 +48,7 @@ pub(super) fn commands(tree: &Command, line: &Line<'_>) -> Vec<String> {
         "" => at_the_root(tree, &words, first),
         group => in_a_group(tree, line.command, group, first),
     };
-    found.into_iter().take(MOST).collect()
+    found.into_iter().take(MAX_SUGGESTIONS).collect()
 }
 
 fn at_the_root(tree: &Command, words: &[String], first: &str) -> Vec<String> {
@@ -72,7 +72,7 @@ fn in_a_group(tree: &Command, command: &Command, group: &str, first: &str) -> Ve
         said(&format!("{group} {first}")),
         nearest(first, inner),
         here(said(first)),
-        kindred(command, group, first),
+        equivalent_commands(command, group, first),
         here(within(first)),
         said(first),
         named(tree, first),
@@ -84,13 +84,13 @@ fn first_of<const N: usize>(choices: [Vec<String>; N]) -> Vec<String> {
 }
 
 fn said(words: &str) -> Vec<String> {
-    let meant = SAID.get(words).map(Vec::as_slice).unwrap_or_default();
+    let meant = SYNONYMS.get(words).map(Vec::as_slice).unwrap_or_default();
     meant.iter().map(|meant| (*meant).to_owned()).collect()
 }
 
 /// Looks up the longest known Chinese word within the input, because Chinese has no spaces.
 fn within(typed: &str) -> Vec<String> {
-    let parts = SAID.keys().filter(|said| !said.is_ascii() && typed.contains(**said));
+    let parts = SYNONYMS.keys().filter(|said| !said.is_ascii() && typed.contains(**said));
     parts.max_by_key(|said| said.chars().count()).map(|part| said(part)).unwrap_or_default()
 }
 
@@ -102,7 +102,7 @@ fn turned(tree: &Command, verb: &str, noun: &str) -> Vec<String> {
     let verb = if noun != singular && shows(verb) { "list" } else { verb };
     let turned = group.map(|group| match group.find_subcommand(verb) {
         Some(inner) => vec![format!("{} {}", group.get_name(), inner.get_name())],
-        None => kindred(group, group.get_name(), verb),
+        None => equivalent_commands(group, group.get_name(), verb),
     });
     match turned.filter(|turned| !turned.is_empty()) {
         Some(turned) => turned,
@@ -120,7 +120,7 @@ fn is_verb(word: &str) -> bool {
 }
 
 /// Returns the group's commands that correspond to a verb from other programs.
-fn kindred(command: &Command, group: &str, verb: &str) -> Vec<String> {
+fn equivalent_commands(command: &Command, group: &str, verb: &str) -> Vec<String> {
     let kind = [LIST, SHOW, MAKE].into_iter().find(|(said, _)| said.contains(&verb));
     let names = kind.map(|(_, names)| names).unwrap_or_default();
     let there = names.iter().filter(|name| command.find_subcommand(name).is_some());
@@ -135,8 +135,9 @@ fn named(tree: &Command, name: &str) -> Vec<String> {
 /// Returns the commands with the most similar name, if they are similar enough.
 fn nearest(name: &str, paths: impl Iterator<Item = String>) -> Vec<String> {
     let likely = paths.map(|path| (likeness(name, last(&path)), path));
-    let likely: Vec<(f64, String)> = likely.filter(|(likeness, _)| *likeness >= LIKE).collect();
-    let best = likely.iter().map(|(likeness, _)| *likeness).fold(LIKE, f64::max);
+    let likely: Vec<(f64, String)> =
+        likely.filter(|(likeness, _)| *likeness >= MIN_SIMILARITY).collect();
+    let best = likely.iter().map(|(likeness, _)| *likeness).fold(MIN_SIMILARITY, f64::max);
     likely.into_iter().filter(|(likeness, _)| *likeness >= best).map(|(_, path)| path).collect()
 }
 
@@ -159,11 +160,11 @@ fn last(path: &str) -> &str {
     path.rsplit(' ').next().unwrap_or(path)
 }
 
-/// Returns a similarity from 0 to 1. A prefix of three or more letters scores at least `LIKE`.
+/// Returns a similarity from 0 to 1. A prefix of three or more letters scores at least `MIN_SIMILARITY`.
 fn likeness(typed: &str, name: &str) -> f64 {
     let likeness = strsim::normalized_damerau_levenshtein(typed, name);
     let is_beginning = typed.chars().count() > 2 && name.starts_with(typed);
-    if is_beginning { likeness.max(LIKE) } else { likeness }
+    if is_beginning { likeness.max(MIN_SIMILARITY) } else { likeness }
 }
 
 /// Returns the command's flags that an unknown flag may mean, most likely first.

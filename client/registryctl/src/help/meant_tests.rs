@@ -123,8 +123,8 @@ fn whatever_is_suggested_exists() {
     let known: Vec<String> = all(&tree).collect();
     let mut flags = vec!["--help".to_owned(), "--version".to_owned()];
     each_flag(&tree, &mut flags);
-    assert!(SAID.len() > 300, "{}", SAID.len());
-    for (said, meant) in SAID.iter() {
+    assert!(SYNONYMS.len() > 300, "{}", SYNONYMS.len());
+    for (said, meant) in SYNONYMS.iter() {
         for meant in meant.iter().filter(|meant| !meant.starts_with("REGISTRYCTL_LOG")) {
             let exists = known.iter().chain(&flags).any(|name| name == meant);
             assert!(exists, "{said}: there is no {meant}");
@@ -145,5 +145,5 @@ fn nobody_says_one_word_for_two_things() {
     let lines = FILE.lines().filter(|line| !line.starts_with('#'));
     let said =
         lines.filter_map(|line| line.split_once(": ")).flat_map(|(said, _)| said.split(", "));
-    assert_eq!(said.count(), SAID.len(), "a word stands in two lines of said.txt");
+    assert_eq!(said.count(), SYNONYMS.len(), "a word stands in two lines of said.txt");
 }

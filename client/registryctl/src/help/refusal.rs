@@ -12,7 +12,7 @@ use registry_client::{ClientError, RejectedError};
 
 use super::line::Line;
 use super::{command, examples, meant, told};
-use crate::advice::Asked;
+use crate::advice::AdviceContext;
 use crate::args;
 use crate::commands::cluster::ClusterCommand;
 use crate::exit::{self, Advice, Malformed, Usage};
@@ -40,10 +40,10 @@ impl Refusal {
             return Self::Shown(error);
         }
         let tree = command();
-        let refused = Refused { error: &error, tree: &tree, line: Line::new(&tree, typed) };
+        let refused = InvalidLine { error: &error, tree: &tree, line: Line::new(&tree, typed) };
         let (message, advice) = refused.told();
         let error = match error.source().and_then(|source| source.downcast_ref::<Malformed>()) {
-            Some(malformed) => refused.by_a_node(malformed, message).into(),
+            Some(malformed) => refused.as_node_rejection(malformed, message).into(),
             None => anyhow::Error::from(Usage(message)),
         };
         Self::Usage { error: error.context(Advice(advice)), format }
@@ -61,7 +61,7 @@ impl Refusal {
                 }
             }
             Self::Usage { error, format } => {
-                let asked = Asked { task: Task::Read, role: String::new() };
+                let asked = AdviceContext { task: Task::Read, role: String::new() };
                 exit::report(error, *format, &asked)
             }
         }
@@ -80,13 +80,13 @@ fn format(typed: &[OsString]) -> Format {
 }
 
 /// An invalid command line, and the command that it reached.
-struct Refused<'a> {
+struct InvalidLine<'a> {
     error: &'a clap::Error,
     tree: &'a Command,
     line: Line<'a>,
 }
 
-impl Refused<'_> {
+impl InvalidLine<'_> {
     /// Returns the error message and the advice.
     fn told(&self) -> (String, String) {
         let name = self.line.name();
@@ -134,7 +134,7 @@ impl Refused<'_> {
 
     /// Builds the rejection that a node would return for this value, because scripts rely on that
     /// form.
-    fn by_a_node(&self, malformed: &Malformed, message: String) -> ClientError {
+    fn as_node_rejection(&self, malformed: &Malformed, message: String) -> ClientError {
         ClientError::Rejected(Box::new(RejectedError {
             reason: malformed.reason.to_owned(),
             field: self.flag().trim_start_matches("--").replace('-', "_"),

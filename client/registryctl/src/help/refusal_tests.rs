@@ -8,7 +8,7 @@ fn refused(line: &str) -> serde_json::Value {
     let line = std::iter::once("registryctl").chain(line.split_whitespace());
     match help::parse(line.clone()).expect_err("a line that cannot be meant") {
         Refusal::Usage { error, .. } => {
-            exit::as_json(&error, &Asked { task: Task::Read, role: String::new() })
+            exit::as_json(&error, &AdviceContext { task: Task::Read, role: String::new() })
         }
         Refusal::Shown(shown) => panic!("{:?}: {shown}", line.collect::<Vec<_>>()),
     }

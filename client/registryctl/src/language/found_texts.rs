@@ -7,7 +7,7 @@ use std::path::Path;
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 
 /// The macros whose texts are for developers or logs, and are not translated.
-const NOT_TOLD: [&str; 21] = [
+const UNTRANSLATED_MACROS: [&str; 21] = [
     "assert",
     "assert_eq",
     "assert_ne",
@@ -148,7 +148,7 @@ fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
                 collect_attribute(&group, texts);
             }
             TokenTree::Group(group) => {
-                let is_silent = is_macro && NOT_TOLD.contains(&name.as_str());
+                let is_silent = is_macro && UNTRANSLATED_MACROS.contains(&name.as_str());
                 let is_told = !is_silent && name != "expect" && !is_test;
                 if is_told {
                     // The first argument of `check` names the check, often with a single word.

@@ -303,7 +303,7 @@ fn what_others_say_is_translated_whole_or_not_at_all() {
 #[test]
 fn a_title_has_the_unit_of_its_key() {
     let is_bare = |(key, zh): &(String, String)| {
-        let is_ms = key.ends_with("_ms") && !crate::output::is_told_in_words(key);
+        let is_ms = key.ends_with("_ms") && !crate::output::is_time_or_period(key);
         (is_ms && !zh.contains("毫秒")) || (key.ends_with("_bp") && !zh.contains("基点"))
     };
     let bare: Vec<_> = catalogue::entries(FIELDS).into_iter().filter(is_bare).collect();

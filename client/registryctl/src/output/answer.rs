@@ -24,7 +24,7 @@ pub(crate) fn answer(page: Page, cli: &Cli) -> Result<()> {
         (Ok(_), Some(alarm)) => Err(alarm.into()),
         (Err(lost), None) if task::only_looks(&cli.command) => Err(lost.into()),
         (Err(lost), alarm) => {
-            hand_over(&lost, &text);
+            print_to_stderr_instead(&lost, &text);
             alarm.map_or(Ok(()), |alarm| Err(alarm.into()))
         }
     }
@@ -32,7 +32,7 @@ pub(crate) fn answer(page: Page, cli: &Cli) -> Result<()> {
 
 /// Prints the result to standard error instead. The command must not fail at this point, because
 /// the user would repeat a write that was applied.
-fn hand_over(lost: &Coded, text: &str) {
+fn print_to_stderr_instead(lost: &Coded, text: &str) {
     notes::note(&format!("the command was executed; {lost}. The result is:"));
     notes::tell(text.trim_end());
 }

@@ -40,7 +40,7 @@ impl Column {
     }
 
     /// Returns whether any cell has content. An empty column would only widen the table.
-    fn says_something(&self) -> bool {
+    fn has_content(&self) -> bool {
         self.cells.iter().any(|cell| !cell.is_empty())
     }
 
@@ -125,7 +125,7 @@ pub(super) fn table(records: &[Record], look: Look) -> Table {
         }
     }
     let mut columns: Vec<Column> = keys.into_iter().map(|key| Column::of(key, records)).collect();
-    columns.retain(Column::says_something);
+    columns.retain(Column::has_content);
     let left_out = leave_out(&mut columns, look.room);
     let widths = widths(&columns, look.room);
     let placed = |text: fn(&Column, usize) -> String, at: usize| -> Vec<Placed> {

@@ -73,7 +73,7 @@ pub(super) fn line(record: Record) -> String {
 fn harmless(json: &str) -> String {
     let mut text = String::with_capacity(json.len());
     for letter in json.chars() {
-        match letter != '\n' && words::is_unseen(letter) {
+        match letter != '\n' && words::is_invisible(letter) {
             true => {
                 let codes = letter
                     .encode_utf16(&mut [0; 2])
@@ -98,7 +98,7 @@ mod tests {
     fn json_has_no_character_that_a_terminal_obeys() {
         let text = json!({ "name": "a\u{9b}31m\u{202e}b\u{e0001}c\x1b\nd" }).to_string();
         let harmless = harmless(&text);
-        assert!(!harmless.contains(words::is_unseen), "{harmless}");
+        assert!(!harmless.contains(words::is_invisible), "{harmless}");
         let read = |text: &str| serde_json::from_str::<Value>(text).expect("JSON");
         assert_eq!(read(&harmless), read(&text));
     }

@@ -57,7 +57,7 @@ impl Lines {
             Format::Csv => {
                 let cells: Vec<(String, Value)> = self.columns.clone().into_pairs().collect();
                 let keys: Vec<&str> = cells.iter().map(|(key, _)| key.as_str()).collect();
-                format!("{}{}", sheet::MARK, sheet::header(&keys)?)
+                format!("{}{}", sheet::BYTE_ORDER_MARK, sheet::header(&keys)?)
             }
         })
     }

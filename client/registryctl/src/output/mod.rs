@@ -32,7 +32,7 @@ pub(crate) use shape::check;
 pub(crate) use sheet::under_titles;
 pub(crate) use shell::word;
 #[cfg(test)]
-pub(crate) use words::{HELD_FOR, is_told_in_words};
+pub(crate) use words::{HELD_FOR, is_time_or_period};
 pub(crate) use words::{grouped, line, lines, moment, plain, title, visible_lines};
 
 /// The output format.

@@ -10,11 +10,11 @@ use super::row;
 use crate::exit::Usage;
 
 /// The byte order mark, by which Excel and WPS recognise UTF-8.
-pub(super) const MARK: char = '\u{feff}';
+pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// Secondary lists that accompany the main list only when something is wrong. They are never the
 /// default list.
-const ASIDE: [&str; 2] = ["effects", "node_alarms"];
+const SECONDARY_LISTS: [&str; 2] = ["effects", "node_alarms"];
 
 impl Page {
     /// Returns the list named `chosen`, or the only list. A result without lists gives its values
@@ -32,7 +32,7 @@ impl Page {
         let names = names.join(", ");
         let is_meant = |list: &Many| match chosen {
             Some(name) => list.name == name,
-            None => !ASIDE.contains(&list.name),
+            None => !SECONDARY_LISTS.contains(&list.name),
         };
         let mut meant = lists.into_iter().filter(is_meant);
         match (meant.next(), meant.next(), chosen) {
@@ -71,7 +71,7 @@ impl Page {
         if rows.is_empty() {
             keys.extend(columns.iter().map(|(key, _)| key.as_str()));
         }
-        let mut sheet = String::from(MARK);
+        let mut sheet = String::from(BYTE_ORDER_MARK);
         if !keys.is_empty() {
             sheet.push_str(&header(&keys)?);
         }
@@ -93,7 +93,7 @@ pub(super) fn header(keys: &[&str]) -> io::Result<String> {
 
 /// Formats a CSV file for people to read, with translated titles instead of keys in its header.
 pub(crate) fn under_titles(titles: &[&str], rows: &[Vec<(&str, Value)>]) -> io::Result<String> {
-    let mut sheet = format!("{MARK}{}", header(titles)?);
+    let mut sheet = format!("{BYTE_ORDER_MARK}{}", header(titles)?);
     for cells in rows {
         sheet.push_str(&row::of(cells.iter().map(|(key, value)| (*key, value)))?);
     }

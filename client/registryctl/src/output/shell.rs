@@ -6,7 +6,7 @@ use super::words;
 /// because a shell would receive something other than the displayed text.
 pub(super) fn command<'a>(words: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let words: Vec<&str> = words.into_iter().collect();
-    match words.iter().any(|word| word.contains(words::is_unseen)) {
+    match words.iter().any(|word| word.contains(words::is_invisible)) {
         true => None,
         false => shlex::try_join(words).ok(),
     }

@@ -24,7 +24,7 @@ pub(super) fn text(page: &Page, look: Look) -> String {
     if let Some(text) = &page.verbatim {
         return text.clone();
     }
-    let mut told = Told { text: String::new(), last: None, has_moments: false };
+    let mut told = TextBuilder { text: String::new(), last: None, has_moments: false };
     if let Some(headline) = &page.headline {
         let headline = paragraph(headline, 0, look);
         let headline = match page.alarms.is_empty() {
@@ -76,13 +76,13 @@ pub(super) fn text(page: &Page, look: Look) -> String {
     told.text
 }
 
-struct Told {
+struct TextBuilder {
     text: String,
     last: Option<Kind>,
     has_moments: bool,
 }
 
-impl Told {
+impl TextBuilder {
     fn add(&mut self, kind: Kind, lines: &str) {
         let goes_on = self.last == Some(kind) && matches!(kind, Kind::Nothing | Kind::Stamp);
         if self.last.is_some() && !goes_on && !lines.is_empty() {

@@ -139,7 +139,7 @@ fn names_cannot_forge_a_line_or_a_column() {
 }
 
 fn sheet(page: Page, list: Option<&str>) -> String {
-    page.into_sheet(list).expect("a list").trim_start_matches(sheet::MARK).to_owned()
+    page.into_sheet(list).expect("a list").trim_start_matches(sheet::BYTE_ORDER_MARK).to_owned()
 }
 
 #[test]

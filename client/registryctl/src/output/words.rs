@@ -37,7 +37,7 @@ const NAMES: [&str; 7] =
     ["_id", "_account", "_bank", "_number", "sequence", "province", "activated_log_index"];
 
 /// The keys whose values are sentences from this program or a node, and never user input.
-const SAID: [&str; 9] =
+const SENTENCE_KEYS: [&str; 9] =
     ["alarm", "alarms", "check", "cities", "effect", "found", "node_alarms", "one_city", "risk"];
 
 /// The keys whose values are state words.
@@ -67,7 +67,7 @@ fn is_period(key: &str) -> bool {
 }
 
 /// Returns whether tables show a time or a duration where JSON has milliseconds.
-pub(crate) fn is_told_in_words(key: &str) -> bool {
+pub(crate) fn is_time_or_period(key: &str) -> bool {
     is_moment(key) || is_period(key)
 }
 
@@ -76,7 +76,7 @@ pub(crate) fn title(key: &str) -> String {
     if let Some(title) = language::chosen().field(key) {
         return title.to_owned();
     }
-    let key = match is_told_in_words(key) {
+    let key = match is_time_or_period(key) {
         true => key.trim_end_matches("_ms"),
         false => key,
     };
@@ -108,7 +108,7 @@ pub(super) fn seen(key: &str, value: &Value) -> String {
             let code = text(value);
             language::chosen().field(&code).map_or(code.clone(), |why| format!("{why} {code}"))
         }
-        _ if SAID.contains(&key) => said(value),
+        _ if SENTENCE_KEYS.contains(&key) => said(value),
         _ if STATES.contains(&key) => {
             let state = text(value);
             language::chosen().field(&state).map_or(state.clone(), str::to_owned)
@@ -201,7 +201,7 @@ pub(crate) fn plain(text: &str) -> String {
 fn visible(text: &str) -> String {
     let mut told = String::with_capacity(text.len());
     for letter in text.chars() {
-        match is_unseen(letter) {
+        match is_invisible(letter) {
             true => told.extend(letter.escape_default()),
             false => told.push(letter),
         }
@@ -221,7 +221,7 @@ pub(crate) fn visible_lines(text: &str) -> String {
 }
 
 /// Returns whether a terminal interprets the character as a control code or does not display it.
-pub(super) fn is_unseen(letter: char) -> bool {
+pub(super) fn is_invisible(letter: char) -> bool {
     letter.is_control()
         || matches!(letter,
             '\u{ad}'

@@ -7,20 +7,20 @@ use super::message::columns;
 use crate::output::Record;
 
 pub(crate) fn topology(topology: &Topology) -> Record {
-    topology_beside(topology, &[])
+    topology_with_unreachable(topology, &[])
 }
 
 /// Returns the topology, naming the voters in `silent` that do not respond. An occupied voter slot
 /// does not imply that its node is up.
-pub(crate) fn topology_beside(topology: &Topology, silent: &[&NodeRecord]) -> Record {
+pub(crate) fn topology_with_unreachable(topology: &Topology, silent: &[&NodeRecord]) -> Record {
     let city = |of: &CityRecord| {
         let witness = if of.is_witness { ", third place" } else { "" };
         let is_out = topology.one_city.as_ref().is_some_and(|one| one.city_out == of.city);
         let out = match part(topology) {
             _ if !is_out => "",
-            Part::Leaving => ", on its way out",
-            Part::Out => ", out",
-            Part::Returning => ", out, on its way back",
+            CityPhase::Leaving => ", on its way out",
+            CityPhase::Out => ", out",
+            CityPhase::Returning => ", out, on its way back",
         };
         let (taken, seats) = (of.voters, of.seats);
         let names = silent.iter().filter(|node| node.city == of.city);
@@ -65,14 +65,14 @@ pub(crate) fn one_city(topology: &Topology) -> String {
         return String::new();
     };
     match part(topology) {
-        Part::Leaving => format!(
+        CityPhase::Leaving => format!(
             "{city_out} is on its way out ({document}): commits need not be durable there any \
              more, but its nodes are needed until the voters in force are those commanded"
         ),
-        Part::Out => {
+        CityPhase::Out => {
             format!("commits are durable in {durable_city} only: {city_out} is out ({document})")
         }
-        Part::Returning => format!(
+        CityPhase::Returning => format!(
             "commits are durable in {durable_city} only: {city_out} is out, on its way back \
              ({document})"
         ),
@@ -84,17 +84,17 @@ pub(crate) fn one_city(topology: &Topology) -> String {
 pub(crate) fn next_step(topology: &Topology) -> String {
     let Some(OneCity { city_out, .. }) = &topology.one_city else { return String::new() };
     match part(topology) {
-        Part::Leaving => format!(
+        CityPhase::Leaving => format!(
             "decided, not done yet: stop no node of {city_out} until `cluster record` shows \
              `voters in force` equal to `voters commanded`"
         ),
-        Part::Out => format!("{city_out} is out; its nodes may be stopped"),
-        Part::Returning if topology.preferred_city.is_empty() => format!(
+        CityPhase::Out => format!("{city_out} is out; its nodes may be stopped"),
+        CityPhase::Returning if topology.preferred_city.is_empty() => format!(
             "{city_out} is rejoining the quorum; it has rejoined when `cluster record` shows an \
              empty `one city`. No city is preferred since it left: choose the leader's city \
              with `failover prefer --city`"
         ),
-        Part::Returning => format!(
+        CityPhase::Returning => format!(
             "{city_out} is rejoining the quorum; it has rejoined when `cluster record` shows an \
              empty `one city`"
         ),
@@ -115,19 +115,19 @@ pub(crate) fn changing(topology: &Topology) -> String {
 
 /// The phase of a city that is leaving the quorum, is out of it, or is rejoining it.
 #[derive(Clone, Copy)]
-enum Part {
+enum CityPhase {
     /// The city is leaving, and its nodes may still be needed.
     Leaving,
     Out,
     Returning,
 }
 
-fn part(topology: &Topology) -> Part {
+fn part(topology: &Topology) -> CityPhase {
     let returning = topology.one_city.as_ref().is_some_and(|one| one.returning);
     match topology.in_force == topology.commanded {
-        _ if returning => Part::Returning,
-        true => Part::Out,
-        false => Part::Leaving,
+        _ if returning => CityPhase::Returning,
+        true => CityPhase::Out,
+        false => CityPhase::Leaving,
     }
 }
 
@@ -142,9 +142,9 @@ fn node(node: &NodeRecord, topology: &Topology) -> Record {
     // A city that is out of the quorum keeps its voter slots.
     let shown = match part(topology) {
         _ if !of_city || node.standing != "voter" => node.standing.as_str(),
-        Part::Leaving => "voter, leaving",
-        Part::Out => "out",
-        Part::Returning => "out, rejoining",
+        CityPhase::Leaving => "voter, leaving",
+        CityPhase::Out => "out",
+        CityPhase::Returning => "out, rejoining",
     };
     columns(node, &["node_id", "node_name", "city"])
         .with_words("standing", node.standing.as_str(), shown.to_owned())
@@ -237,7 +237,7 @@ mod tests {
         // An occupied voter slot does not imply that the voter responds.
         let mut dead = taken_back.nodes[0].clone();
         dead.node_name = "sh-1".to_owned();
-        let beside = topology_beside(&taken_back, &[&dead]);
+        let beside = topology_with_unreachable(&taken_back, &[&dead]);
         let cities = beside.words("cities");
         assert_eq!(cities, "shanghai (1 of 1 seats taken, no answer from sh-1, on its way out)");
         let for_programs = "shanghai (1 of 1 voters, on its way out)";

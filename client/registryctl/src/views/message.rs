@@ -16,7 +16,7 @@ use crate::language;
 use crate::output::Record;
 
 /// The message types whose fields are flattened into the enclosing message.
-const AMONG_OTHERS: [&str; 8] = [
+const FLATTENED_TYPES: [&str; 8] = [
     "PledgeParties",
     "RepoTerms",
     "DailyLimits",
@@ -42,7 +42,7 @@ pub(crate) fn columns(message: &impl Name, columns: &[&'static str]) -> Record {
     let column = |record: Record, name: &&'static str| {
         let field = message.descriptor().get_field_by_name(name);
         let value = field.as_ref().map_or(Value::Null, |field| shown(&message, field));
-        let word = field.as_ref().and_then(|field| word_told(&message, field));
+        let word = field.as_ref().and_then(|field| translated_enum_value(&message, field));
         match (is_absent, word) {
             (true, _) if value == 0 || value == "0" => record.with(*name, Value::Null),
             (true, _) => record.with_nothing(*name, value),
@@ -95,7 +95,7 @@ fn fields(message: &DynamicMessage) -> Vec<(String, Value)> {
     for field in message.descriptor().fields() {
         let value = message.get_field(&field);
         match (field.kind(), value.as_message()) {
-            (Kind::Message(kind), Some(inside)) if AMONG_OTHERS.contains(&kind.name()) => {
+            (Kind::Message(kind), Some(inside)) if FLATTENED_TYPES.contains(&kind.name()) => {
                 if message.has_field(&field) || kind.name() == "RepoTerms" {
                     all.extend(fields(inside));
                 } else if kind.name() == "DailyLimits" {
@@ -137,7 +137,10 @@ fn value(field: &FieldDescriptor, of: &Field) -> Value {
 }
 
 /// Returns the translated name of an enum field's value, if there is one.
-fn word_told(message: &DynamicMessage, field: &FieldDescriptor) -> Option<&'static str> {
+fn translated_enum_value(
+    message: &DynamicMessage,
+    field: &FieldDescriptor,
+) -> Option<&'static str> {
     let Kind::Enum(kind) = field.kind() else { return None };
     let value = kind.get_value(message.get_field(field).as_enum_number()?)?;
     language::chosen().field(value.name())

@@ -23,7 +23,7 @@ pub(crate) const OTHER_TONNES_OFFERED: &str = "offered: the substitute collatera
      accept-substitution`";
 
 /// Returns whether a proposed command concerns a pledge, and so needs the legal notice.
-pub(crate) fn is_about_one(command: &Command) -> bool {
+pub(crate) fn concerns_pledge(command: &Command) -> bool {
     match command {
         Command::PledgeActivation(_) | Command::PledgeEnforcement(_) | Command::CourtRelease(_) => {
             true

@@ -69,7 +69,7 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&s
     let record = line(proposal)
         .with_detail("does", does)
         .with_detail("next_command", next.clone())
-        .with_detail("about_pledge", command.as_ref().is_some_and(pledge::is_about_one))
+        .with_detail("about_pledge", command.as_ref().is_some_and(pledge::concerns_pledge))
         .with_text(sentence);
     match next {
         Some(next) => record.with_text(next),
@@ -105,7 +105,7 @@ fn approver(command: &Command, maker: &str) -> Option<&'static str> {
 const SHOWN_DIGITS: usize = 16;
 
 /// The commands whose display name differs from their proto name.
-const CALLED: [(&str, &str); 12] = [
+const DISPLAY_NAMES: [(&str, &str); 12] = [
     ("carry_over", "carry-over"),
     ("carry_over_limits", "limits of carry-over"),
     ("carry_over_processing", "processing of carry-over"),
@@ -121,7 +121,7 @@ const CALLED: [(&str, &str); 12] = [
 ];
 
 fn called(command: &str) -> String {
-    let known = CALLED.iter().find(|(name, _)| *name == command);
+    let known = DISPLAY_NAMES.iter().find(|(name, _)| *name == command);
     match (known, command) {
         (Some((_, called)), _) => (*called).to_owned(),
         (None, "rules_activation") => "activation of rules".to_owned(),

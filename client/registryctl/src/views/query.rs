@@ -25,7 +25,7 @@ const NARROW_HOLDING: [&str; 7] = [
     "value_yuan",
 ];
 
-pub(crate) fn overview(reply: &GetOverviewReply, sees: Sees) -> Page {
+pub(crate) fn overview(reply: &GetOverviewReply, sees: Visibility) -> Page {
     let found = reply.account.clone().unwrap_or_default();
     let holdings = found.holdings.iter().map(|holding| {
         let value = reply.values.iter().find(|value| value.instrument == holding.instrument);
@@ -98,14 +98,14 @@ pub(crate) fn overview(reply: &GetOverviewReply, sees: Sees) -> Page {
 /// The parts of an account that the caller may see. Other parts are omitted, because an empty list
 /// would wrongly suggest that nothing exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Sees {
+pub(crate) struct Visibility {
     /// Whether the caller sees the whole account, and not only one bank's part.
     account: bool,
     /// Whether the caller sees the proposals that await a checker.
     proposals: bool,
 }
 
-impl Sees {
+impl Visibility {
     /// Returns the parts that a node shows to this role. A non-zero `bank` restricts the view to
     /// that bank's part.
     pub(crate) fn of(role: &str, bank: u32) -> Self {
@@ -150,7 +150,7 @@ fn trade_record(record: &TradeRecord) -> Record {
         .with("reason", record.reason.as_str())
 }
 
-pub(crate) fn statement(found: &PeriodStatement, sees: Sees) -> Page {
+pub(crate) fn statement(found: &PeriodStatement, sees: Visibility) -> Page {
     let page = Page::default().one(
         Record::default()
             .with("account_id", found.account_id)
@@ -163,7 +163,12 @@ pub(crate) fn statement(found: &PeriodStatement, sees: Sees) -> Page {
         .stamp(stamp(Some(found.stamp)))
 }
 
-fn balances(page: Page, found: &Balances, sees: Sees, [goods, money]: [&'static str; 2]) -> Page {
+fn balances(
+    page: Page,
+    found: &Balances,
+    sees: Visibility,
+    [goods, money]: [&'static str; 2],
+) -> Page {
     let page = match sees.account {
         true => page.list(goods, &found.holdings, account::holding),
         false => page,
@@ -208,7 +213,7 @@ fn entry(entry: &StatementEntry) -> Record {
         .narrowed_to(&["ledger_time_ms", "kind", "trade_number", "moved"])
 }
 
-pub(crate) fn balances_at(reply: &GetBalancesAtReply, sees: Sees) -> Page {
+pub(crate) fn balances_at(reply: &GetBalancesAtReply, sees: Visibility) -> Page {
     let found = reply.balances.clone().unwrap_or_default();
     let page = Page::default()
         .one(columns(reply, &["account_id", "event", "log_index", "ledger_time_ms"]));
@@ -274,7 +279,7 @@ mod tests {
     #[test]
     fn what_is_not_shown_to_the_caller_is_left_out() {
         let shown =
-            |role, bank| overview(&GetOverviewReply::default(), Sees::of(role, bank)).json();
+            |role, bank| overview(&GetOverviewReply::default(), Visibility::of(role, bank)).json();
         let (all, firm, bank) = (shown("registry", 0), shown("firm", 0), shown("bank", 102));
         for section in ["holdings", "held_trades", "objections", "freezes", "total_value_yuan"] {
             assert!(all.get(section).is_some() && firm.get(section).is_some(), "{section}");

@@ -3,7 +3,7 @@
 //!
 //! Allowances that an account buys are pending until the next settlement day opens. To avoid
 //! changing millions of records at that point, each entry stores the day on which it last changed.
-//! A read on a later day sees the pending allowances in the trading position ([`Held`]). Before
+//! A read on a later day sees the pending allowances in the trading position ([`BalancesView`]). Before
 //! version 10 of the rules no day is stored, and opening a day changes every entry with pending
 //! allowances.
 
@@ -18,7 +18,7 @@ use crate::account::place;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
 use crate::records::record;
-use crate::rules::FEWER_RECORDS_CHANGE;
+use crate::rules::COMPACT_RECORD_UPDATES;
 use crate::types::{AccountId, BankId, InstrumentCode, Quantity};
 
 /// The stored form of an account's holdings and cash. Most accounts hold one instrument and use one
@@ -42,7 +42,7 @@ const _: () = assert!(size_of::<Balances>() == 128);
 
 /// A view of an account's balances as of the current settlement day.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Held<'a> {
+pub(crate) struct BalancesView<'a> {
     stored: &'a Balances,
     /// Whether the allowances stored as pending were bought on an earlier day, and so count as
     /// tradable.
@@ -51,14 +51,14 @@ pub(crate) struct Held<'a> {
 
 impl Balances {
     /// Returns a view of the balances after `days` settlement days have been opened.
-    pub(crate) fn on(&self, days: u32) -> Held<'_> {
-        Held { stored: self, is_released: (1..days).contains(&self.changed_on) }
+    pub(crate) fn on(&self, days: u32) -> BalancesView<'_> {
+        BalancesView { stored: self, is_released: (1..days).contains(&self.changed_on) }
     }
 
     /// Returns a view of the balances exactly as stored. Use it only for a new account, or for
     /// balances that `balances_mut` has just returned.
-    pub(crate) fn current(&self) -> Held<'_> {
-        Held { stored: self, is_released: false }
+    pub(crate) fn current(&self) -> BalancesView<'_> {
+        BalancesView { stored: self, is_released: false }
     }
 
     pub(crate) fn set_holding(&mut self, instrument: InstrumentCode, holding: Holding) {
@@ -76,7 +76,7 @@ impl Balances {
     }
 
     /// Returns whether opening the next settlement day must rewrite these balances.
-    pub(crate) fn wait_for_opening(&self) -> bool {
+    pub(crate) fn needs_release_on_opening(&self) -> bool {
         self.changed_on == 0 && self.has_pending_in()
     }
 
@@ -98,7 +98,7 @@ impl Holding {
     }
 }
 
-impl<'a> Held<'a> {
+impl<'a> BalancesView<'a> {
     pub(crate) fn holding(self, instrument: InstrumentCode) -> Holding {
         let found = self.stored.holdings.iter().find(|(code, _)| *code == instrument);
         found.map(|(_, holding)| self.today(*holding)).unwrap_or_default()
@@ -128,12 +128,12 @@ impl Ledger {
         u32::try_from(self.days.len()).unwrap_or(u32::MAX)
     }
 
-    pub(crate) fn balances_at(&self, id: AccountId) -> Option<Held<'_>> {
+    pub(crate) fn balances_at(&self, id: AccountId) -> Option<BalancesView<'_>> {
         Some(self.balances.get(place(id)?)?.on(self.days_opened()))
     }
 
     /// Iterates over the number and balances of every account.
-    pub(crate) fn all_balances(&self) -> impl Iterator<Item = (u32, Held<'_>)> {
+    pub(crate) fn all_balances(&self) -> impl Iterator<Item = (u32, BalancesView<'_>)> {
         let days = self.days_opened();
         (1_u32..).zip(self.balances.iter().map(move |balances| balances.on(days)))
     }
@@ -150,7 +150,7 @@ impl Ledger {
     /// Returns an account's balances for modification, and marks their record as changed. It
     /// bypasses `Table`, which may copy the value, because every trade calls it twice.
     pub(crate) fn balances_mut(&mut self, id: AccountId) -> Option<&mut Balances> {
-        let (days, says_day) = (self.days_opened(), self.rules_version() >= FEWER_RECORDS_CHANGE);
+        let (days, says_day) = (self.days_opened(), self.rules_version() >= COMPACT_RECORD_UPDATES);
         if place(id).is_none_or(|at| at >= self.balances.len()) {
             self.report_missing(id);
         }
@@ -165,7 +165,7 @@ impl Ledger {
 
     /// Records that `buyer` has bought an instrument of which it had no pending allowances.
     pub(crate) fn note_pending_in(&mut self, buyer: AccountId) {
-        if self.rules_version() < FEWER_RECORDS_CHANGE {
+        if self.rules_version() < COMPACT_RECORD_UPDATES {
             self.pending_in.push(buyer);
         }
     }
@@ -175,7 +175,7 @@ impl Ledger {
     pub(crate) fn release_pending_in(&mut self) {
         for id in std::mem::take(&mut self.pending_in) {
             let stored = place(id).and_then(|at| self.balances.get(at));
-            if stored.is_some_and(Balances::wait_for_opening)
+            if stored.is_some_and(Balances::needs_release_on_opening)
                 && let Some(balances) = self.balances_mut(id)
             {
                 balances.release();

@@ -6,7 +6,7 @@ use crate::account::place;
 use crate::codec::{Problem, Reader, Writer};
 use crate::ledger::Ledger;
 use crate::receipt::CashBalance;
-use crate::records::{Marked, Record, USUAL_BYTES, holding_of, positions, record};
+use crate::records::{Marked, Record, TYPICAL_RECORD_BYTES, holding_of, positions, record};
 use crate::types::{AccountId, BankId, Fen};
 
 const FORMAT: u8 = 2;
@@ -49,7 +49,7 @@ impl Record for record::Balances {
     }
 
     fn expected_bytes(self, _: &Ledger) -> usize {
-        USUAL_BYTES / 2
+        TYPICAL_RECORD_BYTES / 2
     }
 }
 

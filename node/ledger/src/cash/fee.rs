@@ -3,8 +3,8 @@
 use std::ops::Bound;
 
 use super::{
-    AMOUNT, ControlAccounts, into_control_account, less_in, minus, out_of_control_account, plus,
-    positive_amount,
+    AMOUNT, ControlAccounts, cash_debit_posting, into_control_account, minus,
+    out_of_control_account, plus, positive_amount,
 };
 use crate::account::overflow;
 use crate::amount::format_yuan;
@@ -16,7 +16,7 @@ use crate::parameters::Percent;
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::settlement::price::divide_half_up;
 use crate::text;
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
@@ -46,7 +46,7 @@ impl Ledger {
         through: Date,
     ) -> Result<Receipt, Rejection> {
         const THROUGH: &str = "through_date";
-        self.require_rules(REAL_MARKET)?;
+        self.require_rules(RULES_V9)?;
         let before = self.known_balances(account, "account_id")?.cash(bank);
         self.known_bank(bank, "bank_id")?;
         self.known_day(through)
@@ -108,7 +108,7 @@ impl Ledger {
         self.set_cash(account, bank, after);
         self.set_control_accounts(bank, control_accounts);
         let postings = vec![
-            less_in(account, bank, CashPosition::Available, amount),
+            cash_debit_posting(account, bank, CashPosition::Available, amount),
             into_control_account(bank, CashControl::Fees, amount),
         ];
         Ok((after, postings))
@@ -123,7 +123,7 @@ impl Ledger {
         amount: Fen,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(REAL_MARKET)?;
+        self.require_rules(RULES_V9)?;
         let mut controls = self.known_bank(bank, "bank_id")?.own.control_accounts;
         positive_amount(amount)?;
         text::check_line(document, "document")?;

@@ -2,7 +2,8 @@
 //! security. The money stays in the seller's `pending_out` until the allowances are returned.
 
 use super::{
-    ControlAccounts, into_control_account, less_in, minus, plus, release_money, reserve_money,
+    ControlAccounts, cash_debit_posting, into_control_account, minus, plus, release_money,
+    reserve_money,
 };
 use crate::calendar::days_after;
 use crate::journal::{CashControl, CashPosition, EventKind};
@@ -112,7 +113,7 @@ impl Ledger {
         let controls = ControlAccounts { reserve: plus(controls.reserve, taken)?, ..controls };
         let mut postings = Vec::new();
         if taken.0 > 0 {
-            postings.push(less_in(account, bank, CashPosition::PendingOut, taken));
+            postings.push(cash_debit_posting(account, bank, CashPosition::PendingOut, taken));
             postings.push(into_control_account(bank, CashControl::Reserve, taken));
         }
         postings.extend(release_money(account, bank, minus(locked.amount, taken)?));

@@ -173,7 +173,7 @@ impl Ledger {
     fn deposited_with(&self, bank: BankId, amount: Fen) -> Result<Fen, Rejection> {
         let deposited = self.known_bank(bank, "bank_id")?.books.deposited;
         positive_amount(amount)?;
-        self.room_for_deposit(amount)?;
+        self.check_deposit_fits(amount)?;
         plus(deposited, amount)
     }
 
@@ -206,7 +206,7 @@ pub(crate) fn minus(amount: Fen, less: Fen) -> Result<Fen, Rejection> {
 }
 
 /// Returns a posting that adds `amount` to one position of an account's cash balance.
-pub(crate) fn more_in(
+pub(crate) fn cash_credit_posting(
     account: AccountId,
     bank: BankId,
     position: CashPosition,
@@ -216,13 +216,13 @@ pub(crate) fn more_in(
 }
 
 /// Returns a posting that subtracts `amount` from one position of an account's cash balance.
-pub(crate) fn less_in(
+pub(crate) fn cash_debit_posting(
     account: AccountId,
     bank: BankId,
     position: CashPosition,
     amount: Fen,
 ) -> Posting {
-    more_in(account, bank, position, negative(amount))
+    cash_credit_posting(account, bank, position, negative(amount))
 }
 
 /// Returns the postings that move money from `available` to `pending_out`. A zero amount needs no
@@ -245,7 +245,10 @@ fn moved(
 ) -> Vec<Posting> {
     match amount {
         Fen(0) => Vec::new(),
-        _ => vec![less_in(account, bank, from, amount), more_in(account, bank, to, amount)],
+        _ => vec![
+            cash_debit_posting(account, bank, from, amount),
+            cash_credit_posting(account, bank, to, amount),
+        ],
     }
 }
 

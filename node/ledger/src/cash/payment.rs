@@ -14,7 +14,7 @@ use crate::entry::Entry;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::{Part, record};
+use crate::records::{KeyPart, record};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::PAYMENTS_HAVE_REFERENCES;
 use crate::stored::{stored_enum, stored_struct};
@@ -105,7 +105,7 @@ impl PaymentKey {
     }
 }
 
-impl Part for PaymentKey {
+impl KeyPart for PaymentKey {
     const BYTES: u32 = 18;
 
     fn write(self, writer: &mut Writer) {
@@ -145,7 +145,7 @@ impl Ledger {
         booking: &Command,
     ) -> Result<Receipt, Rejection> {
         if self.rules_version() < PAYMENTS_HAVE_REFERENCES {
-            return self.carry_out(entry, booking);
+            return self.execute_command(entry, booking);
         }
         #[expect(
             clippy::wildcard_enum_match_arm,
@@ -172,7 +172,7 @@ impl Ledger {
                 return Err(Rejection::new(Reason::Malformed, FIELD, message));
             }
         };
-        let receipt = self.carry_out(entry, booking)?;
+        let receipt = self.execute_command(entry, booking)?;
 
         self.put(record::Payment(PaymentKey::of(bank, reference)), payment);
         let reference = reference.as_str().to_owned();

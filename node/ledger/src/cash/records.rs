@@ -3,7 +3,7 @@
 use super::{ControlAccounts, OpenWithdrawal, OwnMoney, ReportedBalance};
 use crate::codec::{Problem, Reader, Writer};
 use crate::ledger::Ledger;
-use crate::records::{FORMAT, Kept as _, Marked, Record, Table as _, record};
+use crate::records::{FORMAT, Marked, Record, Table as _, TableRecord as _, record};
 use crate::stored::{Stored, stored_struct};
 
 stored_struct!(ControlAccounts: fees, reserve, suspense, withdrawn);

@@ -4,8 +4,8 @@
 use std::ops::Bound;
 
 use super::{
-    AMOUNT, ControlAccounts, Credit, into_control_account, less_in, minus, more_in,
-    out_of_control_account, plus,
+    AMOUNT, ControlAccounts, Credit, cash_credit_posting, cash_debit_posting, into_control_account,
+    minus, out_of_control_account, plus,
 };
 use crate::amount::format_yuan;
 use crate::bank::from_outside;
@@ -15,7 +15,7 @@ use crate::outflow::Purpose;
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::settlement::delivery::Help;
+use crate::settlement::delivery::SettlementSupport;
 use crate::text;
 use crate::types::{
     AccountId, BankId, Date, DayState, Fen, HeldReason, Trade, TradeNumber, TradeStatus,
@@ -78,7 +78,7 @@ impl Ledger {
         let (account, bank) = (trade.buyer, trade.buyer_bank);
         let (control_accounts, shortfall) = self.reserve_for(&trade)?;
         self.check_credit(date, &trade, Credit::ToBuyer(shortfall))?;
-        let help = Help { credit: shortfall, ..Help::default() };
+        let help = SettlementSupport { credit: shortfall, ..SettlementSupport::default() };
         let legs = self.legs_with(&trade, help).map_err(|short| cannot(&trade, short))?;
         let claim = plus(self.claim(account, bank), shortfall)?;
 
@@ -88,7 +88,7 @@ impl Ledger {
         self.set_status(date, place, TradeStatus::Covered);
         let postings = vec![
             out_of_control_account(bank, CashControl::Reserve, shortfall),
-            more_in(account, bank, CashPosition::Available, shortfall),
+            cash_credit_posting(account, bank, CashPosition::Available, shortfall),
         ];
         let document = document.to_owned();
         self.record(EventKind::ReserveUsed { date, trade: number, claim, document }, postings);
@@ -134,7 +134,7 @@ impl Ledger {
         self.set_control_accounts(bank, control_accounts);
         self.set_claim(account, bank, claim);
         let postings = vec![
-            less_in(account, bank, CashPosition::Available, amount),
+            cash_debit_posting(account, bank, CashPosition::Available, amount),
             into_control_account(bank, CashControl::Reserve, amount),
         ];
         self.record(EventKind::ReserveRepaid { claim }, postings);

@@ -2,8 +2,8 @@
 //! owner or returned.
 
 use super::{
-    AMOUNT, ControlAccounts, into_control_account, minus, more_in, out_of_control_account, plus,
-    positive_amount,
+    AMOUNT, ControlAccounts, cash_credit_posting, into_control_account, minus,
+    out_of_control_account, plus, positive_amount,
 };
 use crate::amount::format_yuan;
 use crate::bank::from_outside;
@@ -55,7 +55,7 @@ impl Ledger {
         self.set_cash(account, bank, after);
         let postings = vec![
             out_of_control_account(bank, CashControl::Suspense, amount),
-            more_in(account, bank, CashPosition::Available, amount),
+            cash_credit_posting(account, bank, CashPosition::Available, amount),
         ];
         self.record(EventKind::SuspenseAllocated { document: document.to_owned() }, postings);
         Ok(Receipt::Cash(bank, after))

@@ -3,7 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{ControlAccounts, OpenWithdrawal, into_control_account, less_in, minus, more_in, plus};
+use super::{
+    ControlAccounts, OpenWithdrawal, cash_credit_posting, cash_debit_posting, into_control_account,
+    minus, plus,
+};
 use crate::account::overflow;
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
@@ -106,7 +109,7 @@ impl Ledger {
     }
 
     /// Returns the number of withdrawals ever requested, which is also the last number assigned.
-    pub(crate) fn withdrawals_asked(&self) -> u64 {
+    pub(crate) fn withdrawals_requested(&self) -> u64 {
         // Cannot overflow: each withdrawal needed a command in the log.
         self.banks.iter().fold(0, |sum, (_, bank)| sum.saturating_add(bank.own.withdrawals))
     }
@@ -132,7 +135,8 @@ impl Ledger {
         }
         let asked = self.known_bank(bank, "bank_id")?.own.withdrawals.checked_add(1);
         let asked = asked.ok_or_else(|| overflow("bank_id"))?;
-        let number = self.withdrawals_asked().checked_add(1).ok_or_else(|| overflow("bank_id"))?;
+        let number =
+            self.withdrawals_requested().checked_add(1).ok_or_else(|| overflow("bank_id"))?;
         let after = CashBalance {
             available: minus(before.available, amount)?,
             pending_out: plus(before.pending_out, amount)?,
@@ -144,8 +148,8 @@ impl Ledger {
         self.change(record::ControlAccounts(bank), |own| own.withdrawals = asked);
         self.put(record::Withdrawal(number), withdrawal);
         let postings = vec![
-            less_in(account, bank, CashPosition::Available, amount),
-            more_in(account, bank, CashPosition::PendingOut, amount),
+            cash_debit_posting(account, bank, CashPosition::Available, amount),
+            cash_credit_posting(account, bank, CashPosition::PendingOut, amount),
         ];
         self.record(EventKind::WithdrawalRequested { withdrawal: number }, postings);
         Ok(Receipt::Withdrawal(withdrawal, after))
@@ -172,7 +176,7 @@ impl Ledger {
         self.close_withdrawal(&withdrawal, after);
         self.set_control_accounts(bank, control_accounts);
         let postings = vec![
-            less_in(account, bank, CashPosition::PendingOut, amount),
+            cash_debit_posting(account, bank, CashPosition::PendingOut, amount),
             into_control_account(bank, CashControl::Withdrawn, amount),
         ];
         self.record(EventKind::WithdrawalConfirmed { withdrawal: number }, postings);
@@ -195,8 +199,8 @@ impl Ledger {
 
         self.close_withdrawal(&withdrawal, after);
         let postings = vec![
-            less_in(account, bank, CashPosition::PendingOut, amount),
-            more_in(account, bank, CashPosition::Available, amount),
+            cash_debit_posting(account, bank, CashPosition::PendingOut, amount),
+            cash_credit_posting(account, bank, CashPosition::Available, amount),
         ];
         let reason = reason.to_owned();
         self.record(EventKind::WithdrawalRejected { withdrawal: number, reason }, postings);
@@ -230,7 +234,7 @@ impl Ledger {
                 Ok((*withdrawal, balance))
             }
             None if self.withdrawals.get(record::Withdrawal(number)).is_none()
-                && (1..=self.withdrawals_asked()).contains(&number) =>
+                && (1..=self.withdrawals_requested()).contains(&number) =>
             {
                 let message = format!("withdrawal {number} was paid out or refused already");
                 Err(Rejection::new(Reason::WithdrawalClosed, FIELD, message))

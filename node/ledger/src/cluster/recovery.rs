@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::cluster::command::Recovery;
-use crate::cluster::rules::{Changed, Told, leading_city};
+use crate::cluster::rules::{ChangeDescription, TopologyUpdate, require_main_city};
 use crate::cluster::topology::{ClusterChange, OneCity, Standing, Topology};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
@@ -11,11 +11,11 @@ use crate::rejection::{Reason, Rejection};
 impl Ledger {
     /// Returns the topology after a failover, in which every node that is not a survivor is
     /// retired. Repeating it for the current recovery epoch changes nothing.
-    pub(super) fn recovered(&self, now: &Topology, recovery: &Recovery) -> Changed {
+    pub(super) fn recovered(&self, now: &Topology, recovery: &Recovery) -> TopologyUpdate {
         let lost = &recovery.lost_city;
-        leading_city(now, lost)
+        require_main_city(now, lost)
             .map_err(|refused| Rejection { field: "lost_city".to_owned(), ..refused })?;
-        let told = Told {
+        let told = ChangeDescription {
             change: ClusterChange::Recovered,
             node_id: 0,
             city: lost.clone(),

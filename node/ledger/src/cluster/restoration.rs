@@ -130,7 +130,7 @@ impl Ledger {
     ///
     /// # Errors
     /// Fails if the registry was restored for a different cluster id.
-    pub(crate) fn founded_topology(&self, genesis: &Genesis) -> Result<Topology, Rejection> {
+    pub(crate) fn initial_topology(&self, genesis: &Genesis) -> Result<Topology, Rejection> {
         let mut topology = Topology::founded(genesis);
         if let Some(restoration) = &*self.restoration {
             if restoration.cluster_id != genesis.cluster_id {

@@ -12,7 +12,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{CITY_OUT_PROMOTES_LEARNERS, RETURN_CAN_BE_TAKEN_BACK};
+use crate::rules::{CITY_OUT_PROMOTES_LEARNERS, REJOINING_CITY_CAN_LEAVE};
 use crate::text;
 
 /// Maximum length of a node's name, in bytes.
@@ -21,14 +21,14 @@ const NAME_LIMIT: usize = 64;
 const ADDRESS_LIMIT: usize = 200;
 
 /// The content of the event that reports a topology change.
-pub(super) struct Told {
+pub(super) struct ChangeDescription {
     pub(super) change: ClusterChange,
     pub(super) node_id: u64,
     pub(super) city: String,
     pub(super) note: String,
 }
 
-impl Told {
+impl ChangeDescription {
     fn of_node(change: ClusterChange, member: &ClusterMember) -> Self {
         let (node_id, city) = (member.node_id, member.city.clone());
         Self { change, node_id, city, note: String::new() }
@@ -40,7 +40,7 @@ impl Told {
 }
 
 /// The topology after a command, and the content of the event that reports the change.
-pub(super) type Changed = Result<(Topology, Told), Rejection>;
+pub(super) type TopologyUpdate = Result<(Topology, ChangeDescription), Rejection>;
 
 impl Ledger {
     /// Returns the cluster topology, or `None` before the genesis.
@@ -63,7 +63,7 @@ impl Ledger {
         now.members.get(&node_id).filter(|_| after != **now)
     }
 
-    pub(crate) fn carry_out_cluster(
+    pub(crate) fn execute_cluster_command(
         &mut self,
         command: &ClusterCommand,
     ) -> Result<Receipt, Rejection> {
@@ -104,16 +104,16 @@ impl Ledger {
         let recovery_epoch = after.recovery_epoch;
         let marked = self.mark(record::Topology());
         *self.topology.open(&marked) = Some(Arc::new(after));
-        let Told { change, node_id, city, note } = told;
+        let ChangeDescription { change, node_id, city, note } = told;
         let what = EventKind::ClusterChanged { change, node_id, city, recovery_epoch, note };
         self.record(what, Vec::new());
         Ok(Receipt::Done)
     }
 
-    fn leave(&self, now: &Topology, city: &str, document: &str) -> Changed {
-        leading_city(now, city)?;
+    fn leave(&self, now: &Topology, city: &str, document: &str) -> TopologyUpdate {
+        require_main_city(now, city)?;
         text::check_line(document, "document")?;
-        let takes_back = now.rules_version >= RETURN_CAN_BE_TAKEN_BACK && now.is_returning(city);
+        let takes_back = now.rules_version >= REJOINING_CITY_CAN_LEAVE && now.is_returning(city);
         if !takes_back {
             settled(now)?;
             if let Some(one) = &now.one_city {
@@ -136,7 +136,7 @@ impl Ledger {
         if after.preferred_city.as_deref() == Some(city) {
             after.preferred_city = None;
         }
-        Ok((after, Told::of_city(ClusterChange::CityLeft, city, document)))
+        Ok((after, ChangeDescription::of_city(ClusterChange::CityLeft, city, document)))
     }
 
     fn issue_override(
@@ -145,8 +145,8 @@ impl Ledger {
         city: &str,
         secret_sha256: [u8; 32],
         document: &str,
-    ) -> Changed {
-        leading_city(now, city)?;
+    ) -> TopologyUpdate {
+        require_main_city(now, city)?;
         text::check_line(document, "document")?;
         let mut after = now.clone();
         after.overrides.retain(|earlier| earlier.city != city);
@@ -155,7 +155,7 @@ impl Ledger {
             secret_sha256,
             issued_at: self.now(),
         });
-        Ok((after, Told::of_city(ClusterChange::OverrideIssued, city, document)))
+        Ok((after, ChangeDescription::of_city(ClusterChange::OverrideIssued, city, document)))
     }
 }
 
@@ -182,7 +182,7 @@ fn known_city<'a>(now: &'a Topology, city: &str) -> Result<&'a usize, Rejection>
 
 /// Checks that `city` is one of the two main cities. Only those can leave the quorum, fail over or
 /// host the leader.
-pub(super) fn leading_city(now: &Topology, city: &str) -> Result<(), Rejection> {
+pub(super) fn require_main_city(now: &Topology, city: &str) -> Result<(), Rejection> {
     known_city(now, city)?;
     let refuse = |message| Err(Rejection::new(Reason::LayoutForbids, "city", message));
     match now.layout {
@@ -265,7 +265,7 @@ fn check_free(now: &Topology, node_id: u64, peer: &str, client: &str) -> Result<
     Ok(())
 }
 
-fn add_learner(now: &Topology, node: &NodeDescription) -> Changed {
+fn add_learner(now: &Topology, node: &NodeDescription) -> TopologyUpdate {
     if node.node_id == 0 {
         return Err(Rejection::new(Reason::FieldMissing, "node_id", "node_id is 0"));
     }
@@ -309,13 +309,13 @@ fn add_learner(now: &Topology, node: &NodeDescription) -> Changed {
             check_free(now, node.node_id, &node.peer_address, &node.client_address)?;
         }
     }
-    let told = Told::of_node(ClusterChange::NodeAdmitted, &member);
+    let told = ChangeDescription::of_node(ClusterChange::NodeAdmitted, &member);
     let mut after = now.clone();
     after.members.insert(node.node_id, member);
     Ok((after, told))
 }
 
-fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> Changed {
+fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> TopologyUpdate {
     const FIELD: &str = "replaces_node_id";
     let node = present(now, node_id, "node_id")?;
     let promotes_while_out = now.rules_version >= CITY_OUT_PROMOTES_LEARNERS;
@@ -366,12 +366,12 @@ fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> Changed {
     if let Some(node) = after.members.get_mut(&node_id) {
         node.standing = Standing::Voter;
     }
-    let mut told = Told::of_node(ClusterChange::NodeSeated, node);
+    let mut told = ChangeDescription::of_node(ClusterChange::NodeSeated, node);
     told.note = replaces.map_or_else(String::new, |other| format!("replaces node {other}"));
     Ok((after, told))
 }
 
-fn retire(now: &Topology, node_id: u64) -> Changed {
+fn retire(now: &Topology, node_id: u64) -> TopologyUpdate {
     let node = match now.members.get(&node_id) {
         // A retry after a lost response.
         Some(node) if node.standing == Standing::Retired => node,
@@ -381,7 +381,7 @@ fn retire(now: &Topology, node_id: u64) -> Changed {
         let message = format!("node {node_id} votes; let another node of its city replace it");
         return Err(Rejection::new(Reason::LayoutForbids, "node_id", message));
     }
-    let told = Told::of_node(ClusterChange::NodeRetired, node);
+    let told = ChangeDescription::of_node(ClusterChange::NodeRetired, node);
     let mut after = now.clone();
     if let Some(node) = after.members.get_mut(&node_id) {
         node.standing = Standing::Retired;
@@ -389,12 +389,12 @@ fn retire(now: &Topology, node_id: u64) -> Changed {
     Ok((after, told))
 }
 
-fn relocate(now: &Topology, node_id: u64, peer: &str, client: &str) -> Changed {
+fn relocate(now: &Topology, node_id: u64, peer: &str, client: &str) -> TopologyUpdate {
     let node = present(now, node_id, "node_id")?;
     check_address(peer, "peer_address")?;
     check_address(client, "client_address")?;
     check_free(now, node_id, peer, client)?;
-    let mut told = Told::of_node(ClusterChange::NodeMoved, node);
+    let mut told = ChangeDescription::of_node(ClusterChange::NodeMoved, node);
     told.note = format!("peers at {peer}, clients at {client}");
     let mut after = now.clone();
     if let Some(node) = after.members.get_mut(&node_id) {
@@ -404,7 +404,7 @@ fn relocate(now: &Topology, node_id: u64, peer: &str, client: &str) -> Changed {
     Ok((after, told))
 }
 
-fn return_city(now: &Topology, city: &str, document: &str) -> Changed {
+fn return_city(now: &Topology, city: &str, document: &str) -> TopologyUpdate {
     let seats = *known_city(now, city)?;
     text::check_line(document, "document")?;
     let out = now.one_city.as_ref().filter(|one| one.city_out == city && !one.returning);
@@ -430,10 +430,10 @@ fn return_city(now: &Topology, city: &str, document: &str) -> Changed {
     if let Some(one) = &mut after.one_city {
         one.returning = true;
     }
-    Ok((after, Told::of_city(ClusterChange::CityReturning, city, document)))
+    Ok((after, ChangeDescription::of_city(ClusterChange::CityReturning, city, document)))
 }
 
-fn confirm(now: &Topology, voters: &VoterSets) -> Changed {
+fn confirm(now: &Topology, voters: &VoterSets) -> TopologyUpdate {
     let voters = sorted(voters);
     if voters != now.voters() {
         let message = format!("{:?} are commanded, not {voters:?}", now.voters());
@@ -444,12 +444,12 @@ fn confirm(now: &Topology, voters: &VoterSets) -> Changed {
     let returned = after.one_city.take_if(|one| one.returning);
     let city = returned.map_or_else(String::new, |one| one.city_out);
     let note = format!("{:?}", voters.iter().map(Vec::from_iter).collect::<Vec<_>>());
-    Ok((after, Told::of_city(ClusterChange::VotersConfirmed, &city, note)))
+    Ok((after, ChangeDescription::of_city(ClusterChange::VotersConfirmed, &city, note)))
 }
 
-fn prefer(now: &Topology, city: Option<&str>) -> Changed {
+fn prefer(now: &Topology, city: Option<&str>) -> TopologyUpdate {
     if let Some(city) = city {
-        leading_city(now, city)?;
+        require_main_city(now, city)?;
         if now.one_city.as_ref().is_some_and(|one| one.city_out == city) {
             let message = format!("{city} is out; bring it back first");
             return Err(Rejection::new(Reason::CityOut, "city", message));
@@ -457,11 +457,14 @@ fn prefer(now: &Topology, city: Option<&str>) -> Changed {
     }
     let mut after = now.clone();
     after.preferred_city = city.map(str::to_owned);
-    Ok((after, Told::of_city(ClusterChange::CityPreferred, city.unwrap_or_default(), "")))
+    Ok((
+        after,
+        ChangeDescription::of_city(ClusterChange::CityPreferred, city.unwrap_or_default(), ""),
+    ))
 }
 
-fn move_right(now: &Topology, city: &str, document: &str) -> Changed {
-    leading_city(now, city)?;
+fn move_right(now: &Topology, city: &str, document: &str) -> TopologyUpdate {
+    require_main_city(now, city)?;
     text::check_line(document, "document")?;
     if now.one_city.as_ref().is_some_and(|one| one.city_out == city) {
         let message = format!("{city} is out; bring it back first");
@@ -469,15 +472,15 @@ fn move_right(now: &Topology, city: &str, document: &str) -> Changed {
     }
     let mut after = now.clone();
     city.clone_into(&mut after.recovery_city);
-    Ok((after, Told::of_city(ClusterChange::RecoveryRightMoved, city, document)))
+    Ok((after, ChangeDescription::of_city(ClusterChange::RecoveryRightMoved, city, document)))
 }
 
-fn activate(now: &Topology, rules_version: u32, document: &str) -> Changed {
+fn activate(now: &Topology, rules_version: u32, document: &str) -> TopologyUpdate {
     check_activation(now, rules_version, document)?;
     let mut after = now.clone();
     after.rules_version = rules_version;
     let note = format!("version {rules_version}: {document}");
-    Ok((after, Told::of_city(ClusterChange::RulesActivated, "", note)))
+    Ok((after, ChangeDescription::of_city(ClusterChange::RulesActivated, "", note)))
 }
 
 /// Checks that `rules_version` is the next version. Versions cannot be skipped.

@@ -10,7 +10,7 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::MARKET_RULES;
+use crate::rules::DATED_PARAMETERS;
 use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
@@ -35,7 +35,7 @@ impl Ledger {
         let takes = self.known_balances(account, "account_id")?.holding(instrument);
         text::check_line(document, "document")?;
         self.check_new_allocation(account, instrument, kind, document)?;
-        if kind == AllocationKind::PreAllocation && self.rules_version() >= MARKET_RULES {
+        if kind == AllocationKind::PreAllocation && self.rules_version() >= DATED_PARAMETERS {
             self.check_pre_allocation(account, instrument, quantity)?;
         }
         let less = Holding { registered: minus(gives.registered, quantity)?, ..gives };

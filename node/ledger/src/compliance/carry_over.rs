@@ -17,7 +17,7 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{REAL_MARKET, SALES_CANNOT_CHANGE};
+use crate::rules::{CARRY_OVER_EXCLUDES_OPENABLE_DAYS, RULES_V9};
 use crate::settlement::day::state_name;
 use crate::text;
 use crate::types::{AccountId, Date, DayState, InstrumentCode, Quantity};
@@ -63,10 +63,14 @@ impl Ledger {
             );
             return Err(Rejection::new(Reason::CarryOverLimit, QUANTITY, message));
         }
-        if self.rules_version() >= REAL_MARKET {
+        if self.rules_version() >= RULES_V9 {
             self.require_may_carry_over(account, vintage)?;
             if let Some(fixed) = self.carry_over_limits.get(&(account, to)) {
-                Self::check_carry_over_room(fixed, self.carry_over_used(account, to)?, quantity)?;
+                Self::check_within_carry_over_limit(
+                    fixed,
+                    self.carry_over_used(account, to)?,
+                    quantity,
+                )?;
             }
         }
         minted.issued = plus(minted.issued, quantity)?;
@@ -128,7 +132,7 @@ impl Ledger {
             let message = format!("{date} is {state}; it must be FINAL first");
             return refuse(Reason::PreviousDayUnresolved, message);
         }
-        if self.rules_version() >= SALES_CANNOT_CHANGE
+        if self.rules_version() >= CARRY_OVER_EXCLUDES_OPENABLE_DAYS
             && let Some(date) = self.openable_day(from, to)
         {
             let message = format!("{date} can still be opened; name days before it");

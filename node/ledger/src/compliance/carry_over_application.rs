@@ -17,18 +17,18 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
 const ACCOUNT: &str = "account_id";
 
 impl Ledger {
-    pub(crate) fn carry_out_carry_over(
+    pub(crate) fn execute_carry_over_command(
         &mut self,
         command: &CarryOverCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(REAL_MARKET)?;
+        self.require_rules(RULES_V9)?;
         match command {
             CarryOverCommand::FixLimits { to, cut_off, firms, document } => {
                 self.fix_carry_over_limits(*to, *cut_off, firms, document)
@@ -70,7 +70,11 @@ impl Ledger {
                 let message = format!("applications to carry over into {to} ended on {deadline}");
                 return Err(Rejection::new(Reason::DeadlineMissed, "to_instrument", message));
             }
-            Self::check_carry_over_room(limit, self.carry_over_used(account, to)?, quantity)?;
+            Self::check_within_carry_over_limit(
+                limit,
+                self.carry_over_used(account, to)?,
+                quantity,
+            )?;
         }
 
         let mut application = CarryOverApplication {
@@ -93,7 +97,7 @@ impl Ledger {
         let what = EventKind::CarryOverApplied { application: number, account, from, to, quantity };
         self.post_and_record(what, postings);
         if is_one_instrument {
-            application = self.carry_application_over(&application, &to.published());
+            application = self.execute_application(&application, &to.published());
         }
         Ok(MarketReceipt::Application { application }.into())
     }
@@ -158,7 +162,7 @@ impl Ledger {
                 .map_err(|refused| Rejection { field: field.clone(), ..refused })?;
             let used = carried.entry((account, to));
             let used = used.or_insert_with(|| self.compliance.carried_into(account, to));
-            Self::check_carry_over_room(self.fixed_limit(account, to)?, *used, quantity)
+            Self::check_within_carry_over_limit(self.fixed_limit(account, to)?, *used, quantity)
                 .map_err(|refused| Rejection { field, ..refused })?;
             *used = plus(*used, quantity)?;
             let all = issued.entry(to).or_insert(self.known_instrument(to, QUANTITY)?.issued);
@@ -166,13 +170,12 @@ impl Ledger {
             open.push(application.clone());
         }
 
-        let applications =
-            open.iter().map(|it| self.carry_application_over(it, document)).collect();
+        let applications = open.iter().map(|it| self.execute_application(it, document)).collect();
         Ok(MarketReceipt::Processed { applications }.into())
     }
 
     /// Executes an application that has already been checked.
-    fn carry_application_over(
+    fn execute_application(
         &mut self,
         open: &CarryOverApplication,
         document: &str,

@@ -180,7 +180,7 @@ impl Ledger {
     }
 
     /// Checks that `quantity` plus the quantity already `used` does not exceed the limit.
-    pub(super) fn check_carry_over_room(
+    pub(super) fn check_within_carry_over_limit(
         limit: &CarryOverLimit,
         used: Quantity,
         quantity: Quantity,

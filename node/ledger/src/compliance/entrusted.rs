@@ -28,14 +28,14 @@ impl Ledger {
         withheld: Quantity,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        self.require_market_rules()?;
+        self.require_dated_parameters()?;
         self.check_own_firm(province, account)?;
         let own = self.own_account(province)?;
         self.check_outflow(Outflow::new(own, Purpose::Allocation), "province")?;
         let gives = self.registered(own, instrument, withheld)?;
         require_allowance(instrument)?;
         self.check_vintage(year, instrument)?;
-        let owed = self.owed_line(account, year)?.not_asked_yet();
+        let owed = self.owed_line(account, year)?.not_applied_for();
         if owed.0 <= 0 {
             let message = format!(
                 "account {} has surrendered or applied for all that it owes for {year}; allocate \

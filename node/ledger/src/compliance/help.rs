@@ -37,7 +37,7 @@ impl Ledger {
         instrument: InstrumentCode,
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
-        self.require_market_rules()?;
+        self.require_dated_parameters()?;
         let province = self.province_of_firm(account, "account_id")?;
         self.check_helper(account, helper)?;
         self.known_instrument(instrument, "instrument")?;
@@ -142,7 +142,7 @@ impl Ledger {
     /// Returns a request that awaits its helper. It is reported as unknown to any account other
     /// than its two parties.
     fn asked_help(&self, party: AccountId, number: u64) -> Result<Surrender, Rejection> {
-        self.require_market_rules()?;
+        self.require_dated_parameters()?;
         let is_of_party = |found: &&Surrender| {
             found.helper().is_some_and(|of| [of, found.account].contains(&party))
         };

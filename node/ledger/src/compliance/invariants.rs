@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{AllocationKind, CarryOverState, Compliance, Means, Retired, SurrenderState, YearLine};
+use super::{
+    AllocationKind, CarryOverState, Compliance, Retired, SurrenderQuantities, SurrenderState,
+    YearLine,
+};
 use crate::invariants::{BrokenInvariant, ensure};
 use crate::ledger::Ledger;
 use crate::types::{AccountKind, Quantity};
@@ -138,7 +141,7 @@ impl Compliance {
             ensure(line.emissions != 0 && entry.quantity.0 >= least, || {
                 format!("surrender {} has no obligation: {entry:?}", entry.number)
             })?;
-            let means: Option<&mut Means> = match entry.state {
+            let means: Option<&mut SurrenderQuantities> = match entry.state {
                 SurrenderState::Pending | SurrenderState::Confirming => Some(&mut line.pending),
                 SurrenderState::Approved => Some(&mut line.surrendered),
                 SurrenderState::Declined | SurrenderState::Asked => None,

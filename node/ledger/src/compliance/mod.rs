@@ -63,8 +63,8 @@ pub use receipt::ComplianceReceipt;
 pub use standing::{ObligationStatus, YearStanding};
 pub use types::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceYear, Emissions, EntryFilter,
-    Giver, Means, Obligation, ProvinceCode, ProvinceView, Retired, Surrender, SurrenderState,
-    TransferCause,
+    Giver, Obligation, ProvinceCode, ProvinceView, Retired, Surrender, SurrenderQuantities,
+    SurrenderState, TransferCause,
 };
 
 /// The field named in every rejection of a quantity.
@@ -111,8 +111,8 @@ pub(crate) struct Compliance {
 struct YearLine {
     emissions: u64,
     verified: Quantity,
-    surrendered: Means,
-    pending: Means,
+    surrendered: SurrenderQuantities,
+    pending: SurrenderQuantities,
 }
 
 impl YearLine {
@@ -121,21 +121,21 @@ impl YearLine {
     }
 
     /// Returns the surrendered and pending quantities together.
-    fn asked(&self) -> Result<Means, Rejection> {
-        Ok(Means {
+    fn asked(&self) -> Result<SurrenderQuantities, Rejection> {
+        Ok(SurrenderQuantities {
             allowances: plus(self.surrendered.allowances, self.pending.allowances)?,
             reductions: plus(self.surrendered.reductions, self.pending.reductions)?,
         })
     }
 
     /// Returns the part of the obligation that is neither surrendered nor pending.
-    fn not_asked_yet(&self) -> Quantity {
+    fn not_applied_for(&self) -> Quantity {
         types::left_of(self.shortfall(), self.pending.total())
     }
 }
 
 impl Ledger {
-    pub(crate) fn carry_out_compliance(
+    pub(crate) fn execute_compliance_command(
         &mut self,
         command: &ComplianceCommand,
     ) -> Result<Receipt, Rejection> {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::settlement::day::{Day, Slot};
-use crate::settlement::trades::Kept;
+use crate::settlement::trades::DayTrades;
 use crate::types::AccountId;
 
 /// One day's sums, sorted by account and vintage.
@@ -62,17 +62,17 @@ impl Day {
     }
 
     /// Returns whether the next query of a sum has to read the day's trades from disk.
-    pub(crate) fn lacks_sums(&self) -> bool {
-        matches!(&self.trades, Kept::Away(away) if away.sales.get().is_none())
+    pub(crate) fn sums_need_disk_read(&self) -> bool {
+        matches!(&self.trades, DayTrades::Away(away) if away.sales.get().is_none())
     }
 
     fn sum_of(&self, account: AccountId, part: impl Fn(&Line) -> i64) -> i128 {
         match &self.trades {
-            Kept::Here(trades) => {
+            DayTrades::Here(trades) => {
                 let own = trades.by_account.of(account).iter().filter_map(|at| self.slot(*at));
                 NetSales::of(own).sum(account, part)
             }
-            Kept::Away(away) => {
+            DayTrades::Away(away) => {
                 let all = || Arc::new(NetSales::of(self.whole().trades.slots.iter()));
                 away.sales.get_or_init(all).sum(account, part)
             }

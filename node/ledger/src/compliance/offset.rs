@@ -16,18 +16,18 @@ use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{OFFSET_REFERENCES_ARE_COMPARED, REAL_MARKET};
+use crate::rules::{OFFSET_REFERENCES_ARE_COMPARED, RULES_V9};
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::{text, uscc};
 
 const OFFSET: &str = "offset_id";
 
 impl Ledger {
-    pub(crate) fn carry_out_offset(
+    pub(crate) fn execute_offset_command(
         &mut self,
         command: &OffsetCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(REAL_MARKET)?;
+        self.require_rules(RULES_V9)?;
         match command {
             OffsetCommand::Receive(item) => self.receive_offset(item),
             OffsetCommand::Surrender { account, year, offset, quantity } => {
@@ -111,7 +111,7 @@ impl Ledger {
         let instrument = InstrumentCode::CCER;
         let province = self.province_of_firm(account, "account_id")?;
         self.require_bridge()?;
-        let offset = self.offset_less(account, number, quantity)?;
+        let offset = self.offset_after_deducting(account, number, quantity)?;
         self.check_eligible(&offset, year)?;
         let line = self.owed_line(account, year)?;
         let share = self.surrender_terms(year).ccer_share;
@@ -163,7 +163,7 @@ impl Ledger {
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
         self.known_balances(account, "account_id")?;
-        let mut offset = self.offset_less(account, number, quantity)?;
+        let mut offset = self.offset_after_deducting(account, number, quantity)?;
 
         let instruction = self.instruct(&mut offset, InstructionKind::Release, quantity, None);
         Ok(MarketReceipt::Instruction { instruction }.into())
@@ -171,7 +171,7 @@ impl Ledger {
 
     /// Returns a firm's offset with `quantity` deducted from its remainder. Another firm's offset
     /// is reported as unknown.
-    fn offset_less(
+    fn offset_after_deducting(
         &self,
         account: AccountId,
         number: u64,

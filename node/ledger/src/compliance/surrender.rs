@@ -2,8 +2,9 @@
 //! when its province approves.
 
 use super::{
-    Compliance, ComplianceReceipt, ComplianceYear, Means, ProvinceCode, QUANTITY, Surrender,
-    SurrenderState, YearLine, help, into_control_account, less_of, minus, more_of, negative, plus,
+    Compliance, ComplianceReceipt, ComplianceYear, ProvinceCode, QUANTITY, Surrender,
+    SurrenderQuantities, SurrenderState, YearLine, help, into_control_account, less_of, minus,
+    more_of, negative, plus,
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -12,7 +13,7 @@ use crate::parameters::{Percent, Vintages};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{FIRMS_STAY_PUNCTUAL, MARKET_RULES};
+use crate::rules::{DATED_PARAMETERS, FIRMS_STAY_PUNCTUAL};
 use crate::text;
 use crate::types::{AccountId, DayState, InstrumentCode, Quantity};
 
@@ -153,8 +154,8 @@ impl Ledger {
         &self,
         account: AccountId,
         year: ComplianceYear,
-        mut means: Means,
-    ) -> Result<Means, Rejection> {
+        mut means: SurrenderQuantities,
+    ) -> Result<SurrenderQuantities, Rejection> {
         for waiting in self.surrenders_waiting(account, usize::MAX) {
             if (waiting.year, waiting.state) == (year, SurrenderState::Confirming) {
                 means.reductions = plus(means.reductions, waiting.quantity)?;
@@ -193,7 +194,7 @@ impl Ledger {
             return self.check_still_usable(instrument, FIELD);
         };
         let (terms, by_parameter) =
-            (self.surrender_terms(year), self.rules_version() >= MARKET_RULES);
+            (self.surrender_terms(year), self.rules_version() >= DATED_PARAMETERS);
         let Vintages(first, last) = terms.vintages;
         let message = match (terms.vintages.contains(vintage), by_parameter, terms.is_late) {
             (true, true, true) => return Ok(()),
@@ -360,12 +361,12 @@ impl Compliance {
 }
 
 // These sums cannot overflow, because accounts held all of these units.
-fn more(means: &mut Means, instrument: InstrumentCode, quantity: Quantity) {
+fn more(means: &mut SurrenderQuantities, instrument: InstrumentCode, quantity: Quantity) {
     let part = means.part_mut(instrument);
     *part = part.checked_add(quantity).unwrap_or_default();
 }
 
-fn less(means: &mut Means, instrument: InstrumentCode, quantity: Quantity) {
+fn less(means: &mut SurrenderQuantities, instrument: InstrumentCode, quantity: Quantity) {
     let part = means.part_mut(instrument);
     *part = part.checked_sub(quantity).unwrap_or_default();
 }
@@ -385,7 +386,7 @@ pub(super) fn require_allowance(instrument: InstrumentCode) -> Result<(), Reject
 /// Checks that `quantity` plus `before` exceeds neither the obligation nor its maximum CCER share.
 pub(super) fn check_within(
     line: &YearLine,
-    before: Means,
+    before: SurrenderQuantities,
     ccer_share: Percent,
     instrument: InstrumentCode,
     quantity: Quantity,

@@ -292,14 +292,14 @@ impl Retired {
 /// Quantities of allowances and of CCER. They are separate because CCER may cover only a share of
 /// an obligation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Means {
+pub struct SurrenderQuantities {
     /// CEA of all vintages.
     pub allowances: Quantity,
     /// CCER.
     pub reductions: Quantity,
 }
 
-impl Means {
+impl SurrenderQuantities {
     /// Returns the sum of both quantities. Neither exceeds the quantity issued.
     #[must_use]
     pub fn total(&self) -> i128 {
@@ -330,9 +330,9 @@ pub struct Obligation {
     /// The quantity that the firm must surrender.
     pub verified: Quantity,
     /// The quantities that provinces have approved.
-    pub surrendered: Means,
+    pub surrendered: SurrenderQuantities,
     /// The quantities that await a decision.
-    pub pending: Means,
+    pub pending: SurrenderQuantities,
 }
 
 impl Obligation {

@@ -70,7 +70,7 @@ pub enum ControlsCommand {
 }
 
 impl Ledger {
-    pub(crate) fn carry_out_controls(
+    pub(crate) fn execute_controls_command(
         &mut self,
         entry: &Entry,
         command: &ControlsCommand,

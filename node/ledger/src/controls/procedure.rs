@@ -83,7 +83,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::Malformed, "order", message));
         }
         let event = self.next_event();
-        self.carry_out(entry, command)?;
+        self.execute_command(entry, command)?;
         Ok(MarketReceipt::Recorded { event }.into())
     }
 

@@ -4,7 +4,8 @@ use crate::account::overflow;
 use crate::amount::format_yuan;
 use crate::bank::from_outside;
 use crate::cash::{
-    ControlAccounts, less_in, minus, more_in, out_of_control_account, plus, positive_amount,
+    ControlAccounts, cash_credit_posting, cash_debit_posting, minus, out_of_control_account, plus,
+    positive_amount,
 };
 use crate::compliance::less_of;
 use crate::instrument::from_issuance;
@@ -102,7 +103,7 @@ impl Ledger {
             self.remove(record::Payment(key));
         }
         Ok(vec![
-            less_in(account, bank, CashPosition::Available, amount),
+            cash_debit_posting(account, bank, CashPosition::Available, amount),
             from_outside(bank, Fen(amount.0.saturating_neg())),
         ])
     }
@@ -131,7 +132,7 @@ impl Ledger {
         self.set_control_accounts(bank, controls);
         self.set_cash(account, bank, after);
         Ok(vec![
-            more_in(account, bank, CashPosition::Available, amount),
+            cash_credit_posting(account, bank, CashPosition::Available, amount),
             out_of_control_account(bank, CashControl::Fees, amount),
         ])
     }

@@ -3,8 +3,8 @@
 
 use std::ops::RangeInclusive;
 
-use crate::account::short_of;
-use crate::cash::{less_in, minus, more_in, plus};
+use crate::account::insufficient_holding;
+use crate::cash::{cash_credit_posting, cash_debit_posting, minus, plus};
 use crate::compliance::{less_of, more_of};
 use crate::journal::{CashControl, CashPosition, EventKind, Position, Posting};
 use crate::ledger::Ledger;
@@ -54,8 +54,8 @@ impl Ledger {
         let amount = trade.amount().unwrap_or_default();
         let mut postings = self.returned_allowances(&trade)?;
         self.available_cash(Purpose::TradeReversal, seller, seller_bank, amount)?;
-        postings.push(less_in(seller, seller_bank, CashPosition::Available, amount));
-        postings.push(more_in(buyer, buyer_bank, CashPosition::Available, amount));
+        postings.push(cash_debit_posting(seller, seller_bank, CashPosition::Available, amount));
+        postings.push(cash_credit_posting(buyer, buyer_bank, CashPosition::Available, amount));
         let interbank = |bank| self.known_bank(bank, TRADE).map(|known| known.books.interbank);
         let (paying, receiving) = (interbank(seller_bank)?, interbank(buyer_bank)?);
         let positions =
@@ -123,7 +123,7 @@ impl Ledger {
         self.check_outflow(outflow.of_trading(instrument, from_trading), TRADE)?;
         if missing > 0 {
             let free = Quantity(quantity.0.saturating_sub(missing));
-            return Err(short_of(buyer, instrument, free, quantity));
+            return Err(insufficient_holding(buyer, instrument, free, quantity));
         }
         let taken = parts.into_iter().filter(|(_, part)| part.0 > 0);
         let taken = taken.map(|(position, part)| less_of(buyer, instrument, position, part));

@@ -25,7 +25,7 @@ impl Ledger {
         document: &str,
         document_sha256: &[u8; 32],
     ) -> Result<Receipt, Rejection> {
-        let freeze = self.standing_freeze(id)?;
+        let freeze = self.active_freeze(id)?;
         let account = freeze.account;
         // The receiver may itself be frozen, because a freeze does not block inflows.
         let takes = self.known_balances(to, "to_account_id")?;

@@ -84,7 +84,7 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         self.require_rules(FREEZES_HAVE_TERMS)?;
-        let account = self.standing_freeze(id)?.account;
+        let account = self.active_freeze(id)?.account;
         self.check_expiry(expires_on)?;
         text::check_line(document, "document")?;
 

@@ -4,7 +4,8 @@
 use super::state::FreezeTarget;
 use crate::amount::format_yuan;
 use crate::cash::{
-    ControlAccounts, WithdrawalFilter, into_control_account, less_in, minus, plus, positive_amount,
+    ControlAccounts, WithdrawalFilter, cash_debit_posting, into_control_account, minus, plus,
+    positive_amount,
 };
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
@@ -72,7 +73,7 @@ impl Ledger {
         (document, document_sha256): (&str, [u8; 32]),
     ) -> Result<Receipt, Rejection> {
         self.require_rules(FREEZES_HAVE_TERMS)?;
-        let (target, frozen) = (self.standing_freeze(id)?.target, self.frozen_money(id));
+        let (target, frozen) = (self.active_freeze(id)?.target, self.frozen_money(id));
         positive_amount(amount)?;
         let (FreezeTarget::Money { account, bank, .. }, true) = (target, amount <= frozen) else {
             let message = format!(
@@ -93,7 +94,7 @@ impl Ledger {
         self.set_frozen_money(id, rest);
         self.set_control_accounts(bank, controls);
         let postings = vec![
-            less_in(account, bank, CashPosition::PendingOut, amount),
+            cash_debit_posting(account, bank, CashPosition::PendingOut, amount),
             into_control_account(bank, CashControl::Withdrawn, amount),
         ];
         self.post_cash(&postings);

@@ -1,7 +1,7 @@
 //! Imposes and lifts freezes. Like every command about freezes, these need two officers.
 
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
-use crate::account::{overflow, positive_quantity, short_of};
+use crate::account::{insufficient_holding, overflow, positive_quantity};
 use crate::cash::{release_money, reserve_money};
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
@@ -75,7 +75,7 @@ struct Plan {
 }
 
 impl Ledger {
-    pub(crate) fn carry_out_freeze(
+    pub(crate) fn execute_freeze_command(
         &mut self,
         command: &FreezeCommand,
     ) -> Result<Receipt, Rejection> {
@@ -225,7 +225,7 @@ impl Ledger {
             within_reach = more(within_reach, held.frozen);
         }
         if within_reach < quantity {
-            return Err(short_of(account, instrument, within_reach, quantity));
+            return Err(insufficient_holding(account, instrument, within_reach, quantity));
         }
         Ok(plan)
     }
@@ -260,7 +260,7 @@ impl Ledger {
     }
 
     fn lift_freeze(&mut self, id: FreezeId, document: &str) -> Result<Receipt, Rejection> {
-        let freeze = self.standing_freeze(id)?.clone();
+        let freeze = self.active_freeze(id)?.clone();
         text::check_line(document, "document")?;
 
         let (account, stayed) = (freeze.account, self.named(&freeze.stayed));

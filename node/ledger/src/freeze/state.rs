@@ -149,7 +149,7 @@ impl Ledger {
         self.freezes.by_id.get(&id)
     }
 
-    pub(super) fn standing_freeze(&self, id: FreezeId) -> Result<&Freeze, Rejection> {
+    pub(super) fn active_freeze(&self, id: FreezeId) -> Result<&Freeze, Rejection> {
         let freeze = self.freeze(id).ok_or_else(|| {
             let message = format!("no freeze {} stands; its events say what became of it", id.0);
             Rejection::new(Reason::UnknownFreeze, "freeze_id", message)

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::days::{Days, Pending, Settled, every};
+use super::days::{Days, Pending, SettlementEventFinder, every};
 use super::legs::{legs, own};
 use super::{Source, fetch};
 use crate::account::overflow;
@@ -188,7 +188,7 @@ pub fn balances_at<S: Source>(
         }
         if let Some(date) = days.date(at) {
             let trades = present.trades(source, account, date)?;
-            let mut settled = Settled::new(source, date);
+            let mut settled = SettlementEventFinder::new(source, date);
             for record in trades.iter().filter(|record| record.status.is_settled()) {
                 let postings = legs(&record.trade, account);
                 pending.add(&postings);

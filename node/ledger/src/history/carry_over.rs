@@ -1,7 +1,7 @@
 //! Computes an account's holdings at the cut-off of a carry-over.
 
 use super::balances::Present;
-use super::days::{Days, Settled, every};
+use super::days::{Days, SettlementEventFinder, every};
 use super::legs::{legs, own};
 use super::{Edge, End, Moment, Source, balances_at, fetch, through};
 use crate::calendar::beijing_day_end;
@@ -23,7 +23,8 @@ pub fn carry_over_standing<S: Source>(
         let terms = to.vintage_year().map(|vintage| ledger.carry_over_terms(vintage));
         let counts =
             |date: &Date| terms.is_some_and(|it| (it.sold_from..=it.cut_off).contains(date));
-        let days = ledger.days.iter().filter(|(date, day)| counts(date) && day.lacks_sums());
+        let days =
+            ledger.days.iter().filter(|(date, day)| counts(date) && day.sums_need_disk_read());
         days.map(|(date, _)| *date).collect()
     });
     for date in dates {
@@ -112,7 +113,7 @@ fn delivered_late<S: Source>(
     let first = Days::new(source, &present.dates).last_opened_through(event)?.unwrap_or(0);
     let mut postings = Vec::new();
     for date in present.dates.iter().skip(first).take_while(|date| **date <= cut_off) {
-        let mut settled = Settled::new(source, *date);
+        let mut settled = SettlementEventFinder::new(source, *date);
         for record in present.trades(source, account, *date)? {
             if record.status.is_settled() && settled.by(&record)? > event {
                 postings.extend(legs(&record.trade, account));

@@ -9,7 +9,7 @@ use crate::types::{AccountId, Date, InstrumentCode, Quantity, TradeNumber, Trade
 use crate::views::TradeRecord;
 
 /// Number of event numbers fetched per read of the index.
-const NUMBERS: usize = 4_096;
+const INDEX_PAGE_SIZE: usize = 4_096;
 
 /// The settlement days of a ledger, addressed by index. The index `None` is the range before the
 /// first day opened.
@@ -90,22 +90,22 @@ impl Pending {
 
 /// Finds the events that accepted, attempted or settled a day's trades. It caches the last event
 /// read, so lookups in order of acceptance are cheap.
-pub(super) struct Settled<'a, S> {
+pub(super) struct SettlementEventFinder<'a, S> {
     source: &'a S,
     date: Date,
-    taken: Option<Places>,
-    tried: Option<Places>,
+    taken: Option<SequenceRangeEvent>,
+    tried: Option<SequenceRangeEvent>,
 }
 
 /// An event that covers a range of consecutive sequence numbers.
-struct Places {
+struct SequenceRangeEvent {
     first: u64,
     count: u64,
     event: u64,
     held: Vec<(u64, TradeStatus)>,
 }
 
-impl Places {
+impl SequenceRangeEvent {
     fn new(event: Event) -> Option<Self> {
         let number = event.ordinal;
         let (first, count, held) =
@@ -128,12 +128,12 @@ impl Places {
 
 /// The outcome of the first attempt to deliver a trade.
 #[derive(Clone, Copy)]
-pub(super) struct Tried {
+pub(super) struct FirstAttempt {
     pub(super) event: u64,
     pub(super) status: TradeStatus,
 }
 
-impl<'a, S: Source> Settled<'a, S> {
+impl<'a, S: Source> SettlementEventFinder<'a, S> {
     pub(super) fn new(source: &'a S, date: Date) -> Self {
         Self { source, date, taken: None, tried: None }
     }
@@ -147,20 +147,20 @@ impl<'a, S: Source> Settled<'a, S> {
 
     /// Returns the outcome of the first attempt to deliver a trade, or `None` if delivery has not
     /// reached it.
-    pub(super) fn tried(&mut self, sequence: u64) -> Result<Option<Tried>, S::Error> {
+    pub(super) fn tried(&mut self, sequence: u64) -> Result<Option<FirstAttempt>, S::Error> {
         let places = Subject::PlacesTried(self.date, sequence);
         Self::look(self.source, &mut self.tried, places, sequence)?;
         Ok(self.tried.as_ref().map(|places| {
             let held = places.held.binary_search_by_key(&sequence, |(of, _)| *of);
             let held = held.ok().and_then(|at| places.held.get(at));
             let status = held.map_or(TradeStatus::Delivered, |(_, status)| *status);
-            Tried { event: places.event, status }
+            FirstAttempt { event: places.event, status }
         }))
     }
 
     fn look(
         source: &S,
-        known: &mut Option<Places>,
+        known: &mut Option<SequenceRangeEvent>,
         subject: Subject,
         sequence: u64,
     ) -> Result<(), S::Error> {
@@ -169,7 +169,7 @@ impl<'a, S: Source> Settled<'a, S> {
         }
         *known = match source.covering(subject)? {
             None => None,
-            Some(number) => Places::new(source.event(number)?),
+            Some(number) => SequenceRangeEvent::new(source.event(number)?),
         };
         *known = known.take().filter(|places| places.has(sequence));
         Ok(())
@@ -219,10 +219,10 @@ pub(super) fn every<S: Source>(
 ) -> Result<Vec<u64>, S::Error> {
     let (mut numbers, mut after) = (Vec::new(), after);
     while after < through {
-        let found = source.about(subject, after, NUMBERS)?;
+        let found = source.about(subject, after, INDEX_PAGE_SIZE)?;
         numbers.extend(found.iter().filter(|number| **number <= through));
         match found.last() {
-            Some(last) if found.len() == NUMBERS => after = *last,
+            Some(last) if found.len() == INDEX_PAGE_SIZE => after = *last,
             Some(_) | None => break,
         }
     }

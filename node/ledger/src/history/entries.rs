@@ -3,7 +3,7 @@
 
 use super::Source;
 use super::balances::Present;
-use super::days::{Days, Pending, Settled, every};
+use super::days::{Days, Pending, SettlementEventFinder, every};
 use super::legs::{legs, own};
 use crate::journal::{Event, EventKind, Posting, Subject};
 use crate::types::{AccountId, Date, LedgerTime, Trade, TradeNumber, TradeStatus};
@@ -74,13 +74,13 @@ pub struct EntryPage {
 
 /// The position and kind of an entry whose content has not been read yet.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Found {
+struct EntryLocation {
     place: EntryPlace,
-    of: Of,
+    of: EntryKind,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Of {
+enum EntryKind {
     /// Everything in the event that concerns the account.
     Event,
     /// The trade with this sequence number, and the status that the event gave it.
@@ -153,7 +153,10 @@ impl<'a, S: Source> Walk<'a, S> {
         let from = begin.max(after.event.saturating_sub(1));
         for subject in [Subject::Account(self.account), Subject::TradesOf(self.account)] {
             for event in every(self.source, subject, from, end)? {
-                found.push(Found { place: EntryPlace { event, sequence: 0 }, of: Of::Event });
+                found.push(EntryLocation {
+                    place: EntryPlace { event, sequence: 0 },
+                    of: EntryKind::Event,
+                });
             }
         }
         let trades = match self.days.date(at) {
@@ -162,8 +165,8 @@ impl<'a, S: Source> Walk<'a, S> {
         };
         if let Some(date) = self.days.date(at) {
             let place = EntryPlace { event: begin, sequence: 0 };
-            found.push(Found { place, of: Of::Opening });
-            let mut settled = Settled::new(self.source, date);
+            found.push(EntryLocation { place, of: EntryKind::Opening });
+            let mut settled = SettlementEventFinder::new(self.source, date);
             for record in &trades {
                 found.extend(first_result(&mut settled, record)?);
             }
@@ -190,7 +193,7 @@ impl<'a, S: Source> Walk<'a, S> {
         &self,
         latest: &mut Option<Event>,
         at: Option<usize>,
-        found: &Found,
+        found: &EntryLocation,
         trades: &[TradeRecord],
     ) -> Result<Vec<AccountEntry>, S::Error> {
         let event = match latest.take().filter(|event| event.ordinal == found.place.event) {
@@ -209,12 +212,12 @@ impl<'a, S: Source> Walk<'a, S> {
         };
         let date = self.days.date(at);
         let entries = match found.of {
-            Of::Opening => {
+            EntryKind::Opening => {
                 let released = self.released(at)?;
                 let date = date.filter(|_| !released.is_empty());
                 date.map(|date| entry(0, About::Released(date), released)).into_iter().collect()
             }
-            Of::Trade(status) => {
+            EntryKind::Trade(status) => {
                 let sequence = found.place.sequence;
                 let record = trades.binary_search_by_key(&sequence, |record| record.sequence);
                 let record = record.ok().and_then(|at| trades.get(at));
@@ -224,7 +227,7 @@ impl<'a, S: Source> Walk<'a, S> {
                 });
                 read.into_iter().collect()
             }
-            Of::Event => self
+            EntryKind::Event => self
                 .about(&event)
                 .into_iter()
                 .map(|(sequence, about, postings)| entry(sequence, about, postings))
@@ -300,9 +303,9 @@ impl<'a, S: Source> Walk<'a, S> {
 
 /// Finds the entry in which a trade was first delivered or held.
 fn first_result<S: Source>(
-    settled: &mut Settled<'_, S>,
+    settled: &mut SettlementEventFinder<'_, S>,
     record: &TradeRecord,
-) -> Result<Option<Found>, S::Error> {
+) -> Result<Option<EntryLocation>, S::Error> {
     let sequence = record.sequence;
     let (event, status) = if record.immediate {
         match settled.taken(sequence)? {
@@ -315,5 +318,5 @@ fn first_result<S: Source>(
             None => return Ok(None),
         }
     };
-    Ok(Some(Found { place: EntryPlace { event, sequence }, of: Of::Trade(status) }))
+    Ok(Some(EntryLocation { place: EntryPlace { event, sequence }, of: EntryKind::Trade(status) }))
 }

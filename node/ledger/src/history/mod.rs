@@ -60,7 +60,7 @@ pub trait Source {
 /// Loads an evicted day into the cache before the ledger is accessed, so that other users of the
 /// ledger do not wait for the disk.
 fn fetch<S: Source>(source: &S, date: Date) -> Result<(), S::Error> {
-    match source.ledger(|ledger| ledger.put_away_day(date)) {
+    match source.ledger(|ledger| ledger.evicted_day(date)) {
         Some(day) => day.fetch().map_err(|corrupt| source.damaged(corrupt.to_string())),
         None => Ok(()),
     }

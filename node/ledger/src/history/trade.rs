@@ -1,6 +1,6 @@
 //! The history of one trade: its acceptance, amendments, delivery attempts and final outcome.
 
-use super::days::{Settled, every};
+use super::days::{SettlementEventFinder, every};
 use super::{Source, fetch};
 use crate::journal::{Event, EventKind, Subject};
 use crate::rejection::{Reason, Rejection};
@@ -33,7 +33,7 @@ pub fn trade_events<S: Source>(
     number: TradeNumber,
 ) -> Result<Vec<u64>, S::Error> {
     let record = known(source, date, number)?;
-    let mut settled = Settled::new(source, date);
+    let mut settled = SettlementEventFinder::new(source, date);
     let mut events = every(source, Subject::Trade(date, number), 0, u64::MAX)?;
     events.extend(settled.taken(record.sequence)?);
     if !record.immediate && record.status != TradeStatus::Voided {

@@ -29,7 +29,7 @@ impl Ledger {
             }
         }
         text::check_line(document, "document")?;
-        let in_use = self.what_keeps_open(account).or_else(|| self.waits_for(account));
+        let in_use = self.closure_obstacle(account).or_else(|| self.waits_for(account));
         if let Some(message) = in_use.or_else(|| self.unbooked_debt(account)) {
             return Err(Rejection::new(Reason::AccountInUse, ACCOUNT, message));
         }
@@ -55,7 +55,7 @@ impl Ledger {
 
     /// Describes the first obstacle to closing the account, if any. Pledges and open withdrawals
     /// show up in its holdings and money.
-    pub(crate) fn what_keeps_open(&self, account: AccountId) -> Option<String> {
+    pub(crate) fn closure_obstacle(&self, account: AccountId) -> Option<String> {
         let (id, balances) = (account.0, self.balances_at(account)?);
         let mut holdings = balances.holdings();
         if let Some((code, _)) = holdings.find(|(_, held)| *held != Holding::default()) {

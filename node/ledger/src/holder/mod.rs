@@ -12,14 +12,14 @@ use crate::entry::Entry;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
-use crate::rules::ACCOUNTS_LIVE;
+use crate::rules::ACCOUNT_LIFECYCLE;
 use crate::types::AccountId;
 
 pub use reorganisation::{Reorganisation, Succession};
 pub(crate) use representatives::{firm_of, is_of_another_firm, is_of_firm, is_officer};
 pub use restriction::RESTRICTIONS_LIMIT;
 pub(crate) use state::Holders;
-pub use state::{Allowance, Authority, Closure, Holder, Restricted, Restriction};
+pub use state::{Authority, Closure, DailyTotals, Holder, Restricted, Restriction};
 
 /// A command about an account. Each one needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,7 +48,7 @@ pub enum HolderCommand {
         account: AccountId,
         /// The limits, which must not be negative. With `None`, the parameter `second-person`
         /// decides.
-        limits: Option<Allowance>,
+        limits: Option<DailyTotals>,
         /// Reference of the firm's request, 1 to 200 bytes.
         document: String,
     },
@@ -65,12 +65,12 @@ pub enum HolderCommand {
 }
 
 impl Ledger {
-    pub(crate) fn carry_out_holder(
+    pub(crate) fn execute_holder_command(
         &mut self,
         entry: &Entry,
         command: &HolderCommand,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(ACCOUNTS_LIVE)?;
+        self.require_rules(ACCOUNT_LIFECYCLE)?;
         match command {
             HolderCommand::Restrict { account, by, scope, reason, document } => {
                 self.restrict(*account, *by, *scope, reason, document)

@@ -9,7 +9,7 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::ACCOUNTS_LIVE;
+use crate::rules::ACCOUNT_LIFECYCLE;
 use crate::stored::stored_struct;
 use crate::types::{AccountId, AccountKind, LedgerTime};
 
@@ -48,9 +48,9 @@ impl Ledger {
         succession: Succession,
     ) -> Result<(), Rejection> {
         if succession != Succession::default() {
-            self.require_rules(ACCOUNTS_LIVE)?;
+            self.require_rules(ACCOUNT_LIFECYCLE)?;
         }
-        if self.rules_version() < ACCOUNTS_LIVE {
+        if self.rules_version() < ACCOUNT_LIFECYCLE {
             return Ok(());
         }
         match (self.deciding_province(cause, from), succession.province) {
@@ -102,7 +102,7 @@ impl Ledger {
         } else {
             None
         };
-        let named = named.filter(|_| self.rules_version() >= ACCOUNTS_LIVE);
+        let named = named.filter(|_| self.rules_version() >= ACCOUNT_LIFECYCLE);
         let Some(province) = named.filter(|code| maker != format!("province/{code}")) else {
             return Ok(());
         };
@@ -119,7 +119,7 @@ impl Ledger {
         succession: Succession,
         document: &str,
     ) {
-        if self.rules_version() < ACCOUNTS_LIVE || cause == TransferCause::Court {
+        if self.rules_version() < ACCOUNT_LIFECYCLE || cause == TransferCause::Court {
             return;
         }
         let last = self.reorganisations.last_key_value().map_or(0, |(number, _)| *number);

@@ -4,7 +4,7 @@
 //! limit-controlled. One person may perform it within the account's daily limits, and a maker and a
 //! checker may perform it without limit.
 
-use super::{Allowance, HolderCommand};
+use super::{DailyTotals, HolderCommand};
 use crate::amount::format_yuan;
 use crate::command::Command;
 use crate::compliance::{ComplianceCommand, OffsetCommand};
@@ -16,7 +16,7 @@ use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoCommand;
-use crate::rules::ACCOUNTS_LIVE;
+use crate::rules::ACCOUNT_LIFECYCLE;
 use crate::text;
 use crate::types::{AccountId, Fen, PledgeId, Quantity};
 
@@ -24,9 +24,9 @@ const ACCOUNT: &str = "account_id";
 
 /// A limit-controlled operation: the account, and the tonnes and money that the command would
 /// commit.
-struct Deed {
+struct LimitedOperation {
     account: AccountId,
-    commits: Allowance,
+    commits: DailyTotals,
 }
 
 /// Returns whether an actor is the account's firm, such as `firm/17`, or one of its
@@ -72,18 +72,18 @@ fn is_open_to_officers(command: &Command) -> bool {
 
 impl Ledger {
     /// Executes a command that one person submitted, subject to the daily limits of its account.
-    pub(crate) fn carry_out_within_limits(
+    pub(crate) fn execute_within_limits(
         &mut self,
         entry: &Entry,
         command: &Command,
     ) -> Result<Receipt, Rejection> {
-        if self.rules_version() < ACCOUNTS_LIVE {
+        if self.rules_version() < ACCOUNT_LIFECYCLE {
             return self.dispatch(entry, command);
         }
         self.check_requested_outflows(&entry.actor, command)?;
         // A closed or unknown account is left to the command's own rule, because a checker would
         // not help.
-        let is_open = |deed: &Deed| self.known_balances(deed.account, ACCOUNT).is_ok();
+        let is_open = |deed: &LimitedOperation| self.known_balances(deed.account, ACCOUNT).is_ok();
         let Some(deed) = self.deed(&entry.actor, command).filter(is_open) else {
             return self.dispatch(entry, command);
         };
@@ -93,7 +93,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message));
         }
         self.check_strict_second_person(&entry.actor, command, deed.account)?;
-        let used = self.used_with(&deed)?;
+        let used = self.usage_including(&deed)?;
 
         let receipt = self.dispatch(entry, command)?;
         if self.holder(deed.account).is_some_and(|holder| holder.limits.is_some()) {
@@ -173,11 +173,11 @@ impl Ledger {
     pub(super) fn set_limits(
         &mut self,
         account: AccountId,
-        limits: Option<Allowance>,
+        limits: Option<DailyTotals>,
         document: &str,
     ) -> Result<Receipt, Rejection> {
         self.known_balances(account, ACCOUNT)?;
-        let Allowance { quantity, amount } = limits.unwrap_or_default();
+        let DailyTotals { quantity, amount } = limits.unwrap_or_default();
         for (limit, field) in [(quantity.0, "limits.daily_tco2e"), (amount.0, "limits.daily_yuan")]
         {
             if limit < 0 {
@@ -199,21 +199,21 @@ impl Ledger {
     /// Returns the daily totals of an account that may be committed without a checker, or `None` if
     /// there is no limit.
     #[must_use]
-    pub fn limits_of(&self, account: AccountId) -> Option<Allowance> {
+    pub fn limits_of(&self, account: AccountId) -> Option<DailyTotals> {
         let own = self.holder(account).and_then(|holder| holder.limits);
-        own.or_else(|| self.needs_second_person().then(Allowance::default))
+        own.or_else(|| self.needs_second_person().then(DailyTotals::default))
     }
 
     /// Returns today's totals including this operation, and rejects the operation if it exceeds a
     /// limit.
-    fn used_with(&self, deed: &Deed) -> Result<Allowance, Rejection> {
-        let Deed { account, commits, .. } = *deed;
+    fn usage_including(&self, deed: &LimitedOperation) -> Result<DailyTotals, Rejection> {
+        let LimitedOperation { account, commits, .. } = *deed;
         let before = self.holder(account).map(|it| it.used_on(self.today())).unwrap_or_default();
-        let used = Allowance {
+        let used = DailyTotals {
             quantity: Quantity(before.quantity.0.saturating_add(commits.quantity.0)),
             amount: Fen(before.amount.0.saturating_add(commits.amount.0)),
         };
-        let is_over = |limits: &Allowance| {
+        let is_over = |limits: &DailyTotals| {
             (commits.quantity.0 > 0 && used.quantity > limits.quantity)
                 || (commits.amount.0 > 0 && used.amount > limits.amount)
         };
@@ -238,13 +238,13 @@ impl Ledger {
         clippy::wildcard_enum_match_arm,
         reason = "a command is a deed only if it is named here"
     )]
-    fn deed(&self, actor: &str, command: &Command) -> Option<Deed> {
+    fn deed(&self, actor: &str, command: &Command) -> Option<LimitedOperation> {
         let tonnes = |account, quantity| {
-            Some(Deed { account, commits: Allowance { quantity, amount: Fen(0) } })
+            Some(LimitedOperation { account, commits: DailyTotals { quantity, amount: Fen(0) } })
         };
         let money = |account, amount| {
-            let commits = Allowance { quantity: Quantity(0), amount };
-            Some(Deed { account, commits })
+            let commits = DailyTotals { quantity: Quantity(0), amount };
+            Some(LimitedOperation { account, commits })
         };
         let own = |account| Some(account).filter(|account| is_of_firm(actor, *account));
         let pledgor = |id: &PledgeId| own(self.pledge(*id)?.pledgor);
@@ -281,8 +281,8 @@ impl Ledger {
                 // limits its price.
                 let more = terms.return_price.0.saturating_sub(terms.opening_price.0).max(0);
                 let amount = Fen(more.saturating_mul(terms.quantity.0));
-                let commits = Allowance { quantity: terms.quantity, amount };
-                Some(Deed { account: terms.seller, commits })
+                let commits = DailyTotals { quantity: terms.quantity, amount };
+                Some(LimitedOperation { account: terms.seller, commits })
             }
             Command::Repo(RepoCommand::Accept { repo, account }) => {
                 let repo = self.repos.get(*repo).filter(|repo| repo.terms.buyer == *account)?;

@@ -40,7 +40,7 @@ pub struct Restriction {
 /// Daily totals of tonnes and money, used both for limits and for usage. A day is a calendar day in
 /// Beijing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Allowance {
+pub struct DailyTotals {
     pub quantity: Quantity,
     pub amount: Fen,
 }
@@ -59,17 +59,17 @@ pub struct Holder {
     /// The active restrictions, in order of number.
     pub restrictions: Vec<Restriction>,
     /// The daily totals that all representatives together may commit without a checker.
-    pub limits: Option<Allowance>,
+    pub limits: Option<DailyTotals>,
     /// The totals committed without a checker on the last day that had such an operation. Recorded
     /// only while the account has limits.
-    pub used: Option<(Date, Allowance)>,
+    pub used: Option<(Date, DailyTotals)>,
     pub closure: Option<Closure>,
 }
 
 stored_numbers!(Authority, "authority": Registry = 1, Exchange = 2);
 stored_numbers!(Restricted, "restriction": Trading = 1, Units = 2, Cash = 3, All = 4);
 stored_struct!(Restriction: number, by, scope, reason, document, imposed_at);
-stored_struct!(Allowance: quantity, amount);
+stored_struct!(DailyTotals: quantity, amount);
 stored_struct!(Closure: successor, document, closed_at);
 stored_struct!(Holder: restrictions, limits, used, closure);
 
@@ -82,7 +82,7 @@ impl Restricted {
 impl Holder {
     /// Returns the totals committed without a checker on `day`.
     #[must_use]
-    pub fn used_on(&self, day: Date) -> Allowance {
+    pub fn used_on(&self, day: Date) -> DailyTotals {
         self.used.filter(|(date, _)| *date == day).map(|(_, used)| used).unwrap_or_default()
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use sha2::{Digest as _, Sha256};
 
-use super::state::SmallAccount;
+use super::state::PersonAccount;
 use super::{Grams, InclusiveAccountId, InclusiveReceipt, OwnerId, check_count};
 use crate::account::overflow;
 use crate::journal::EventKind;
@@ -38,7 +38,7 @@ impl Ledger {
         let mut hasher = Sha256::new();
         for (number, owner) in (last.saturating_add(1)..).zip(owners) {
             hasher.update(owner.0);
-            let account = SmallAccount { owner: *owner, balance: Grams(0), platform };
+            let account = PersonAccount { owner: *owner, balance: Grams(0), platform };
             self.put(record::InclusiveAccount(InclusiveAccountId(number)), account);
         }
         self.change(record::InclusivePlatform(platform), |platform| {

@@ -96,7 +96,7 @@ impl InclusiveCommand {
 }
 
 impl Ledger {
-    pub(crate) fn carry_out_inclusive(
+    pub(crate) fn execute_inclusive_command(
         &mut self,
         command: &InclusiveCommand,
     ) -> Result<Receipt, Rejection> {

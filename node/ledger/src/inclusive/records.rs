@@ -1,6 +1,6 @@
 //! The stored form and the invariants of platforms, persons' accounts and vouchers.
 
-use super::state::{Platform, SmallAccount};
+use super::state::{PersonAccount, Platform};
 use super::{
     Grams, InclusiveAccountId, InclusiveReceipt, PlatformView, Voucher, VoucherId, VoucherStatus,
 };
@@ -9,7 +9,7 @@ use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
 use crate::stored::{Stored, stored_struct};
 
-stored_struct!(SmallAccount: platform, owner, balance);
+stored_struct!(PersonAccount: platform, owner, balance);
 stored_struct!(Platform: name, quota, credited, burned, accounts, last_batch);
 stored_struct!(PlatformView: id, name, quota, credited, burned, accounts, last_batch);
 stored_struct!(

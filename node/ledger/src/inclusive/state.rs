@@ -9,19 +9,19 @@ use super::types::{
     Grams, InclusiveAccountId, OwnerId, PlatformId, PlatformView, Voucher, VoucherId, VoucherStatus,
 };
 use crate::codec::Problem;
-use crate::records::{Table, USUAL_BYTES, record};
+use crate::records::{TYPICAL_RECORD_BYTES, Table, record};
 use crate::segmented::Segmented;
 use crate::types::{BankId, LedgerTime};
 
 /// A person's account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct SmallAccount {
+pub(crate) struct PersonAccount {
     pub(crate) owner: OwnerId,
     pub(crate) balance: Grams,
     pub(crate) platform: PlatformId,
 }
 
-const _: () = assert!(size_of::<SmallAccount>() == 32);
+const _: () = assert!(size_of::<PersonAccount>() == 32);
 
 /// A platform. Its number is its index plus one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,7 +38,7 @@ pub(crate) struct Platform {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Inclusive {
     /// The accounts. Account `n` is at index `n - 1`.
-    pub(crate) accounts: Segmented<SmallAccount>,
+    pub(crate) accounts: Segmented<PersonAccount>,
     pub(crate) platforms: Vec<Platform>,
     /// The vouchers. Voucher `n` is at index `n - 1`.
     pub(crate) vouchers: Segmented<Voucher>,
@@ -73,7 +73,7 @@ impl Inclusive {
         u16::try_from(self.platforms.len()).unwrap_or(u16::MAX)
     }
 
-    pub(crate) fn account(&self, id: InclusiveAccountId) -> Option<&SmallAccount> {
+    pub(crate) fn account(&self, id: InclusiveAccountId) -> Option<&PersonAccount> {
         self.accounts.get(place_of(id.0)?)
     }
 
@@ -127,14 +127,17 @@ impl Inclusive {
 
 /// Persons' accounts are added under the next number, and never removed.
 impl Table<record::InclusiveAccount> for Inclusive {
-    type Value = SmallAccount;
-    const EXPECTED_BYTES: usize = USUAL_BYTES / 2;
+    type Value = PersonAccount;
+    const EXPECTED_BYTES: usize = TYPICAL_RECORD_BYTES / 2;
 
-    fn get(&self, record::InclusiveAccount(id): record::InclusiveAccount) -> Option<&SmallAccount> {
+    fn get(
+        &self,
+        record::InclusiveAccount(id): record::InclusiveAccount,
+    ) -> Option<&PersonAccount> {
         self.account(id)
     }
 
-    fn put(&mut self, _: record::InclusiveAccount, account: SmallAccount) {
+    fn put(&mut self, _: record::InclusiveAccount, account: PersonAccount) {
         self.accounts.push(account);
         let accounts = &self.accounts;
         let rehash = |number: &u32| key_of(accounts, *number).map_or(0, hash);
@@ -150,7 +153,7 @@ impl Table<record::InclusiveAccount> for Inclusive {
     fn change(
         &mut self,
         record::InclusiveAccount(id): record::InclusiveAccount,
-        change: impl FnOnce(&mut SmallAccount),
+        change: impl FnOnce(&mut PersonAccount),
     ) {
         if let Some(account) = place_of(id.0).and_then(|at| self.accounts.get_mut(at)) {
             change(account);
@@ -160,7 +163,7 @@ impl Table<record::InclusiveAccount> for Inclusive {
     fn load(
         &mut self,
         key: record::InclusiveAccount,
-        account: SmallAccount,
+        account: PersonAccount,
     ) -> Result<(), Problem> {
         follows(key.0.0, self.account_count(), "account")?;
         if let Some(other) = self.account_of(account.platform, account.owner) {
@@ -250,7 +253,7 @@ fn follows(number: u32, count: u32, what: &str) -> Result<(), Problem> {
     Err(format!("follows {what} {count}"))
 }
 
-fn key_of(accounts: &Segmented<SmallAccount>, number: u32) -> Option<(PlatformId, OwnerId)> {
+fn key_of(accounts: &Segmented<PersonAccount>, number: u32) -> Option<(PlatformId, OwnerId)> {
     let account = accounts.get(place_of(number)?)?;
     Some((account.platform, account.owner))
 }

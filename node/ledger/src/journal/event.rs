@@ -7,7 +7,7 @@ use crate::compliance::{
     ProvinceCode, Sector, TransferCause,
 };
 use crate::freeze::FreezeTarget;
-use crate::holder::{Allowance, Authority, Restricted};
+use crate::holder::{Authority, DailyTotals, Restricted};
 use crate::inclusive::{Grams, InclusiveAccountId, PlatformId, VoucherId};
 use crate::journal::posting::Posting;
 use crate::journal::salt::SALT_BYTES;
@@ -80,7 +80,7 @@ stored_enum! {
         LimitsSet = 35 {
             account: AccountId,
             /// The new limits, or `None` if the account's own limits were removed.
-            limits: Option<Allowance>,
+            limits: Option<DailyTotals>,
             document: String,
         }
         /// An account was closed.

@@ -10,8 +10,8 @@ use self::Claim::{
 };
 use crate::holder::Restricted::{self, Cash, Trading, Units};
 use crate::rules::{
-    ACCOUNTS_LIVE, AUTHORITIES_SELL_BY_AUCTION, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZE_BINDS_PROVINCES, REAL_MARKET, RECALLS_CAN_BE_PENDING, RESTRICTIONS_BIND_EVERY_STEP,
+    ACCOUNT_LIFECYCLE, AUTHORITIES_SELL_BY_AUCTION, FINANCIAL_CONTROLS, FIRST_RULES,
+    FREEZE_BINDS_PROVINCES, RECALLS_CAN_BE_PENDING, RESTRICTIONS_BIND_EVERY_STEP, RULES_V9,
     TRADES_BIND_EVERY_PAYMENT, TRADES_BIND_IMMEDIATE_TRADES, TRADES_CAN_BE_REVERSED,
 };
 
@@ -63,11 +63,11 @@ const fn on_execution(claim: Claim, since: u32) -> Cell {
 /// Builds the cell for a restriction. Restrictions have blocked requests since they were
 /// introduced.
 const fn restriction(scopes: &'static [Restricted]) -> Cell {
-    on_request(Restriction(scopes), ACCOUNTS_LIVE)
+    on_request(Restriction(scopes), ACCOUNT_LIFECYCLE)
 }
 
 const FREEZE: Cell = on_execution(Freeze, FIRST_RULES);
-const TRADES: Cell = on_request(UndeliveredTrades, REAL_MARKET);
+const TRADES: Cell = on_request(UndeliveredTrades, RULES_V9);
 const TRADES_ON_EXECUTION: Cell = on_execution(UndeliveredTrades, TRADES_BIND_EVERY_PAYMENT);
 const UNITS_ON_EXECUTION: Cell = on_execution(Restriction(&[Units]), RESTRICTIONS_BIND_EVERY_STEP);
 const DEBT: Cell = Cell { only_strict: true, ..on_request(ReserveDebt, FINANCIAL_CONTROLS) };
@@ -101,7 +101,7 @@ macro_rules! purposes {
 }
 
 purposes! {
-    Withdrawal: [on_request(ReserveDebt, REAL_MARKET), TRADES, restriction(&[Cash]), FREEZE];
+    Withdrawal: [on_request(ReserveDebt, RULES_V9), TRADES, restriction(&[Cash]), FREEZE];
     /// Nothing blocks this: the bank has already paid, and the ledger must match the bank's books.
     WithdrawalConfirmation: [];
     Fee: [FREEZE, TRADES_ON_EXECUTION];
@@ -109,12 +109,12 @@ purposes! {
     MoveFromTrading: [TRADES, FREEZE];
     /// The acceptance of a trade. Checked for both parties, but only if `Holders::bars` finds a
     /// restriction that is at least as old as the trade.
-    TradeAcceptance: [on_execution(Restriction(&[Trading]), ACCOUNTS_LIVE)];
+    TradeAcceptance: [on_execution(Restriction(&[Trading]), ACCOUNT_LIFECYCLE)];
     /// The seller's side of a trade, except in its own auction or in an enforcement.
     OrdinarySale: [on_execution(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION)];
     AuthorityAuction: [
-        on_execution(Freeze, REAL_MARKET),
-        on_execution(Restriction(&[Trading, Units]), REAL_MARKET),
+        on_execution(Freeze, RULES_V9),
+        on_execution(Restriction(&[Trading, Units]), RULES_V9),
     ];
     /// The delivery of a trade. Checked for both parties.
     Delivery: [FREEZE];
@@ -125,12 +125,12 @@ purposes! {
     ];
     /// A default moves the seller's own allowances to `trading`.
     CoverFromRegistered: [
-        on_execution(Freeze, REAL_MARKET),
+        on_execution(Freeze, RULES_V9),
         on_execution(Restriction(&[Trading, Units]), RESTRICTIONS_BIND_EVERY_STEP),
         RECALL_ON_EXECUTION,
     ];
     /// The reserve's account lends allowances to a seller in default.
-    CoverFromReserve: [on_execution(Freeze, REAL_MARKET), UNITS_ON_EXECUTION];
+    CoverFromReserve: [on_execution(Freeze, RULES_V9), UNITS_ON_EXECUTION];
     ReserveRepayment: [FREEZE, TRADES_ON_EXECUTION];
     RepoOffer: [PROVINCE, restriction(&[Trading, Units]), DEBT, RECALL];
     /// A repo offer whose return price is above the opening price, so that the seller also promises

@@ -16,7 +16,7 @@ impl Ledger {
                     if is_sale { trade.quantity.0 } else { 0 }
                 };
                 let balance = balances.holding(instrument).trading;
-                let owed = self.owed_beyond_rest(account, balance.0, quantity.0, sold)?;
+                let owed = self.need_exceeding_remainder(account, balance.0, quantity.0, sold)?;
                 Some(Blocker::AllowancesOwed(instrument, Quantity(owed)))
             }
             Asset::Money(bank, amount) => {
@@ -25,7 +25,7 @@ impl Ledger {
                     trade.amount().filter(|_| is_purchase).unwrap_or_default().0
                 };
                 let balance = balances.cash(bank).available;
-                let owed = self.owed_beyond_rest(account, balance.0, amount.0, cost)?;
+                let owed = self.need_exceeding_remainder(account, balance.0, amount.0, cost)?;
                 Some(Blocker::MoneyOwed(bank, Fen(owed)))
             }
         }
@@ -36,7 +36,7 @@ impl Ledger {
     ///
     /// Proceeds of other trades do not count, because those trades may fail. An outflow that is not
     /// positive, or exceeds the balance, is left to the command's own rule.
-    fn owed_beyond_rest(
+    fn need_exceeding_remainder(
         &self,
         account: AccountId,
         balance: i64,

@@ -9,7 +9,7 @@ use std::fmt;
 use super::lists::{Source, Sources, Weights};
 use super::value::{Controls, Form, Hours, Percent, Value, Vintages, YearDays};
 use crate::compliance::ComplianceYear;
-use crate::rules::{ACCOUNTS_LIVE, FINANCIAL_CONTROLS, MARKET_RULES, REAL_MARKET};
+use crate::rules::{ACCOUNT_LIFECYCLE, DATED_PARAMETERS, FINANCIAL_CONTROLS, RULES_V9};
 use crate::stored::stored_numbers;
 use crate::types::{Date, InstrumentCode, Quantity};
 
@@ -225,9 +225,9 @@ impl ParameterName {
     #[must_use]
     pub fn since(self) -> u32 {
         match self as u8 {
-            ..=14 => MARKET_RULES,
-            15 | 16 => ACCOUNTS_LIVE,
-            17..=34 => REAL_MARKET,
+            ..=14 => DATED_PARAMETERS,
+            15 | 16 => ACCOUNT_LIFECYCLE,
+            17..=34 => RULES_V9,
             _ => FINANCIAL_CONTROLS,
         }
     }

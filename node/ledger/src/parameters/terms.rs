@@ -6,7 +6,7 @@ use crate::calendar::is_weekend;
 use crate::compliance::{ComplianceYear, Sector};
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::MARKET_RULES;
+use crate::rules::DATED_PARAMETERS;
 use crate::settlement::price::limits;
 use crate::types::{AccountId, AccountKind, Date, Fen, InstrumentCode, Price, Quantity};
 
@@ -162,7 +162,7 @@ impl Ledger {
         let scope = Scope::Year(year);
         let deadline = self.date(Name::SurrenderDeadline, scope, today);
         let is_late = today > deadline;
-        let vintages = match (self.rules_version() >= MARKET_RULES, is_late) {
+        let vintages = match (self.rules_version() >= DATED_PARAMETERS, is_late) {
             (false, _) => year.era(),
             (true, false) => self.vintages(Name::Vintages, scope, today),
             (true, true) => self.vintages(Name::ArrearsVintages, scope, today),

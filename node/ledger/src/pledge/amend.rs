@@ -8,7 +8,7 @@ use crate::amount::format_price;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
-use crate::pledge::check::{FIELD, refuse_stay, require_pledgee};
+use crate::pledge::check::{FIELD, require_no_stay, require_pledgee};
 use crate::pledge::command::SubstitutionOffer;
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
 use crate::pledge::goods::Goods;
@@ -36,7 +36,7 @@ impl Ledger {
             let message = format!("pledge {} has other tonnes on offer already", id.0);
             return Err(Rejection::new(Reason::SubstitutionOpen, FIELD, message));
         }
-        refuse_stay(pledge)?;
+        require_no_stay(pledge)?;
         self.check_outflow(
             Outflow::of_collateral(pledge.pledgor, offer.instrument, offer.from, offer.quantity),
             FIELD,
@@ -101,7 +101,7 @@ impl Ledger {
         require_pledgee(actor, self.known_pledge(id)?)?;
         let pledge = self.pledge_in(id, version, &AMENDABLE)?;
         let offer = open_substitution(pledge)?;
-        refuse_stay(pledge)?;
+        require_no_stay(pledge)?;
         self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
         if offer.expires_at <= self.now() {
             let message = format!(

@@ -5,7 +5,7 @@ use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{ACCOUNTS_LIVE, OFFICERS_DECLINE_OFFERS};
+use crate::rules::{ACCOUNT_LIFECYCLE, OFFICERS_DECLINE_OFFERS};
 use crate::types::{AccountId, PledgeId};
 
 /// The field named in most rejections of pledge commands.
@@ -24,7 +24,7 @@ pub(super) fn require_pledgee(actor: &str, pledge: &Pledge) -> Result<(), Reject
     require_party(actor, "bank", pledge.pledgee.0.into())
 }
 
-pub(super) fn refuse_stay(pledge: &Pledge) -> Result<(), Rejection> {
+pub(super) fn require_no_stay(pledge: &Pledge) -> Result<(), Rejection> {
     #[cfg(feature = "planted")]
     if crate::planted::is(crate::planted::Bug::StayIgnored) {
         return Ok(());
@@ -53,7 +53,7 @@ impl Ledger {
     }
 
     pub(super) fn require_firm(&self, actor: &str, account: AccountId) -> Result<(), Rejection> {
-        if self.rules_version() >= ACCOUNTS_LIVE && is_of_firm(actor, account) {
+        if self.rules_version() >= ACCOUNT_LIFECYCLE && is_of_firm(actor, account) {
             return Ok(());
         }
         require_party(actor, "firm", account.0)
@@ -68,7 +68,7 @@ impl Ledger {
 
     /// Returns a pledge that is in one of `states`. Unlike `pledge_in`, it accepts an older
     /// `version`, so later changes by others do not matter.
-    pub(super) fn pledge_since(
+    pub(super) fn pledge_at_or_after_version(
         &self,
         id: PledgeId,
         version: u32,

@@ -174,7 +174,7 @@ impl PledgeCommand {
 }
 
 impl Ledger {
-    pub(crate) fn carry_out_pledge(
+    pub(crate) fn execute_pledge_command(
         &mut self,
         entry: &Entry,
         command: &PledgeCommand,

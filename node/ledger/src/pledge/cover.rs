@@ -73,7 +73,7 @@ pub(super) fn covers(terms: &PledgeTerms, quantity: Quantity, price: Price) -> b
 }
 
 /// Returns whether the collateral is worth less than the contract's quantity at the warning price.
-pub(super) fn needs_more(pledge: &Pledge, price: Price) -> bool {
+pub(super) fn is_below_warning_line(pledge: &Pledge, price: Price) -> bool {
     value(pledge.quantity, price) < value(pledge.contract_quantity, pledge.terms.warning_price)
 }
 

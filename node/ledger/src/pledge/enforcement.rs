@@ -6,16 +6,16 @@ use crate::amount::{format_price, format_yuan};
 use crate::bank::Bank;
 use crate::calendar::beijing_day_end;
 use crate::cash::{
-    into_control_account, less_in, minus, out_of_control_account, plus, positive_amount,
+    cash_debit_posting, into_control_account, minus, out_of_control_account, plus, positive_amount,
 };
 use crate::journal::{CashControl, CashPosition, EventKind, Position};
 use crate::ledger::Ledger;
-use crate::pledge::check::{FIELD, refuse_stay, require_pledgee, require_state};
+use crate::pledge::check::{FIELD, require_no_stay, require_pledgee, require_state};
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{ENFORCEMENT_CAN_END, ENFORCEMENT_HAS_LOWEST_PRICE, REAL_MARKET};
+use crate::rules::{ENFORCEMENT_CAN_END, ENFORCEMENT_HAS_LOWEST_PRICE, RULES_V9};
 use crate::text;
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
 
@@ -34,13 +34,13 @@ impl Ledger {
         let needed = [PledgeState::Active, PledgeState::MarginCall];
         // Accept an older version. Otherwise the pledgor could delay a default indefinitely by
         // changing the pledge.
-        let pledge = self.pledge_since(id, version, &needed)?;
+        let pledge = self.pledge_at_or_after_version(id, version, &needed)?;
         if claim.0 <= 0 {
             let message = format!("claim_yuan is {}, it must be at least 0.01", format_yuan(claim));
             return Err(Rejection::new(Reason::NotPositive, "claim_yuan", message));
         }
         self.check_claim(pledge, claim)?;
-        let over = cure_over(pledge);
+        let over = cure_period_end(pledge);
         if self.now() < over {
             let message = format!("pledge {} can be cured until {} ms", id.0, over.0);
             return Err(Rejection::new(Reason::CurePeriodOpen, FIELD, message));
@@ -54,7 +54,7 @@ impl Ledger {
         }
         if let Some(date) = closed.filter(|date| self.is_unconfirmed(*date))
             && self.now() < overdue(pledge)
-            && self.rules_version() >= REAL_MARKET
+            && self.rules_version() >= RULES_V9
         {
             let message = format!(
                 "the close of {date} is not confirmed, or its day is suspended; wait for it"
@@ -84,11 +84,11 @@ impl Ledger {
         // Accept an older version. Otherwise the pledgor could delay enforcement indefinitely by
         // paying one fen before each approval.
         let pledge = if self.rules_version() >= ENFORCEMENT_CAN_END {
-            self.pledge_since(id, version, &needed)?
+            self.pledge_at_or_after_version(id, version, &needed)?
         } else {
             self.pledge_in(id, version, &needed)?
         };
-        refuse_stay(pledge)?;
+        require_no_stay(pledge)?;
         text::check_line(document, "document")?;
         let (pledge, document) = (pledge.to_ref(), document.to_owned());
 
@@ -108,7 +108,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let pledge = self.known_pledge(id)?;
         require_state(pledge, &[PledgeState::Enforcing])?;
-        refuse_stay(pledge)?;
+        require_no_stay(pledge)?;
         check_sale(pledge, trade)?;
         let checked = self.check_single(date, trade, trade.quantity, log_index)?;
         self.check_lowest_price(date, trade)?;
@@ -184,7 +184,7 @@ impl Ledger {
         self.set_cash(seller, bank, CashBalance { available, ..held });
         self.set_proceeds(bank, at_bank);
         vec![
-            less_in(seller, bank, CashPosition::Available, share),
+            cash_debit_posting(seller, bank, CashPosition::Available, share),
             into_control_account(bank, CashControl::Proceeds, share),
         ]
     }
@@ -266,7 +266,7 @@ fn check_sale(pledge: &Pledge, trade: &Trade) -> Result<(), Rejection> {
 
 /// Returns the time from which the pledgee may declare a default: the margin call's deadline, or
 /// one cure period after the maturity date, whichever is earlier.
-fn cure_over(pledge: &Pledge) -> LedgerTime {
+fn cure_period_end(pledge: &Pledge) -> LedgerTime {
     let overdue = overdue(pledge);
     pledge.cure_deadline.map_or(overdue, |deadline| deadline.min(overdue))
 }

@@ -1,6 +1,6 @@
 //! Moves allowances into and out of the `pledged` position within one account.
 
-use crate::account::short_of;
+use crate::account::insufficient_holding;
 use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Holding;
@@ -26,7 +26,7 @@ impl Ledger {
     ) -> Result<Holding, Rejection> {
         let held = self.known_balances(goods.account, field)?.holding(goods.instrument);
         held.moved(from.into(), Position::Pledged, goods.quantity).ok_or_else(|| {
-            short_of(goods.account, goods.instrument, held.free(from), goods.quantity)
+            insufficient_holding(goods.account, goods.instrument, held.free(from), goods.quantity)
         })
     }
 

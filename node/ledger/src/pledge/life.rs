@@ -5,7 +5,7 @@ use crate::amount::format_price;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
-use crate::pledge::check::{FIELD, refuse_stay, require_pledgee};
+use crate::pledge::check::{FIELD, require_no_stay, require_pledgee};
 use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
@@ -32,8 +32,8 @@ impl Ledger {
             ));
         }
         text::check_line(filing_reference, "filing_reference")?;
-        self.refuse_overdue(pledge)?;
-        self.refuse_unsound(pledge)?;
+        self.require_not_overdue(pledge)?;
+        self.require_sound_collateral(pledge)?;
         self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
         let (pledge, filing_reference) = (pledge.to_ref(), filing_reference.to_owned());
 
@@ -87,7 +87,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         require_pledgee(actor, self.known_pledge(id)?)?;
         let pledge = self.pledge_in(id, version, self.releasable())?;
-        refuse_stay(pledge)?;
+        require_no_stay(pledge)?;
         let quantity = part.unwrap_or(pledge.quantity);
         positive_quantity(quantity, "quantity_tco2e")?;
         let left = pledge.quantity.checked_sub(quantity).filter(|left| left.0 >= 0);
@@ -102,7 +102,7 @@ impl Ledger {
             self.check_cover(pledge, left)?;
         }
 
-        self.give_back(id, quantity, left, String::new());
+        self.release_collateral(id, quantity, left, String::new());
         self.pledge_receipt(id)
     }
 
@@ -115,12 +115,12 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         // Accept an older version, because later changes by the parties do not undo the court's
         // order.
-        let pledge = self.pledge_since(id, version, self.releasable())?;
-        refuse_stay(pledge)?;
+        let pledge = self.pledge_at_or_after_version(id, version, self.releasable())?;
+        require_no_stay(pledge)?;
         text::check_line(document, "document")?;
         let quantity = pledge.quantity;
 
-        self.give_back(id, quantity, Quantity(0), document.to_owned());
+        self.release_collateral(id, quantity, Quantity(0), document.to_owned());
         self.pledge_receipt(id)
     }
 
@@ -155,7 +155,7 @@ impl Ledger {
         Err(Rejection::new(Reason::CoverBelowContract, "quantity_tco2e", message))
     }
 
-    pub(super) fn give_back(
+    pub(super) fn release_collateral(
         &mut self,
         id: PledgeId,
         quantity: Quantity,

@@ -14,7 +14,7 @@ use crate::pledge::state::{Pledge, PledgeRef, PledgeState, PledgeTerms};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{MATURITY_ENDS_OFFERS, REAL_MARKET};
+use crate::rules::{MATURITY_ENDS_OFFERS, RULES_V9};
 use crate::span;
 use crate::text;
 use crate::types::{Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity};
@@ -216,7 +216,7 @@ impl Ledger {
     }
 
     /// Rejects a pledge that is not yet active if its loan's maturity date has passed.
-    pub(super) fn refuse_overdue(&self, pledge: &Pledge) -> Result<(), Rejection> {
+    pub(super) fn require_not_overdue(&self, pledge: &Pledge) -> Result<(), Rejection> {
         let maturity = pledge.terms.maturity;
         let overdue = day_number(maturity) < beijing_day_number(self.now());
         if !overdue || self.rules_version() < MATURITY_ENDS_OFFERS {
@@ -231,8 +231,8 @@ impl Ledger {
 
     /// Rejects a pledge that is not yet active if its instrument's close is in dispute, or if its
     /// last usable day is before the loan's maturity.
-    pub(super) fn refuse_unsound(&self, pledge: &Pledge) -> Result<(), Rejection> {
-        if self.rules_version() < REAL_MARKET {
+    pub(super) fn require_sound_collateral(&self, pledge: &Pledge) -> Result<(), Rejection> {
+        if self.rules_version() < RULES_V9 {
             return Ok(());
         }
         self.check_usable(pledge.instrument, pledge.terms.maturity, FIELD)?;
@@ -255,8 +255,8 @@ impl Ledger {
                 format!("the offer of pledge {} ended at {} ms", id.0, pledge.expires_at.0);
             return Err(Rejection::new(Reason::ProposalExpired, FIELD, message));
         }
-        self.refuse_overdue(pledge)?;
-        self.refuse_unsound(pledge)?;
+        self.require_not_overdue(pledge)?;
+        self.require_sound_collateral(pledge)?;
         self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
         let pledge = pledge.to_ref();
 

@@ -1,11 +1,11 @@
 //! Payment of the pledgee's claim by the pledgor, which ends a default without a sale.
 
 use crate::amount::format_yuan;
-use crate::cash::{into_control_account, less_in, minus, plus};
+use crate::cash::{cash_debit_posting, into_control_account, minus, plus};
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::outflow::Purpose;
-use crate::pledge::check::refuse_stay;
+use crate::pledge::check::require_no_stay;
 use crate::pledge::state::PledgeState;
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
@@ -27,8 +27,8 @@ impl Ledger {
         // Accept an older version: a sale in the meantime lowers the amount due, and must not
         // prevent the pledgor from paying.
         let needed = [PledgeState::Defaulted, PledgeState::Enforcing];
-        let pledge = self.pledge_since(id, version, &needed)?;
-        refuse_stay(pledge)?;
+        let pledge = self.pledge_at_or_after_version(id, version, &needed)?;
+        require_no_stay(pledge)?;
         let (of, quantity) = (pledge.to_ref(), pledge.quantity);
         let before =
             self.available_cash(Purpose::PledgeClaimPayment, of.pledgor, of.pledgee, amount)?;
@@ -50,12 +50,12 @@ impl Ledger {
         self.set_proceeds(of.pledgee, at_bank);
         self.change_pledge(id, |pledge| pledge.proceeds = proceeds);
         let postings = vec![
-            less_in(of.pledgor, of.pledgee, CashPosition::Available, amount),
+            cash_debit_posting(of.pledgor, of.pledgee, CashPosition::Available, amount),
             into_control_account(of.pledgee, CashControl::Proceeds, amount),
         ];
         self.record(EventKind::ClaimPaid { pledge: of, amount, left }, postings);
         if left == Fen(0) {
-            self.give_back(id, quantity, Quantity(0), String::new());
+            self.release_collateral(id, quantity, Quantity(0), String::new());
         }
         self.pledge_receipt(id)
     }

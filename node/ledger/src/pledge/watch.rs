@@ -2,7 +2,7 @@
 
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::pledge::cover::needs_more;
+use crate::pledge::cover::is_below_warning_line;
 use crate::pledge::state::PledgeState;
 use crate::types::{Date, InstrumentCode, LedgerTime, PledgeId, Price};
 
@@ -12,8 +12,8 @@ impl Ledger {
         let moved = |pledge: &&crate::pledge::Pledge| {
             let close = closes.iter().find(|(code, _)| *code == pledge.instrument);
             close.is_some_and(|(_, close)| match pledge.state {
-                PledgeState::Active => needs_more(pledge, *close),
-                PledgeState::MarginCall => !needs_more(pledge, *close),
+                PledgeState::Active => is_below_warning_line(pledge, *close),
+                PledgeState::MarginCall => !is_below_warning_line(pledge, *close),
                 PledgeState::Proposed
                 | PledgeState::Accepted
                 | PledgeState::Defaulted
@@ -44,7 +44,7 @@ impl Ledger {
     fn watch_pledge(&mut self, id: PledgeId, price: Price, date: Date) {
         let Some(watched) = self.pledge(id) else { return self.report_missing(id) };
         let pledge = watched.to_ref();
-        match (watched.state, needs_more(watched, price)) {
+        match (watched.state, is_below_warning_line(watched, price)) {
             (PledgeState::Active, true) => {
                 let cure_ms = watched.terms.cure_period_ms;
                 let cure_deadline = LedgerTime(self.now().0.saturating_add(cure_ms));

@@ -20,11 +20,11 @@ use crate::stored::{Stored, stored_struct};
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
 
 /// Within this time, an actor that requests an identical certificate gets the existing event.
-const SAME_EVENT_MS: i64 = 60_000;
+const CERTIFICATE_REUSE_INTERVAL_MS: i64 = 60_000;
 
 /// The subject of a proof certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ToCertify {
+pub enum CertificateSubject {
     /// A pledge in any state.
     Pledge(PledgeId),
     /// A compliance year whose obligation is fulfilled.
@@ -72,16 +72,16 @@ stored_struct!(CashMovement: opening, added, taken, closing);
 
 /// The most recent certificate for one subject.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Certified {
+pub(crate) struct LastCertificate {
     event: u64,
     at: LedgerTime,
     /// SHA-256 of the requesting actor and the certificate's content.
     content_sha256: [u8; 32],
 }
 
-stored_struct!(Certified: event, at, content_sha256);
+stored_struct!(LastCertificate: event, at, content_sha256);
 
-impl ToCertify {
+impl CertificateSubject {
     /// Returns the subject's key: the tag of its certificate event, and its id.
     fn key(&self) -> (u32, u64) {
         match self {
@@ -95,18 +95,24 @@ impl ToCertify {
 }
 
 impl Ledger {
-    pub(super) fn certify(&mut self, actor: &str, about: &ToCertify) -> Result<Receipt, Rejection> {
+    pub(super) fn certify(
+        &mut self,
+        actor: &str,
+        about: &CertificateSubject,
+    ) -> Result<Receipt, Rejection> {
         self.signing_policy()?;
         let what = match about {
-            ToCertify::Pledge(id) => self.pledge_certificate(actor, *id)?,
-            ToCertify::Compliance { account, year } => self.year_certificate(*account, *year)?,
-            ToCertify::Cancellation { account, number } => {
+            CertificateSubject::Pledge(id) => self.pledge_certificate(actor, *id)?,
+            CertificateSubject::Compliance { account, year } => {
+                self.year_certificate(*account, *year)?
+            }
+            CertificateSubject::Cancellation { account, number } => {
                 self.cancellation_certificate(*account, *number)?
             }
-            ToCertify::Surrender { account, number } => {
+            CertificateSubject::Surrender { account, number } => {
                 self.surrender_certificate(*account, *number)?
             }
-            ToCertify::Statement { account, figures } => {
+            CertificateSubject::Statement { account, figures } => {
                 let (account, (uscc, name)) = (*account, self.code_and_name(*account)?);
                 EventKind::StatementCertified { account, uscc, name, figures: figures.clone() }
             }
@@ -118,12 +124,12 @@ impl Ledger {
         let (key, at) = (about.key(), self.now());
         if let Some(last) = self.certificates.get(&key)
             && last.content_sha256 == content_sha256
-            && at.0.saturating_sub(last.at.0) < SAME_EVENT_MS
+            && at.0.saturating_sub(last.at.0) < CERTIFICATE_REUSE_INTERVAL_MS
         {
             return Ok(MarketReceipt::Recorded { event: last.event }.into());
         }
 
-        let certified = Certified { event: self.next_event(), at, content_sha256 };
+        let certified = LastCertificate { event: self.next_event(), at, content_sha256 };
         self.put(record::Certificate(key.0, key.1), certified);
         Ok(self.recorded(what))
     }

@@ -10,8 +10,8 @@ mod signing;
 
 use std::collections::BTreeMap;
 
-pub(crate) use certificate::Certified;
-pub use certificate::{Movement, StatementFigures, ToCertify};
+pub(crate) use certificate::LastCertificate;
+pub use certificate::{CertificateSubject, Movement, StatementFigures};
 pub use policy::SigningPolicy;
 pub use signing::{Signed, SigningKey, SigningRole};
 
@@ -25,7 +25,7 @@ use crate::types::Date;
 /// The signing policies, keyed by the number of the event that set each policy.
 pub(crate) type Policies = BTreeMap<u64, SigningPolicy>;
 /// The most recent proof certificate of each subject.
-pub(crate) type Certificates = BTreeMap<(u32, u64), Certified>;
+pub(crate) type Certificates = BTreeMap<(u32, u64), LastCertificate>;
 pub(crate) type SigningKeys = BTreeMap<[u8; 32], SigningKey>;
 
 /// A command about signing policies, proof certificates or participants' keys.
@@ -37,7 +37,7 @@ pub enum ProofCommand {
     /// policy. The leader proposes it automatically.
     HandOver { policy_event: u64, checkpoint: String },
     /// Issues a proof certificate.
-    Certify(ToCertify),
+    Certify(CertificateSubject),
     /// Registers a participant's signing key. Needs a checker.
     RegisterKey { holder: String, key: [u8; 32], document: String },
     /// Permanently revokes a signing key. Needs a checker.
@@ -60,7 +60,7 @@ impl Ledger {
         self.require_rules(PROOFS)
     }
 
-    pub(crate) fn carry_out_proof(
+    pub(crate) fn execute_proof_command(
         &mut self,
         entry: &Entry,
         command: &ProofCommand,

@@ -80,7 +80,7 @@ pub struct Signed {
 }
 
 /// Returns whether a command must be signed when the caller's role is required to sign.
-fn binds(command: &Command) -> bool {
+fn needs_signature(command: &Command) -> bool {
     if let Command::Approve(approval) = command {
         // Removing the officers' own signing requirement needs no signature. Otherwise officers who
         // have lost their keys would be locked out permanently.
@@ -183,7 +183,7 @@ impl Ledger {
         let actor = &entry.actor;
         let Some(signed) = entry.request.as_ref().and_then(|request| request.signed.as_ref())
         else {
-            let role = SigningRole::of_actor(actor).filter(|_| binds(&entry.command));
+            let role = SigningRole::of_actor(actor).filter(|_| needs_signature(&entry.command));
             return match role.and_then(|role| self.signatures_demanded(role)) {
                 Some(from) if from <= self.today() => {
                     let message = format!(
@@ -212,9 +212,11 @@ impl Ledger {
 
     /// Executes an entry's command. A signature is recorded as an event before the command's own
     /// events, unless the command produces none.
-    pub(crate) fn carry_out_signed(&mut self, entry: &Entry) -> Result<Receipt, Rejection> {
+    pub(crate) fn execute_signed_command(&mut self, entry: &Entry) -> Result<Receipt, Rejection> {
         let signed = entry.request.as_ref().and_then(|of| Some((of.signed.as_deref()?, of)));
-        let Some((signed, request)) = signed else { return self.carry_out(entry, &entry.command) };
+        let Some((signed, request)) = signed else {
+            return self.execute_command(entry, &entry.command);
+        };
         self.attribute_events(entry);
         let what = EventKind::RequestSigned {
             operation: signed.operation,
@@ -225,7 +227,7 @@ impl Ledger {
         };
         self.record(what, Vec::new());
         let behind = self.next_event();
-        let outcome = self.carry_out(entry, &entry.command);
+        let outcome = self.execute_command(entry, &entry.command);
         if self.next_event() == behind {
             self.unrecord();
         }

@@ -9,7 +9,7 @@ use crate::ledger::Ledger;
 use crate::receipt::{Answer, DaySummary, Receipt, TradeResult};
 use crate::records::days::{read_state, state_number};
 use crate::records::master_data::{read_cash, read_holding, write_cash, write_holding};
-use crate::records::table::{Marked, Record, USUAL_BYTES};
+use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES};
 use crate::records::{FORMAT, record, status_from_number, status_number};
 use crate::rejection::{Reason, Rejection};
 use crate::request_index::RequestKey;
@@ -366,6 +366,6 @@ impl Record for record::Answer {
 
     fn expected_bytes(self, ledger: &Ledger) -> usize {
         let record = ledger.answers.record(self.0).map_or(0, |record| record.len());
-        record.saturating_add(USUAL_BYTES)
+        record.saturating_add(TYPICAL_RECORD_BYTES)
     }
 }

@@ -1,6 +1,6 @@
 //! The records that changed since the store last took them, encoded for writing.
 
-use super::dirty::Sorted;
+use super::dirty::SortedKeys;
 use super::kinds::{RecordKey, record};
 use crate::codec::Writer;
 use crate::ledger::{Ledger, READ_AHEAD};
@@ -53,7 +53,7 @@ impl Changes {
 
 impl Changes {
     /// Encodes the current values of `records`.
-    pub(super) fn of(ledger: &Ledger, records: &Sorted) -> Self {
+    pub(super) fn of(ledger: &Ledger, records: &SortedKeys) -> Self {
         let (before, behind) = records.others();
         let mut changes = Self::default();
         // Reserve capacity first, because growing would copy the buffer repeatedly.

@@ -89,7 +89,7 @@ impl DirtySet {
     }
 
     /// Empties the set and returns its members in key order.
-    pub(crate) fn take_sorted(&mut self) -> Sorted {
+    pub(crate) fn take_sorted(&mut self) -> SortedKeys {
         self.balances.sort();
         self.banks.sort();
         self.statuses.sort();
@@ -98,19 +98,19 @@ impl DirtySet {
         let mut others: Vec<RecordKey> = self.take().collect();
         // The input consists of sorted runs, which the stable sort merges quickly.
         others.sort();
-        Sorted { balances, others }
+        SortedKeys { balances, others }
     }
 }
 
 /// Record keys in order. Balances are stored as plain account numbers, because there may be
 /// millions of them.
-pub(crate) struct Sorted {
+pub(crate) struct SortedKeys {
     /// The numbers of the accounts whose balances are included, in ascending order.
     pub(crate) balances: Vec<u32>,
     others: Vec<RecordKey>,
 }
 
-impl Sorted {
+impl SortedKeys {
     /// Splits the other keys into those that sort before all balances and those that sort after
     /// them.
     pub(crate) fn others(&self) -> (&[RecordKey], &[RecordKey]) {

@@ -20,8 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::days::Days;
-use super::rows::{Part, records};
-use super::table::{Kept, Key, Marked, Opens, Record, Recorded, Table};
+use super::rows::{KeyPart, records};
+use super::table::{Key, Marked, Opens, Record, Recorded, Table, TableRecord};
 use crate::account;
 use crate::balances;
 use crate::bank::Banks;

@@ -31,7 +31,7 @@ impl Loader {
     /// Creates a loader that leaves the trades of finished days evicted. `store` must contain the
     /// same records that are given to this loader.
     #[must_use]
-    pub fn putting_away(store: DayStore) -> Self {
+    pub fn with_eviction(store: DayStore) -> Self {
         Self { store: Some(store), ..Self::default() }
     }
 
@@ -90,7 +90,7 @@ impl Loader {
         {
             // Evict the previous day before its trades are loaded. Their records sort after all day
             // records.
-            before.get_mut().put_away(store);
+            before.get_mut().evict_trades(store);
         }
         record.load(ledger, value, hash)?;
         if let RecordKey::Clock(_) = record {
@@ -148,13 +148,13 @@ impl Ledger {
                 self.totals.subtract(balances.on(days));
             }
             self.totals.add(balances.on(days));
-            if balances.wait_for_opening() {
+            if balances.needs_release_on_opening() {
                 self.pending_in.push(AccountId(number));
             }
         }
         let accounts = self.accounts.len();
         let days = self.days.open(&Marked::NOTHING).values_mut();
-        for day in days.filter(|day| !day.is_put_away()) {
+        for day in days.filter(|day| !day.is_evicted()) {
             let mut hasher = TradesHasher::new(day.date);
             day.stream_trades().for_each(|trade| hasher.add(trade));
             day.trades.hasher = Some(hasher);

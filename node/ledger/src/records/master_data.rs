@@ -16,7 +16,7 @@ use crate::entry::{Genesis, Member};
 use crate::instrument::Instrument;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
-use crate::records::table::{Kept as _, Marked, Record, Table as _, USUAL_BYTES};
+use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES, Table as _, TableRecord as _};
 use crate::records::{FORMAT, record};
 use crate::stored::Stored;
 use crate::types::{AccountId, Date, Fen, LedgerTime, Price, Quantity};
@@ -183,7 +183,7 @@ impl Record for record::Proposal {
 
     fn expected_bytes(self, ledger: &Ledger) -> usize {
         let content = Self::table(ledger).get(self).map_or(0, |proposal| proposal.content.len());
-        content.saturating_add(USUAL_BYTES)
+        content.saturating_add(TYPICAL_RECORD_BYTES)
     }
 }
 

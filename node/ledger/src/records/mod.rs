@@ -23,10 +23,12 @@ pub(crate) use kinds::{RecordKey, record};
 pub use load::Loader;
 pub(crate) use load::corrupt_day;
 pub(crate) use master_data::{holding_of, positions};
-pub(crate) use rows::Part;
+pub(crate) use rows::KeyPart;
 pub(crate) use seal::Digests;
 pub use seal::Sealed;
-pub(crate) use table::{Kept, Marked, Opens, Record, Recorded, Removable, Table, USUAL_BYTES};
+pub(crate) use table::{
+    Marked, Opens, Record, Recorded, Removable, TYPICAL_RECORD_BYTES, Table, TableRecord,
+};
 pub(crate) use trades::{
     read_trade, read_trades, status_from_number, status_number, trade_prefixes,
 };

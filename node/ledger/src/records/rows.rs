@@ -4,7 +4,7 @@ use crate::codec::{Problem, Reader, Writer};
 use crate::types::{AccountId, BankId, Date, FreezeId, InstrumentCode, PledgeId, ProposalId};
 
 /// A component of a key. Its encoding has a fixed length and sorts in the same order as its values.
-pub(crate) trait Part: Copy {
+pub(crate) trait KeyPart: Copy {
     const BYTES: u32;
     fn write(self, writer: &mut Writer);
     fn read(reader: &mut Reader<'_>) -> Result<Self, Problem>;
@@ -12,7 +12,7 @@ pub(crate) trait Part: Copy {
 
 macro_rules! parts {
     ($($part:ty, $bytes:literal: $write:expr, $read:expr;)+) => {$(
-        impl Part for $part {
+        impl KeyPart for $part {
             const BYTES: u32 = $bytes;
 
             fn write(self, writer: &mut Writer) {
@@ -115,7 +115,7 @@ macro_rules! records {
             }
 
             $(
-                impl Kept for record::$name {
+                impl TableRecord for record::$name {
                     type Table = $table;
 
                     fn table(ledger: &Ledger) -> &$table {
@@ -135,7 +135,7 @@ macro_rules! records {
             /// Returns the length of the encoded key, in bytes.
             pub(crate) fn length(self) -> u32 {
                 match self {
-                    $(Self::$name(_) => 1_u32$(.saturating_add(<$type as Part>::BYTES))*,)+
+                    $(Self::$name(_) => 1_u32$(.saturating_add(<$type as KeyPart>::BYTES))*,)+
                 }
             }
 
@@ -143,7 +143,7 @@ macro_rules! records {
                 match self {
                     $(Self::$name(record::$name($($part),*)) => {
                         writer.u8($number);
-                        $(Part::write($part, writer);)*
+                        $(KeyPart::write($part, writer);)*
                     })+
                 }
             }
@@ -152,7 +152,7 @@ macro_rules! records {
                 let mut reader = Reader::new(bytes);
                 let key = match reader.u8()? {
                     $($number => Self::$name(record::$name(
-                        $(<$type as Part>::read(&mut reader)?),*
+                        $(<$type as KeyPart>::read(&mut reader)?),*
                     )),)+
                     other => return Err(format!("unknown kind {other}")),
                 };
@@ -226,7 +226,7 @@ macro_rules! records {
             }
 
             fn expected_bytes(self, _: &Ledger) -> usize {
-                <<Self as Kept>::Table as Table<Self>>::EXPECTED_BYTES
+                <<Self as TableRecord>::Table as Table<Self>>::EXPECTED_BYTES
             }
         }
     };

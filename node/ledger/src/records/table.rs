@@ -22,7 +22,7 @@ use crate::pledge::PledgeNumbers;
 use crate::types::Date;
 
 /// Typical size of a record's key and value, in bytes.
-pub(crate) const USUAL_BYTES: usize = 80;
+pub(crate) const TYPICAL_RECORD_BYTES: usize = 80;
 
 /// State that is stored as records. Changing it requires a `Marked` token.
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -88,25 +88,25 @@ pub(crate) trait Record: Copy + Into<RecordKey> {
 
     /// Returns the approximate size of the key and value, in bytes.
     fn expected_bytes(self, _ledger: &Ledger) -> usize {
-        USUAL_BYTES
+        TYPICAL_RECORD_BYTES
     }
 }
 
 /// A kind of record whose values are stored in one `Table` of the ledger.
-pub(crate) trait Kept: Record {
+pub(crate) trait TableRecord: Record {
     type Table: Table<Self>;
 
     fn table(ledger: &Ledger) -> &Self::Table;
     fn table_mut(ledger: &mut Ledger) -> &mut Recorded<Self::Table>;
 }
 
-type ValueOf<K> = <<K as Kept>::Table as Table<K>>::Value;
+type ValueOf<K> = <<K as TableRecord>::Table as Table<K>>::Value;
 
 /// The container for the values of one kind of record, including its indexes.
 pub(crate) trait Table<K: Copy> {
     type Value: Clone;
     /// Typical size of a record's key and value, in bytes.
-    const EXPECTED_BYTES: usize = USUAL_BYTES;
+    const EXPECTED_BYTES: usize = TYPICAL_RECORD_BYTES;
 
     fn get(&self, key: K) -> Option<&Self::Value>;
 
@@ -139,13 +139,13 @@ pub(crate) trait Removable<K: Copy>: Table<K> {
 
 impl Ledger {
     /// Adds or replaces a record.
-    pub(crate) fn put<K: Kept>(&mut self, key: K, value: ValueOf<K>) {
+    pub(crate) fn put<K: TableRecord>(&mut self, key: K, value: ValueOf<K>) {
         self.mark_dirty(key.into());
         K::table_mut(self).state.put(key, value);
     }
 
     /// Changes a record that must exist.
-    pub(crate) fn change<K: Kept>(&mut self, key: K, change: impl FnOnce(&mut ValueOf<K>)) {
+    pub(crate) fn change<K: TableRecord>(&mut self, key: K, change: impl FnOnce(&mut ValueOf<K>)) {
         self.mark_dirty(key.into());
         let mut exists = false;
         K::table_mut(self).state.change(key, |value| {
@@ -158,7 +158,7 @@ impl Ledger {
     }
 
     /// Removes a record.
-    pub(crate) fn remove<K: Kept>(&mut self, key: K)
+    pub(crate) fn remove<K: TableRecord>(&mut self, key: K)
     where
         K::Table: Removable<K>,
     {

@@ -7,11 +7,11 @@ use crate::digest::record_hash;
 use crate::formats::{TRADE_BYTES, kind_from_number, trade_bytes};
 use crate::ledger::Ledger;
 use crate::records::load::corrupt;
-use crate::records::table::{Marked, Record, USUAL_BYTES};
+use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES};
 use crate::records::{FORMAT, RecordKey, STATUSES_PER_RECORD, record};
-use crate::settlement::chunk::place_number;
+use crate::settlement::chunk::stored_index;
 use crate::settlement::day::{Batch, ChunkMark, Day, Slot};
-use crate::settlement::trades::{Away, Kept, Trades};
+use crate::settlement::trades::{Away, DayTrades, Trades};
 use crate::types::{
     AccountId, BankId, Date, HeldReason, LedgerTime, Price, Quantity, Trade, TradeNumber,
     TradeStatus,
@@ -83,7 +83,7 @@ impl Record for record::Batch {
         let trades =
             ledger.days.get(&self.0).and_then(|day| Some(batch_at(&day.whole(), self.1)?.1));
         let trades = trades.map_or(0, |places| places.len());
-        trades.saturating_mul(TRADE_BYTES).saturating_add(USUAL_BYTES)
+        trades.saturating_mul(TRADE_BYTES).saturating_add(TYPICAL_RECORD_BYTES)
     }
 }
 
@@ -188,22 +188,22 @@ fn read_trade_record(
     hash: &[u8; 32],
 ) -> Result<(), Problem> {
     if let RecordKey::Batch(record::Batch(_, first)) = record {
-        take_batch(day, first, value)?;
+        load_batch(day, first, value)?;
     } else if let RecordKey::Statuses(record::Statuses(_, page)) = record {
-        take_statuses(day, page, value)?;
+        load_statuses(day, page, value)?;
     }
     day.records.add(hash);
     Ok(())
 }
 
 /// Appends a batch. The statuses of its trades follow in later records.
-fn take_batch(day: &mut Day, first: u32, value: &[u8]) -> Result<(), Problem> {
+fn load_batch(day: &mut Day, first: u32, value: &[u8]) -> Result<(), Problem> {
     if u64::from(first) != day.last_sequence() {
         return Err(format!("follows {} trades", day.last_sequence()));
     }
     let kept = match &mut day.trades {
-        Kept::Here(kept) => kept,
-        Kept::Away(away) => return count_batch(away, value),
+        DayTrades::Here(kept) => kept,
+        DayTrades::Away(away) => return count_batch(away, value),
     };
     let batch = read_batch(value)?;
     kept.batches.push(Batch { first, chunk: batch.chunk.map(|(number, _)| number) });
@@ -218,7 +218,7 @@ fn take_batch(day: &mut Day, first: u32, value: &[u8]) -> Result<(), Problem> {
         if kept.numbers.place(trade.number, &kept.slots).is_some() {
             return Err(format!("trade {} comes twice", trade.number.0));
         }
-        kept.numbers.insert(trade.number, place_number(kept.slots.len()), immediate);
+        kept.numbers.insert(trade.number, stored_index(kept.slots.len()), immediate);
         kept.slots.push(Slot { trade, status: TradeStatus::Accepted, immediate });
     }
     Ok(())
@@ -237,7 +237,7 @@ fn count_batch(away: &mut Away, value: &[u8]) -> Result<(), Problem> {
     Ok(())
 }
 
-fn take_statuses(day: &mut Day, page: u32, value: &[u8]) -> Result<(), Problem> {
+fn load_statuses(day: &mut Day, page: u32, value: &[u8]) -> Result<(), Problem> {
     let statuses = read_statuses(value)?;
     let per_record = u64::from(STATUSES_PER_RECORD);
     let first = u64::from(page).saturating_mul(per_record);
@@ -246,7 +246,7 @@ fn take_statuses(day: &mut Day, page: u32, value: &[u8]) -> Result<(), Problem> 
     if Ok(count) != u64::try_from(statuses.len()) {
         return Err(format!("{} statuses for {count} trades", statuses.len()));
     }
-    if let Kept::Here(kept) = &mut day.trades {
+    if let DayTrades::Here(kept) = &mut day.trades {
         let first = usize::try_from(first).map_err(|e| e.to_string())?;
         for (place, status) in (first..).zip(statuses) {
             if let Some(slot) = kept.slots.get_mut(place) {

@@ -12,7 +12,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::{REAL_MARKET, REPO_OPENS_BEFORE_ITS_RETURN, REPO_REJECTIONS_ARE_DISCREET};
+use crate::rules::{REPO_OPENS_BEFORE_ITS_RETURN, REPO_REJECTIONS_ARE_DISCREET, RULES_V9};
 use crate::span;
 use crate::text;
 use crate::types::{AccountId, LedgerTime};
@@ -122,7 +122,7 @@ impl Ledger {
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Rejection> {
         let until = self.usable_until.get(&terms.instrument);
         if let Some(until) = until.filter(|until| **until < terms.return_date)
-            && self.rules_version() >= REAL_MARKET
+            && self.rules_version() >= RULES_V9
         {
             let message = format!(
                 "{} cannot be used after {until}; propose an earlier return",

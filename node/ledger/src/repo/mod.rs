@@ -88,7 +88,10 @@ impl Ledger {
         bought.fold(0, |sum, repo| sum.saturating_add(repo.terms.quantity.0.into()))
     }
 
-    pub(crate) fn carry_out_repo(&mut self, command: &RepoCommand) -> Result<Receipt, Rejection> {
+    pub(crate) fn execute_repo_command(
+        &mut self,
+        command: &RepoCommand,
+    ) -> Result<Receipt, Rejection> {
         match command {
             RepoCommand::Propose { terms, time_to_live_ms } => {
                 self.propose_repo(terms, *time_to_live_ms)

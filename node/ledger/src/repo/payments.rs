@@ -6,7 +6,7 @@
 
 use crate::ledger::Ledger;
 use crate::records::record;
-use crate::rules::REPOS_ARE_INSTRUCTED;
+use crate::rules::REPO_LEGS_IN_PAYMENT_INSTRUCTIONS;
 use crate::stored::stored_struct;
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
 
@@ -22,7 +22,7 @@ stored_struct!(RepoPayment: payer, payee, amount);
 
 impl Ledger {
     pub(crate) fn note_repo_payment(&mut self, payment: RepoPayment) {
-        if self.rules_version() < REPOS_ARE_INSTRUCTED {
+        if self.rules_version() < REPO_LEGS_IN_PAYMENT_INSTRUCTIONS {
             return;
         }
         let is_delivered = self.days.last_key_value().is_none_or(|(_, day)| {

@@ -11,7 +11,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, LedgerTime};
 
 /// Maximum number of due repos that one log entry processes, which bounds the entry's work.
-const DUE_PER_ENTRY: usize = 1_000;
+const DUE_REPOS_PER_ENTRY: usize = 1_000;
 
 impl Ledger {
     /// Delivers a return leg on request. `account` is a party, or `None` for the exchange and the
@@ -51,10 +51,10 @@ impl Ledger {
 
     /// Processes the repos that are due: expires offers, attempts return legs, and fails repos
     /// whose grace period has ended.
-    pub(crate) fn repos_due(&mut self) {
+    pub(crate) fn process_due_repos(&mut self) {
         let now = self.now();
         let due = self.repos.due().iter().take_while(|(at, _)| *at <= now);
-        let due: Vec<_> = due.map(|(_, id)| *id).take(DUE_PER_ENTRY).collect();
+        let due: Vec<_> = due.map(|(_, id)| *id).take(DUE_REPOS_PER_ENTRY).collect();
         for id in due {
             let Some(repo) = self.repos.get(id).copied() else { return self.report_missing(id) };
             let RepoTerms { seller, buyer, .. } = repo.terms;

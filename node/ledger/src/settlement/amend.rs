@@ -9,7 +9,7 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::{Day, Slot, Totals};
-use crate::settlement::places_so_far::PlacesSoFar;
+use crate::settlement::places_so_far::LazyTradesByAccount;
 use crate::settlement::price::PriceLine;
 use crate::settlement::trade::{Place, TradeCheck};
 use crate::text;
@@ -25,7 +25,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Disputed)?;
         text::check_line(reason, "reason")?;
-        let (place, slot) = amendable(day, number)?;
+        let (place, slot) = find_amendable(day, number)?;
         let stream = match replacement {
             None => day.stream.without(&slot.trade),
             Some(trade) => {
@@ -46,7 +46,7 @@ impl Ledger {
             if let Some(slot) = trades.slots.get_mut(at) {
                 *slot = amended;
             }
-            trades.by_account_so_far = PlacesSoFar::default();
+            trades.by_account_so_far = LazyTradesByAccount::default();
             trades.hasher = None;
         }
         self.change(record::Day(date), |day| day.stream = stream);
@@ -87,7 +87,7 @@ impl Ledger {
 }
 
 /// Returns the index and slot of a trade that can still be amended.
-fn amendable(day: &Day, number: TradeNumber) -> Result<(u32, Slot), Rejection> {
+fn find_amendable(day: &Day, number: TradeNumber) -> Result<(u32, Slot), Rejection> {
     let found = day.place_of(number).and_then(|place| Some((place, *day.slot(place)?)));
     let refuse = |problem: &str| {
         Err(Rejection::new(

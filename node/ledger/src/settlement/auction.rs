@@ -15,7 +15,7 @@ use crate::parameters::Hours;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::stored::{stored_numbers, stored_struct};
 use crate::text;
 use crate::types::{
@@ -91,7 +91,7 @@ impl Ledger {
         notice: &AuctionNotice,
         province: Option<ProvinceCode>,
     ) -> Result<Receipt, Rejection> {
-        self.require_rules(REAL_MARKET)?;
+        self.require_rules(RULES_V9)?;
         let inside = |refused: Rejection| refused.inside("notice");
         let number = self.check_notice(notice).map_err(inside)?;
         let postings = self.check_applicant(notice, province).map_err(inside)?;

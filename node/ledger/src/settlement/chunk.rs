@@ -106,7 +106,7 @@ impl Ledger {
             return self.report_missing_day(chunk.date);
         };
         let places = day.next_places(chunk.trades.len());
-        let first = place_number(places.start);
+        let first = stored_index(places.start);
         let Some(trades) = self.trades_mut(chunk.date, Some(first), places) else { return };
         trades.batches.push(Batch { first, chunk: Some(chunk.number) });
         trades.append(&chunk.trades, TradeStatus::Accepted, false);
@@ -115,13 +115,13 @@ impl Ledger {
             chunk.trades.iter().for_each(|trade| hasher.add(trade));
         }
         let trades_sha256 = trades.hasher.clone().map(TradesHasher::finish).unwrap_or_default();
-        self.take_tally(chunk.date, tally, 0);
+        self.apply_tally(chunk.date, tally, 0);
         self.record(
             EventKind::TradesAccepted {
                 date: chunk.date,
                 chunk: chunk.number,
                 first_sequence: u64::from(first).saturating_add(1),
-                count: place_number(chunk.trades.len()),
+                count: stored_index(chunk.trades.len()),
                 trades_sha256,
             },
             Vec::new(),
@@ -130,7 +130,7 @@ impl Ledger {
 
     /// Stores the tally's totals and price lines, and adds `delivered` to the day's count of
     /// delivered trades.
-    pub(crate) fn take_tally(&mut self, date: Date, tally: Tally, delivered: u64) {
+    pub(crate) fn apply_tally(&mut self, date: Date, tally: Tally, delivered: u64) {
         self.change(record::Day(date), |day| {
             (day.stream, day.immediate) = (tally.stream, tally.immediate);
             day.delivered = day.delivered.saturating_add(delivered);
@@ -153,7 +153,7 @@ impl Trades {
     /// Appends trades. The caller has already added their batch.
     pub(crate) fn append(&mut self, trades: &[Trade], status: TradeStatus, immediate: bool) {
         for trade in trades {
-            self.numbers.insert(trade.number, place_number(self.slots.len()), immediate);
+            self.numbers.insert(trade.number, stored_index(self.slots.len()), immediate);
             self.slots.push(Slot { trade: *trade, status, immediate });
         }
     }
@@ -191,12 +191,12 @@ impl NewNumbers {
 
 /// Converts a trade's index to its stored type. Acceptance limits a day to fewer than `u32::MAX`
 /// trades.
-pub(crate) fn place_number(place: usize) -> u32 {
+pub(crate) fn stored_index(place: usize) -> u32 {
     u32::try_from(place).unwrap_or(u32::MAX)
 }
 
 /// Rejects `more` trades if the day would reach `u32::MAX` trades.
-pub(crate) fn check_room(day: &Day, more: usize, field: &str) -> Result<(), Rejection> {
+pub(crate) fn check_trade_capacity(day: &Day, more: usize, field: &str) -> Result<(), Rejection> {
     match day.trades.slots.len().checked_add(more).and_then(|sum| u32::try_from(sum).ok()) {
         Some(sum) if sum < u32::MAX => Ok(()),
         _ => Err(overflow(field)),
@@ -235,7 +235,7 @@ fn repeated(day: &Day, chunk: &Chunk) -> Result<Option<Receipt>, Rejection> {
         None => {
             Err(Rejection::new(Reason::NotPositive, FIELD, "chunk_number is 0, chunks begin at 1"))
         }
-        Some(Some(mark)) if day.was_taken(mark, chunk) => {
+        Some(Some(mark)) if day.matches_accepted_chunk(mark, chunk) => {
             Ok(Some(Receipt::Chunk { number, trades_accepted: mark.trades_accepted }))
         }
         Some(Some(_)) => Err(Rejection::new(
@@ -259,7 +259,7 @@ fn repeated(day: &Day, chunk: &Chunk) -> Result<Option<Receipt>, Rejection> {
 }
 
 fn accepted_after(day: &Day, chunk: &Chunk) -> Result<u64, Rejection> {
-    check_room(day, chunk.trades.len(), "chunk.trades")?;
+    check_trade_capacity(day, chunk.trades.len(), "chunk.trades")?;
     let before = day.trades.chunks.last().map_or(0, |mark| mark.trades_accepted);
     u64::try_from(chunk.trades.len())
         .ok()
@@ -270,7 +270,7 @@ fn accepted_after(day: &Day, chunk: &Chunk) -> Result<u64, Rejection> {
 impl Day {
     /// Returns whether a chunk equals the chunk that was accepted under its number. Amendments
     /// cannot affect this, because they are possible only after the stream has ended.
-    fn was_taken(&self, mark: &ChunkMark, chunk: &Chunk) -> bool {
+    fn matches_accepted_chunk(&self, mark: &ChunkMark, chunk: &Chunk) -> bool {
         let at = self.trades.batches.iter().position(|batch| batch.chunk == Some(chunk.number));
         let first = at.and_then(|at| self.trades.batches.get(at)).map(|batch| batch.first);
         let Some(first) = first.and_then(|first| usize::try_from(first).ok()) else { return false };

@@ -13,8 +13,8 @@ use crate::receipt::{BankClearing, Clearing, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::Day;
-use crate::settlement::places::PlacesByAccount;
-use crate::settlement::places_so_far::PlacesSoFar;
+use crate::settlement::places::TradesByAccount;
+use crate::settlement::places_so_far::LazyTradesByAccount;
 use crate::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Quantity, Trade};
 
 /// The dispute reason that is stored when the exchange's clearing hash differs.
@@ -55,7 +55,7 @@ impl Ledger {
             HASH_MISMATCH.clone_into(&mut day.dispute_reason);
         });
         self.remove(record::Clearing(date));
-        self.index_trades(date, PlacesByAccount::default());
+        self.index_trades(date, TradesByAccount::default());
         for code in codes {
             self.change(record::Price(date, code), |line| line.settled = false);
         }
@@ -64,10 +64,10 @@ impl Ledger {
     }
 
     /// Replaces the day's index of trades by account.
-    fn index_trades(&mut self, date: Date, by_account: PlacesByAccount) {
+    fn index_trades(&mut self, date: Date, by_account: TradesByAccount) {
         if let Some(trades) = self.trades_mut(date, None, 0..0) {
             trades.by_account = by_account;
-            trades.by_account_so_far = PlacesSoFar::default();
+            trades.by_account_so_far = LazyTradesByAccount::default();
         }
     }
 }
@@ -88,12 +88,12 @@ struct Nets {
 struct NetsByAccount {
     /// The nets of each account's first instrument and bank, indexed like the accounts.
     first: Vec<Nets>,
-    more_goods: More<InstrumentCode>,
-    more_cash: More<BankId>,
+    more_goods: ExtraNets<InstrumentCode>,
+    more_cash: ExtraNets<BankId>,
 }
 
 /// The nets of an account's further instruments or banks.
-type More<K> = BTreeMap<(AccountId, K), i64>;
+type ExtraNets<K> = BTreeMap<(AccountId, K), i64>;
 
 impl NetsByAccount {
     fn of(day: &Day, accounts: usize) -> Self {
@@ -134,7 +134,7 @@ impl NetsByAccount {
     }
 
     /// Returns the number of allowance lines or cash lines.
-    fn count<K>(&self, first: impl Fn(&Nets) -> Option<(K, i64)>, more: &More<K>) -> usize {
+    fn count<K>(&self, first: impl Fn(&Nets) -> Option<(K, i64)>, more: &ExtraNets<K>) -> usize {
         self.first.iter().filter(|nets| first(nets).is_some()).count().saturating_add(more.len())
     }
 
@@ -142,7 +142,7 @@ impl NetsByAccount {
     fn lines<K: Ord + Copy>(
         &self,
         first: impl Fn(&Nets) -> Option<(K, i64)>,
-        more: &More<K>,
+        more: &ExtraNets<K>,
         mut take: impl FnMut(AccountId, K, i64),
     ) {
         let mut more_lines = more.iter().map(|((id, key), net)| (*id, (*key, *net))).peekable();
@@ -163,7 +163,7 @@ impl NetsByAccount {
 fn add_to<K: Ord + Copy>(
     first_key: &mut Option<K>,
     first_net: &mut i64,
-    more: &mut More<K>,
+    more: &mut ExtraNets<K>,
     account: AccountId,
     (key, amount): (K, i64),
 ) {

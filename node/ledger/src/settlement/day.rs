@@ -7,10 +7,10 @@ use crate::digest::HashSum;
 use crate::ledger::Ledger;
 use crate::receipt::{Clearing, DaySummary, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::settlement::chunk::place_number;
+use crate::settlement::chunk::stored_index;
 use crate::settlement::price::PriceLine;
 use crate::settlement::statement::Objection;
-use crate::settlement::trades::Kept;
+use crate::settlement::trades::DayTrades;
 use crate::types::{
     AccountId, Date, DayState, Fen, InstrumentCode, LedgerTime, Quantity, Trade, TradeNumber,
     TradeStatus,
@@ -22,7 +22,7 @@ use crate::views::TradeRecord;
 pub(crate) struct Day {
     pub(crate) date: Date,
     pub(crate) head: DayHead,
-    pub(crate) trades: Kept,
+    pub(crate) trades: DayTrades,
     /// Sum of the hashes of the day's trade records, as included in the digest. Evicted trades are
     /// verified against it when they are reloaded.
     pub(crate) records: HashSum,
@@ -160,7 +160,7 @@ impl Day {
         Self {
             date,
             head,
-            trades: Kept::none(date),
+            trades: DayTrades::none(date),
             records: HashSum::default(),
             prices: BTreeMap::new(),
             clearing: None,
@@ -203,7 +203,7 @@ impl Day {
             .iter()
             .enumerate()
             .filter(|(_, slot)| slot.status != TradeStatus::Voided)
-            .map(|(place, slot)| (place_number(place), &slot.trade))
+            .map(|(place, slot)| (stored_index(place), &slot.trade))
     }
 
     pub(crate) fn record_at(&self, place: u32) -> Option<TradeRecord> {

@@ -14,13 +14,13 @@ use crate::parameters::{CoverTerms, Source};
 use crate::receipt::{Receipt, TradeResult};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::types::{
     AccountId, Date, Fen, HeldReason, InstrumentCode, Quantity, Trade, TradeStatus,
 };
 
 /// The document reference that is recorded for a cover that the rules mandate.
-const BY_DUTY: &str = "default";
+const MANDATORY_COVER_DOCUMENT: &str = "default";
 
 /// The cover that a trade needs, by source.
 #[derive(Clone, Copy, Default)]
@@ -35,7 +35,7 @@ struct Cover {
 }
 
 /// The outcome for a trade that is not covered: it stays held, or it fails.
-enum Uncovered {
+enum NoCoverOutcome {
     Waits,
     Fails,
 }
@@ -55,7 +55,9 @@ impl Ledger {
                 self.cover_tonnes(date, trade, cover, &mut tried);
             }
             let mut status = match (self.try_delivery(trade), &cover) {
-                (TradeStatus::Held(reason), Err(Uncovered::Fails)) => TradeStatus::Failed(reason),
+                (TradeStatus::Held(reason), Err(NoCoverOutcome::Fails)) => {
+                    TradeStatus::Failed(reason)
+                }
                 (status, _) => status,
             };
             self.set_status(date, *place, status);
@@ -79,9 +81,14 @@ impl Ledger {
     }
 
     /// Computes the cover for a trade, without changing any state.
-    fn cover_of(&self, date: Date, trade: &Trade, terms: &CoverTerms) -> Result<Cover, Uncovered> {
+    fn cover_of(
+        &self,
+        date: Date,
+        trade: &Trade,
+        terms: &CoverTerms,
+    ) -> Result<Cover, NoCoverOutcome> {
         if self.is_delivery_blocked(trade) {
-            return Err(Uncovered::Fails);
+            return Err(NoCoverOutcome::Fails);
         }
         let (seller, buyer) = (self.balances_at(trade.seller), self.balances_at(trade.buyer));
         let held = seller.map(|it| it.holding(trade.instrument)).unwrap_or_default();
@@ -91,7 +98,7 @@ impl Ledger {
         if (tonnes > 0 && self.has_time(date, terms.seller_deadline_ms))
             || (fen > 0 && self.has_time(date, terms.buyer_deadline_ms))
         {
-            return Err(Uncovered::Waits);
+            return Err(NoCoverOutcome::Waits);
         }
         let may_give = |account, purpose| self.blocker(Outflow::new(account, purpose)).is_none();
         let may_use_own = may_give(trade.seller, Purpose::CoverFromRegistered);
@@ -101,23 +108,27 @@ impl Ledger {
         });
         let in_reserve = lender.and_then(|lender| self.balances_at(lender));
         let in_reserve = in_reserve.map_or(0, |it| it.holding(trade.instrument).registered.0);
-        let [registered, lent] = drawn(
+        let [registered, lent] = draw_from_sources(
             tonnes,
             &terms.seller_cover,
             [(Source::Registered, own), (Source::Reserve, in_reserve)],
         )
-        .ok_or(Uncovered::Fails)?;
+        .ok_or(NoCoverOutcome::Fails)?;
         let credits = [(lent, Credit::ToSeller(Quantity(lent))), (fen, Credit::ToBuyer(Fen(fen)))];
         for (_, credit) in credits.into_iter().filter(|(needed, _)| *needed > 0) {
-            self.check_credit(date, trade, credit).map_err(|_| Uncovered::Fails)?;
+            self.check_credit(date, trade, credit).map_err(|_| NoCoverOutcome::Fails)?;
         }
         let controls = self.control_accounts(trade.buyer_bank);
-        let [_, fees] = drawn(
+        let [_, fees] = draw_from_sources(
             fen,
             &terms.buyer_cover,
             [(Source::Reserve, controls.reserve.0), (Source::Fees, controls.fees.0)],
         )
-        .ok_or(if terms.must_cover { Uncovered::Waits } else { Uncovered::Fails })?;
+        .ok_or(if terms.must_cover {
+            NoCoverOutcome::Waits
+        } else {
+            NoCoverOutcome::Fails
+        })?;
         Ok(Cover {
             registered: Quantity(registered),
             lent: lender.filter(|_| lent > 0).map(|lender| (lender, Quantity(lent))),
@@ -187,7 +198,7 @@ impl Ledger {
             ];
             self.record(EventKind::ReserveToppedUp { date, trade: trade.number }, postings);
         }
-        match self.use_reserve(date, trade.number, BY_DUTY) {
+        match self.use_reserve(date, trade.number, MANDATORY_COVER_DOCUMENT) {
             Ok(_) => TradeStatus::Covered,
             // The buyer's debt would overflow.
             Err(_) => TradeStatus::Held(HeldReason::CashShort),
@@ -202,7 +213,7 @@ impl Ledger {
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
         const ACCOUNT: &str = "account_id";
-        self.require_rules(REAL_MARKET)?;
+        self.require_rules(RULES_V9)?;
         self.registered(account, instrument, quantity)?;
         self.check_outflow(Outflow::new(account, Purpose::ReserveRepayment), ACCOUNT)?;
         let before = self.owed_tonnes(account, instrument);
@@ -254,7 +265,11 @@ impl Ledger {
 
 /// Draws `lacking` from two sources in the given order. Returns the amount from each source, or
 /// `None` if they cannot cover it together.
-fn drawn(mut lacking: i64, order: &[Source], sources: [(Source, i64); 2]) -> Option<[i64; 2]> {
+fn draw_from_sources(
+    mut lacking: i64,
+    order: &[Source],
+    sources: [(Source, i64); 2],
+) -> Option<[i64; 2]> {
     let mut given = [0; 2];
     for wanted in order {
         for ((_, has), part) in sources.iter().zip(&mut given).filter(|(it, _)| it.0 == *wanted) {

@@ -29,7 +29,7 @@ pub(crate) struct Legs {
 
 /// Extra money or allowances that become available to a trade just before it settles.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Help {
+pub(crate) struct SettlementSupport {
     /// Money that the reserve lends the buyer.
     pub(crate) credit: Fen,
     /// Collateral that is taken from the seller's pledged position.
@@ -50,7 +50,7 @@ impl Ledger {
         let trade_count = day.last_sequence();
         // Trades before the cursor have already been attempted.
         let tried_from = first.max(day.cursor);
-        let results = match self.results_put_away(date, first, end) {
+        let results = match self.evicted_results(date, first, end) {
             Some(results) => results,
             None => self.deliver_in_turn(date, first, end),
         };
@@ -63,8 +63,8 @@ impl Ledger {
 
     /// If the day is evicted, returns the statuses of the trades in this index range. No trade of
     /// an evicted day is attempted again.
-    fn results_put_away(&self, date: Date, first: u64, end: u64) -> Option<Vec<TradeResult>> {
-        let day = self.days.get(&date).filter(|day| day.is_put_away())?;
+    fn evicted_results(&self, date: Date, first: u64, end: u64) -> Option<Vec<TradeResult>> {
+        let day = self.days.get(&date).filter(|day| day.is_evicted())?;
         let places = usize::try_from(first).ok()?..usize::try_from(end).ok()?;
         let result = |slot: &Slot| TradeResult { number: slot.trade.number, status: slot.status };
         Some(day.whole().trades.slots.range(places).map(result).collect())
@@ -184,11 +184,15 @@ impl Ledger {
 
     /// Computes the balances after both legs, without changing any state.
     pub(crate) fn legs(&self, trade: &Trade) -> Result<Legs, HeldReason> {
-        self.legs_with(trade, Help::default())
+        self.legs_with(trade, SettlementSupport::default())
     }
 
     /// Like `legs`, with the extra money or allowances in `help`.
-    pub(crate) fn legs_with(&self, trade: &Trade, help: Help) -> Result<Legs, HeldReason> {
+    pub(crate) fn legs_with(
+        &self,
+        trade: &Trade,
+        help: SettlementSupport,
+    ) -> Result<Legs, HeldReason> {
         if self.is_delivery_blocked(trade) {
             return Err(HeldReason::AccountFrozen);
         }

@@ -6,7 +6,7 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::{Receipt, TradeResult};
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
 use crate::settlement::limits::HELD_TRADES_LIMIT;
 use crate::types::{Date, DayState, HeldReason, Trade, TradeNumber, TradeStatus};
@@ -21,7 +21,7 @@ impl Ledger {
         numbers: &[TradeNumber],
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Delivered)?;
-        let binding = day.topup_deadline.filter(|_| self.rules_version() < REAL_MARKET);
+        let binding = day.topup_deadline.filter(|_| self.rules_version() < RULES_V9);
         if let Some(deadline) = binding.filter(|deadline| self.now() > *deadline) {
             return Err(Rejection::new(
                 Reason::TopupDeadline,
@@ -56,7 +56,7 @@ impl Ledger {
         }
         let held = held_trades(day, numbers)?;
 
-        if self.rules_version() >= REAL_MARKET {
+        if self.rules_version() >= RULES_V9 {
             let held: Vec<_> = held.into_iter().map(|(place, trade, _)| (place, trade)).collect();
             return Ok(Receipt::Trades(self.cover_or_fail(date, &held)));
         }

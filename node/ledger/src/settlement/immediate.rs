@@ -6,9 +6,9 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Receipt, TradeResult};
 use crate::rejection::{Reason, Rejection};
-use crate::settlement::chunk::{Tally, check_room, place_number};
+use crate::settlement::chunk::{Tally, check_trade_capacity, stored_index};
 use crate::settlement::day::{Batch, Day};
-use crate::settlement::delivery::{Help, Legs};
+use crate::settlement::delivery::{Legs, SettlementSupport};
 use crate::settlement::trade::{Place, TradeCheck, check_number};
 use crate::types::{Date, HeldReason, Quantity, Trade, TradeStatus};
 
@@ -46,10 +46,10 @@ impl Ledger {
         let earlier = day.place_of(trade.number).and_then(|at| day.slot(at));
         check_number(trade, earlier.map(|slot| &slot.trade), place)?;
         TradeCheck::new(self, day).forced(from_pledge.0 > 0).trade(trade, place)?;
-        check_room(day, 1, "trade")?;
+        check_trade_capacity(day, 1, "trade")?;
         let mut tally = Tally::of(day);
         tally.add(day, trade, true, place)?;
-        let help = Help { from_pledge, ..Help::default() };
+        let help = SettlementSupport { from_pledge, ..SettlementSupport::default() };
         let legs = self.legs_with(trade, help).map_err(|short| self.shortage(trade, short))?;
         self.check_spares_accepted_trades(trade, from_pledge)?;
         Ok(SingleTrade { legs, tally, first: day.immediate_batch(log_index) })
@@ -81,7 +81,7 @@ impl Ledger {
         let status = TradeStatus::Delivered;
         self.post(trade, &legs);
         let places = self.days.get(&date).map_or(0..0, |day| day.next_places(1));
-        let next = place_number(places.start);
+        let next = stored_index(places.start);
         if let Some(trades) = self.trades_mut(date, Some(first), places) {
             if first == next {
                 trades.batches.push(Batch { first, chunk: None });
@@ -89,7 +89,7 @@ impl Ledger {
             }
             trades.append(std::slice::from_ref(trade), status, true);
         }
-        self.take_tally(date, tally, 1);
+        self.apply_tally(date, tally, 1);
         let sequence = self.days.get(&date).map_or(0, Day::last_sequence);
         self.record_settled_trade(date, sequence);
         Receipt::Trade(TradeResult { number: trade.number, status })
@@ -144,7 +144,7 @@ impl Ledger {
 impl Day {
     /// Returns the first index of the batch that an immediate trade of this log entry joins.
     fn immediate_batch(&self, log_index: u64) -> u32 {
-        let next = place_number(self.trades.slots.len());
+        let next = stored_index(self.trades.slots.len());
         let shares = self.trades.immediate_entry == Some(log_index);
         let open = self.trades.batches.last().filter(|batch| shares && batch.chunk.is_none());
         open.map_or(next, |batch| batch.first)

@@ -6,7 +6,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::settlement::day::{DayHead, state_name};
 use crate::settlement::limits::{HOLIDAYS_LIMIT, TOPUP_WINDOW_LIMIT_MS};
 use crate::settlement::price::PriceLine;
@@ -46,7 +46,7 @@ impl Ledger {
     }
 
     pub(crate) fn new_price_line(&self, previous_close: Price) -> PriceLine {
-        PriceLine::opening(previous_close, self.rules_version() >= REAL_MARKET)
+        PriceLine::opening(previous_close, self.rules_version() >= RULES_V9)
     }
 
     fn check_opening(&self, date: Date, topup_window_ms: i64) -> Result<(), Rejection> {

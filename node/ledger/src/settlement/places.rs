@@ -34,14 +34,14 @@ fn starts<I: Iterator<Item = usize>>(count: usize, keys: impl Fn() -> I) -> Vec<
 /// The indexes of a day's trades, grouped by account and in order of acceptance within each
 /// account.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct PlacesByAccount {
+pub(crate) struct TradesByAccount {
     /// Offsets into `places`, by account number. Account `n` has the range from `starts[n]` to
     /// `starts[n + 1]`.
     starts: Vec<u32>,
     places: Vec<u32>,
 }
 
-impl PlacesByAccount {
+impl TradesByAccount {
     /// Builds the index with a two-pass counting sort: first by block of accounts, then by account
     /// within each block. This keeps the randomly written memory small enough for the L1 cache.
     fn new<'a>(trades: impl Iterator<Item = (u32, &'a Trade)> + Clone, accounts: usize) -> Self {
@@ -101,8 +101,8 @@ impl PlacesByAccount {
 
 impl Day {
     /// Builds the index of the day's trades by account, without voided trades.
-    pub(crate) fn index_by_account(&self, accounts: usize) -> PlacesByAccount {
-        PlacesByAccount::new(self.counted_trades(), accounts)
+    pub(crate) fn index_by_account(&self, accounts: usize) -> TradesByAccount {
+        TradesByAccount::new(self.counted_trades(), accounts)
     }
 }
 
@@ -142,7 +142,7 @@ mod tests {
             expected.entry(trade.buyer.0).or_default().push(place);
             expected.entry(trade.seller.0).or_default().push(place);
         }
-        let places = PlacesByAccount::new((0..).zip(&trades), ACCOUNTS as usize);
+        let places = TradesByAccount::new((0..).zip(&trades), ACCOUNTS as usize);
         for id in 0..=ACCOUNTS + 5_000 {
             let found = places.of(AccountId(id));
             assert_eq!(found, expected.get(&id).map_or(&[][..], Vec::as_slice), "account {id}");
@@ -151,8 +151,8 @@ mod tests {
 
     #[test]
     fn a_day_without_trades_has_no_places() {
-        let places = PlacesByAccount::new(std::iter::empty(), 4_096);
+        let places = TradesByAccount::new(std::iter::empty(), 4_096);
         assert!((0..5_000).all(|id| places.of(AccountId(id)).is_empty()));
-        assert!(PlacesByAccount::default().of(AccountId(1)).is_empty());
+        assert!(TradesByAccount::default().of(AccountId(1)).is_empty());
     }
 }

@@ -12,7 +12,7 @@ use crate::types::AccountId;
 /// The indexes of a day's trades by account. It must be rebuilt when an amendment changes a trade's
 /// buyer or seller.
 #[derive(Debug, Default)]
-pub(crate) struct PlacesSoFar(Mutex<Chains>);
+pub(crate) struct LazyTradesByAccount(Mutex<Chains>);
 
 /// Linked lists from each trade to the same account's previous trade. A link is the trade's index
 /// plus one, and 0 ends a list.
@@ -24,14 +24,14 @@ struct Chains {
     before: Vec<[u32; 2]>,
 }
 
-impl Clone for PlacesSoFar {
+impl Clone for LazyTradesByAccount {
     /// Returns an empty index, which the next query rebuilds.
     fn clone(&self) -> Self {
         Self::default()
     }
 }
 
-impl PlacesSoFar {
+impl LazyTradesByAccount {
     /// Returns the indexes of the trades in which an account is buyer or seller, in order of
     /// acceptance and including voided trades.
     pub(crate) fn of(&self, account: AccountId, slots: &Segmented<Slot>) -> Vec<u32> {

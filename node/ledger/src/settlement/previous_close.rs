@@ -7,7 +7,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::text;
 use crate::types::{Date, InstrumentCode, Price};
 
@@ -20,7 +20,7 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         const FIELD: &str = "instrument";
-        self.require_rules(REAL_MARKET)?;
+        self.require_rules(RULES_V9)?;
         let day = self.day_for_trades(date)?;
         self.known_instrument(instrument, FIELD)?;
         if price.0 <= 0 {

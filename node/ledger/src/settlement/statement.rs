@@ -5,7 +5,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
 use crate::settlement::limits::OBJECTIONS_LIMIT;
 use crate::text;
@@ -39,7 +39,7 @@ impl Ledger {
         text: &str,
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?;
-        let until_next_opening = self.rules_version() >= REAL_MARKET;
+        let until_next_opening = self.rules_version() >= RULES_V9;
         let is_last = self.days.keys().next_back() == Some(&date);
         if until_next_opening && !is_last {
             let message = format!("the time to object to {date} ended when the next day opened");
@@ -49,7 +49,7 @@ impl Ledger {
             return day.wrong_state(Reason::ObjectionLate, "a day that is not FINAL yet");
         }
         require_statements(day)?;
-        text::check_letter(text, "text")?;
+        text::check_multiline(text, "text")?;
         if !day.has_trade_of(account) {
             return Err(Rejection::new(
                 Reason::UnknownAccount,
@@ -97,7 +97,7 @@ impl Ledger {
         resolution: &str,
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?;
-        text::check_letter(resolution, "resolution")?;
+        text::check_multiline(resolution, "resolution")?;
         let Some(number) = open_objection(day, account) else {
             return Err(Rejection::new(
                 Reason::UnknownObjection,

@@ -6,7 +6,7 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::TOPUPS_WAIT_FOR_THE_DAY;
+use crate::rules::TOPUP_WINDOW_RESTARTS_ON_RESUME;
 use crate::types::{Date, DayState};
 
 impl Ledger {
@@ -17,7 +17,7 @@ impl Ledger {
         }
 
         let now = self.now();
-        let topups_wait = self.rules_version() >= TOPUPS_WAIT_FOR_THE_DAY;
+        let topups_wait = self.rules_version() >= TOPUP_WINDOW_RESTARTS_ON_RESUME;
 
         self.change(record::Day(date), |day| {
             if topups_wait && day.held > 0 {

@@ -9,7 +9,7 @@ use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::parameters::TradingTerms;
 use crate::rejection::{Reason, Rejection};
-use crate::rules::REAL_MARKET;
+use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
 use crate::types::{InstrumentCode, Price, Quantity, Trade, TradeKind};
 
@@ -224,7 +224,7 @@ impl<'a> TradeCheck<'a> {
         let (ledger, date) = (self.ledger, self.day.date);
         let refuse =
             |reason, name, message| Err(Rejection::new(reason, place.field(name), message));
-        ledger.require_rules(REAL_MARKET)?;
+        ledger.require_rules(RULES_V9)?;
         if trade.amount().is_none() {
             return Err(overflow(&place.field("quantity_tco2e")));
         }

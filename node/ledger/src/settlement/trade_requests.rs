@@ -11,7 +11,7 @@ use crate::request_index::RequestKey;
 use crate::types::{Date, LedgerTime, Trade};
 
 /// Number of trades that are prefetched together. Each trade has two accounts.
-const TOGETHER: usize = READ_AHEAD / 2;
+const PREFETCH_TRADES: usize = READ_AHEAD / 2;
 
 /// Immediate settlement requests that share one log entry. The other fields are as in [`Entry`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,9 +44,9 @@ impl Ledger {
         let (actor, command) = (String::new(), Command::SettleTrade { date, trade });
         let mut entry = Entry { term, log_index, proposed_at, salt, actor, request: None, command };
         let mut answers = Vec::with_capacity(all.requests.len());
-        for few in all.requests.chunks(TOGETHER) {
+        for few in all.requests.chunks(PREFETCH_TRADES) {
             self.read_ahead(few.iter().flat_map(|asked| [asked.trade.seller, asked.trade.buyer]));
-            let mut keys = [RequestKey::default(); TOGETHER];
+            let mut keys = [RequestKey::default(); PREFETCH_TRADES];
             for (key, asked) in keys.iter_mut().zip(few) {
                 *key = RequestKey::of(asked.actor, asked.request_id);
             }

@@ -10,8 +10,8 @@ use crate::formats::TradesHasher;
 use crate::segmented::Segmented;
 use crate::settlement::day::{Batch, ChunkMark, Day, Slot};
 use crate::settlement::numbers::NumberIndex;
-use crate::settlement::places::PlacesByAccount;
-use crate::settlement::places_so_far::PlacesSoFar;
+use crate::settlement::places::TradesByAccount;
+use crate::settlement::places_so_far::LazyTradesByAccount;
 use crate::types::{AccountId, Date, DayState, TradeStatus};
 use crate::views::TradeRecord;
 
@@ -29,9 +29,9 @@ pub(crate) struct Trades {
     /// Running hash of the stream; `None` when amendments made it stale.
     pub(crate) hasher: Option<TradesHasher>,
     /// Finds an account's trades, once the day is cleared.
-    pub(crate) by_account: PlacesByAccount,
+    pub(crate) by_account: TradesByAccount,
     /// Finds an account's trades before the day is cleared.
-    pub(crate) by_account_so_far: PlacesSoFar,
+    pub(crate) by_account_so_far: LazyTradesByAccount,
     /// Log index of the last immediate trade. The immediate trades of one log entry share a batch.
     pub(crate) immediate_entry: Option<u64>,
 }
@@ -39,7 +39,7 @@ pub(crate) struct Trades {
 /// A day's trades, either in memory or evicted. Dereference it only if the day's state shows that
 /// the day is not finished. Otherwise use [`Day::whole`].
 #[derive(Clone, Debug)]
-pub(crate) enum Kept {
+pub(crate) enum DayTrades {
     Here(Box<Trades>),
     Away(Away),
 }
@@ -57,7 +57,7 @@ pub(crate) struct Away {
     pub(crate) sales: OnceLock<Arc<NetSales>>,
 }
 
-impl Kept {
+impl DayTrades {
     /// Creates an empty list of trades.
     pub(crate) fn none(date: Date) -> Self {
         Self::Here(Box::new(Trades {
@@ -66,8 +66,8 @@ impl Kept {
             chunks: Vec::new(),
             numbers: NumberIndex::default(),
             hasher: Some(TradesHasher::new(date)),
-            by_account: PlacesByAccount::default(),
-            by_account_so_far: PlacesSoFar::default(),
+            by_account: TradesByAccount::default(),
+            by_account_so_far: LazyTradesByAccount::default(),
             immediate_entry: None,
         }))
     }
@@ -87,7 +87,7 @@ impl Kept {
     }
 }
 
-impl Deref for Kept {
+impl Deref for DayTrades {
     type Target = Trades;
 
     /// # Panics
@@ -101,7 +101,7 @@ impl Deref for Kept {
     }
 }
 
-impl DerefMut for Kept {
+impl DerefMut for DayTrades {
     /// # Panics
     /// Panics if the trades are evicted, because evicted trades must never change.
     fn deref_mut(&mut self) -> &mut Trades {
@@ -114,12 +114,12 @@ impl DerefMut for Kept {
 
 /// A day whose trades are available, either from the ledger or reloaded from the store.
 #[derive(Debug)]
-pub(crate) enum WholeDay<'a> {
+pub(crate) enum LoadedDay<'a> {
     Here(&'a Day),
     ReadBack(Arc<Day>),
 }
 
-impl Deref for WholeDay<'_> {
+impl Deref for LoadedDay<'_> {
     type Target = Day;
 
     fn deref(&self) -> &Day {
@@ -130,7 +130,7 @@ impl Deref for WholeDay<'_> {
     }
 }
 
-impl WholeDay<'_> {
+impl LoadedDay<'_> {
     /// Returns the trades in which an account is buyer or seller, in order of acceptance and
     /// without voided trades.
     pub(crate) fn trades_of(&self, account: AccountId) -> Vec<TradeRecord> {
@@ -156,27 +156,27 @@ impl Day {
     /// # Panics
     /// Panics if the trades cannot be reloaded intact, because no correct response is possible
     /// without them.
-    pub(crate) fn whole(&self) -> WholeDay<'_> {
+    pub(crate) fn whole(&self) -> LoadedDay<'_> {
         match &self.trades {
-            Kept::Here(_) => WholeDay::Here(self),
-            Kept::Away(away) => match away.store.day(self) {
-                Ok(day) => WholeDay::ReadBack(day),
+            DayTrades::Here(_) => LoadedDay::Here(self),
+            DayTrades::Away(away) => match away.store.day(self) {
+                Ok(day) => LoadedDay::ReadBack(day),
                 Err(corrupt) => panic!("the trades of {} are lost: {corrupt}", self.date),
             },
         }
     }
 
-    pub(crate) fn is_put_away(&self) -> bool {
-        matches!(self.trades, Kept::Away(_))
+    pub(crate) fn is_evicted(&self) -> bool {
+        matches!(self.trades, DayTrades::Away(_))
     }
 
     /// Evicts the trades if the day is final. Call it only when a later day exists, because the
     /// last day is still queried often.
-    pub(crate) fn put_away(&mut self, store: &DayStore) {
-        if self.state != DayState::Final || self.is_put_away() {
+    pub(crate) fn evict_trades(&mut self, store: &DayStore) {
+        if self.state != DayState::Final || self.is_evicted() {
             return;
         }
-        self.trades = Kept::Away(Away {
+        self.trades = DayTrades::Away(Away {
             count: self.trades.count(),
             chunks: self.trades.chunk_count(),
             store: store.clone(),

@@ -4,8 +4,8 @@
 use registry_ledger::journal::{Event, EventKind, Subject};
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand, ComplianceReceipt,
-    ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, Means, Price,
-    ProvinceCode, Quantity, Reason, Receipt, Retired, Succession, SurrenderState, Trade,
+    ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, Price, ProvinceCode,
+    Quantity, Reason, Receipt, Retired, Succession, SurrenderQuantities, SurrenderState, Trade,
     TransferCause,
 };
 
@@ -546,7 +546,10 @@ fn a_surrender_is_set_aside_then_final() {
     assert_eq!((set_aside.registered, set_aside.pending_out), (Quantity(1_400), Quantity(600)));
     assert_eq!(retired(&world, cea()).surrendered, Quantity(0));
     let owed = |world: &World| world.ledger.obligation(SELLER, year(2020), None).unwrap();
-    assert_eq!(owed(&world).pending, Means { allowances: Quantity(600), reductions: Quantity(0) });
+    assert_eq!(
+        owed(&world).pending,
+        SurrenderQuantities { allowances: Quantity(600), reductions: Quantity(0) }
+    );
     assert_eq!(owed(&world).shortfall(), Quantity(1_000), "nothing is approved yet");
     world.ok(approve(hubei(), 1));
     assert_eq!(owed(&world).shortfall(), Quantity(400));

@@ -66,7 +66,7 @@ fn each_day_is_charged_once_at_its_rate_and_rounded_by_itself() {
     let it = Checked::new(traded(DayState::Final)).day("2021-12-17", &[trade(1)], DayState::Final);
     let it = it.after([set(Name::TradingFee, "1")]);
     let mut it = it.day("2021-12-20", &[trade(1), trade(2)], DayState::Final);
-    assert!(it.lean.put_away_day(date("2021-12-17")).is_some());
+    assert!(it.lean.evicted_day(date("2021-12-17")).is_some());
     assert_eq!(charged(&mut it, charge(BUYER, ICBC, "2021-12-17")), 2 * 1_077);
     assert_eq!(it.refused(charge(BUYER, ICBC, "2021-12-16")).reason, Reason::FeesCharged);
     assert_eq!(charged(&mut it, charge(BUYER, ICBC, "2021-12-20")), 8_612);

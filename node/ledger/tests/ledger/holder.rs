@@ -13,9 +13,10 @@ use std::sync::LazyLock;
 
 use registry_ledger::journal::{Event, EventKind};
 use registry_ledger::{
-    ACCOUNTS_LIVE, AccountId, Allowance, Authority, Command, ComplianceCommand, Date, DayState,
-    Fen, HolderCommand, Ledger, LedgerTime, PledgeCommand, PledgeId, ProvinceCode, Quantity,
-    Reason, Receipt, Rejection, RepoTerms, Restricted, Succession, Trade, TransferCause, calendar,
+    ACCOUNT_LIFECYCLE, AccountId, Authority, Command, ComplianceCommand, DailyTotals, Date,
+    DayState, Fen, HolderCommand, Ledger, LedgerTime, PledgeCommand, PledgeId, ProvinceCode,
+    Quantity, Reason, Receipt, Rejection, RepoTerms, Restricted, Succession, Trade, TransferCause,
+    calendar,
 };
 
 use crate::cash::withdraw;
@@ -40,7 +41,7 @@ pub(crate) const CHECKER: &str = "registry/officer-2";
 pub(crate) const EMPTY: AccountId = AccountId(6);
 
 pub(crate) fn under_new_rules(mut world: World) -> World {
-    while world.ledger.rules_version() < ACCOUNTS_LIVE {
+    while world.ledger.rules_version() < ACCOUNT_LIFECYCLE {
         activate(&mut world);
     }
     world
@@ -100,7 +101,7 @@ fn pledge_twice(world: &mut World) {
 /// One kind of deed, as firm 1 can do it in [`firms`].
 pub(crate) struct Deed {
     pub(crate) command: Command,
-    pub(crate) commits: Allowance,
+    pub(crate) commits: DailyTotals,
     /// Beside `all`, which forbids what any scope does.
     pub(crate) forbidden_by: &'static [Restricted],
     /// Whether two officers may order it.
@@ -129,8 +130,8 @@ pub(crate) fn deeds() -> [Deed; 10] {
     ]
 }
 
-pub(crate) fn allowance(tonnes: i64, fen: i64) -> Allowance {
-    Allowance { quantity: Quantity(tonnes), amount: Fen(fen) }
+pub(crate) fn allowance(tonnes: i64, fen: i64) -> DailyTotals {
+    DailyTotals { quantity: Quantity(tonnes), amount: Fen(fen) }
 }
 
 pub(crate) fn deposit(account: AccountId, fen: i64) -> Command {
@@ -212,7 +213,7 @@ pub(crate) fn lift(account: AccountId, restriction: u64, by: Authority) -> Comma
     })
 }
 
-pub(crate) fn set_limits(account: AccountId, limits: Option<Allowance>) -> Command {
+pub(crate) fn set_limits(account: AccountId, limits: Option<DailyTotals>) -> Command {
     Command::Holder(HolderCommand::SetLimits { account, limits, document: "letter".to_owned() })
 }
 

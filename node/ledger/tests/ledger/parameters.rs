@@ -2,8 +2,8 @@
 
 use registry_ledger::journal::Event;
 use registry_ledger::{
-    Command, DayState, Ledger, LedgerTime, MARKET_RULES, PARAMETER_ROWS_LIMIT,
-    ParameterName as Name, Price, Quantity, REAL_MARKET, Reason, Receipt, Scope, Scoped, Setting,
+    Command, DATED_PARAMETERS, DayState, Ledger, LedgerTime, PARAMETER_ROWS_LIMIT,
+    ParameterName as Name, Price, Quantity, RULES_V9, Reason, Receipt, Scope, Scoped, Setting,
     Trade, TradeKind, calendar,
 };
 
@@ -14,7 +14,7 @@ use crate::rules::activate;
 use crate::world::{BUYER, HOUR_MS, World, cea, date, hex, open_day, settle, submit, today, trade};
 
 pub(crate) fn under_market_rules(mut world: World) -> World {
-    while world.ledger.rules_version() < MARKET_RULES {
+    while world.ledger.rules_version() < DATED_PARAMETERS {
         activate(&mut world);
     }
     world
@@ -172,7 +172,7 @@ fn the_defaults_are_those_published_and_values_of_their_parameter() {
         (2099, "2100-12-31 2025-2099 2025-2099 50"),
     ];
     for (of, by_year) in rows {
-        let defaults = Name::ALL.iter().filter(|name| name.since() < REAL_MARKET).map(|name| {
+        let defaults = Name::ALL.iter().filter(|name| name.since() < RULES_V9).map(|name| {
             let by_year = matches!(name.scoped(), Scoped::ByYear | Scoped::AlwaysByYear);
             let scope = if by_year { Scope::Year(year(of)) } else { Scope::All };
             let value = Ledger::new().parameter(*name, scope, today());
@@ -195,7 +195,7 @@ fn the_defaults_of_the_ninth_version_are_those_published() {
         (2026, "2024-01-22", "2025-01-01 2026-12-31 2026-12-31 2024-2025"),
     ];
     for (of, registered_from, carry_over) in rows {
-        let defaults = Name::ALL.iter().filter(|name| name.since() == REAL_MARKET).map(|name| {
+        let defaults = Name::ALL.iter().filter(|name| name.since() == RULES_V9).map(|name| {
             let by_year = matches!(name.scoped(), Scoped::ByYear | Scoped::AlwaysByYear);
             let scope = if by_year { Scope::Year(year(of)) } else { Scope::All };
             let value = Ledger::new().parameter(*name, scope, today());

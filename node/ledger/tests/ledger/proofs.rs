@@ -8,8 +8,8 @@ mod signatures;
 use std::sync::LazyLock;
 
 use registry_ledger::{
-    AccountId, Command, MarketReceipt, PROOFS, PledgeId, ProofCommand, Reason, Receipt,
-    SigningRole, ToCertify,
+    AccountId, CertificateSubject, Command, MarketReceipt, PROOFS, PledgeId, ProofCommand, Reason,
+    Receipt, SigningRole,
 };
 
 use crate::compliance::{self, apply, approve, cancel, hubei, record, year};
@@ -33,24 +33,24 @@ fn set_policy(origin: &str) -> Command {
     Command::Proof(ProofCommand::SetPolicy { origin, text })
 }
 
-fn certify(about: ToCertify) -> Command {
+fn certify(about: CertificateSubject) -> Command {
     Command::Proof(ProofCommand::Certify(about))
 }
 
 fn of_pledge(id: u64) -> Command {
-    certify(ToCertify::Pledge(PledgeId(id)))
+    certify(CertificateSubject::Pledge(PledgeId(id)))
 }
 
 fn of_year(of: u32) -> Command {
-    certify(ToCertify::Compliance { account: SELLER, year: year(of) })
+    certify(CertificateSubject::Compliance { account: SELLER, year: year(of) })
 }
 
 fn of_cancellation(account: AccountId, number: u64) -> Command {
-    certify(ToCertify::Cancellation { account, number })
+    certify(CertificateSubject::Cancellation { account, number })
 }
 
 fn of_surrender(account: AccountId, number: u64) -> Command {
-    certify(ToCertify::Surrender { account, number })
+    certify(CertificateSubject::Surrender { account, number })
 }
 
 fn register(holder: &str, key: [u8; 32]) -> Command {

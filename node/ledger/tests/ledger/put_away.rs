@@ -48,7 +48,7 @@ impl Twins {
             };
         }
         for finished in self.lean.finished_days() {
-            self.lean.put_away(finished, &DayStore::new(self.records.clone()));
+            self.lean.evict_trades(finished, &DayStore::new(self.records.clone()));
         }
         answer
     }
@@ -145,9 +145,9 @@ impl Twins {
     }
 
     /// Trades that the lean ledger has to read back.
-    fn put_away(&self) -> Vec<Date> {
+    fn evict_trades(&self) -> Vec<Date> {
         let dates = [today()].into_iter().chain(DATES.map(date));
-        dates.filter(|date| self.lean.put_away_day(*date).is_some()).collect()
+        dates.filter(|date| self.lean.evicted_day(*date).is_some()).collect()
     }
 }
 
@@ -184,7 +184,7 @@ proptest! {
             twins.come_late(date);
         }
         let [first, second, _] = DATES.map(date);
-        prop_assert_eq!(twins.put_away(), [today(), first, second]);
+        prop_assert_eq!(twins.evict_trades(), [today(), first, second]);
         [today(), first, second].into_iter().for_each(|date| twins.come_late(date));
         // What may be carried over depends on what was sold on all of them.
         twins.whole.now.0 += 24 * HOUR_MS;
@@ -202,12 +202,12 @@ proptest! {
         }
         twins.compare();
         // A start reads no trades of finished days, and goes on the same way.
-        let mut loader = Loader::putting_away(DayStore::new(twins.records.clone()));
+        let mut loader = Loader::with_eviction(DayStore::new(twins.records.clone()));
         for (key, value) in &twins.records {
             loader.add(key, value).unwrap();
         }
         twins.lean = loader.finish().unwrap();
-        prop_assert_eq!(twins.put_away(), [today(), first, second]);
+        prop_assert_eq!(twins.evict_trades(), [today(), first, second]);
         twins.compare();
         twins.come_late(first);
         twins.settle(date("2021-12-22"), &trades_on(date("2021-12-22"), &days[0]));
@@ -221,7 +221,7 @@ fn carry_over_counts_what_was_sold_on_days_that_are_put_away() {
     let mut twins = Twins::new();
     let next = date(DATES[0]);
     twins.settle(next, &trades_on(next, &[(2, 2, 100, 4_306)]));
-    assert_eq!(twins.put_away(), [today()]);
+    assert_eq!(twins.evict_trades(), [today()]);
     twins.ok(crate::world::issue(SELLER, Quantity(20_000)));
     // 100 t were sold: 10,000 and one and a half times as much.
     let refused = twins.play(carry(SELLER, "CEA-2020", "CEA-2025", 10_151)).outcome.unwrap_err();
@@ -249,8 +249,8 @@ fn a_day_that_is_not_what_was_put_away_is_told() {
     twins.settle(next, &trades_on(next, &[(2, 2, 100, 4_306)]));
     let told = |records: Records| {
         let mut lean = twins.whole.ledger.clone();
-        lean.put_away(today(), &DayStore::new(Broken(records)));
-        lean.put_away_day(today()).unwrap().fetch().unwrap_err().to_string()
+        lean.evict_trades(today(), &DayStore::new(Broken(records)));
+        lean.evicted_day(today()).unwrap().fetch().unwrap_err().to_string()
     };
     let prefix = |kind: u8| [&[kind][..], &today().yyyymmdd().to_be_bytes()].concat();
     let changed = |kind: u8, change: fn(&mut Vec<u8>)| {
@@ -281,12 +281,12 @@ fn only_finished_days_are_put_away() {
     world.advance(DayState::Final);
     // People look at it until the next one opens.
     assert_eq!(world.ledger.finished_days(), []);
-    world.ledger.put_away(today(), &store);
-    assert!(world.ledger.put_away_day(today()).is_none());
+    world.ledger.evict_trades(today(), &store);
+    assert!(world.ledger.evicted_day(today()).is_none());
     world.now.0 += 24 * HOUR_MS;
     world.ok(open_day(date(DATES[0])));
     assert_eq!(world.ledger.finished_days(), [today()]);
-    world.ledger.put_away(today(), &store);
-    assert!(world.ledger.put_away_day(today()).is_some());
+    world.ledger.evict_trades(today(), &store);
+    assert!(world.ledger.evicted_day(today()).is_some());
     assert_eq!(world.ledger.finished_days(), []);
 }

@@ -8,8 +8,8 @@ use registry_ledger::history::{self, AccountBalances, End, Source};
 use registry_ledger::journal::{Event, EventKind, Subject};
 use registry_ledger::{
     AccountId, CashBalance, Chunk, Command, Date, DayState, DayStore, FreezeTarget, Holding,
-    Ledger, LedgerTime, MarketReceipt, ParameterName, REAL_MARKET, Receipt, Rejection, Request,
-    Scope, Trade, calendar,
+    Ledger, LedgerTime, MarketReceipt, ParameterName, RULES_V9, Receipt, Rejection, Request, Scope,
+    Trade, calendar,
 };
 
 use crate::holder::{OFFICER, restarted};
@@ -19,7 +19,7 @@ use crate::world::{HOUR_MS, World, date, open_day, today};
 use crate::{compliance, freeze, parameters};
 
 pub(crate) fn under_real_market(mut world: World) -> World {
-    while world.ledger.rules_version() < REAL_MARKET {
+    while world.ledger.rules_version() < RULES_V9 {
         activate(&mut world);
     }
     world
@@ -218,7 +218,7 @@ impl Checked {
             };
         }
         for finished in self.lean.finished_days() {
-            self.lean.put_away(finished, &DayStore::new(self.records.clone()));
+            self.lean.evict_trades(finished, &DayStore::new(self.records.clone()));
         }
         for view in self.world.ledger.accounts_after(0, usize::MAX) {
             let holdings = view.holdings.into_iter().filter(|it| it.1 != Holding::default());

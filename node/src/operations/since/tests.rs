@@ -109,7 +109,7 @@ fn refused(schema: &Schema, command: Command) -> Option<String> {
     let checked = |in_force| schema.check(schema.command, &bytes, Some(in_force));
     assert_eq!(checked(7), Ok(()), "its version is in force");
     match checked(6) {
-        Err(Unready::Later { name, since: 7 }) => Some(name),
+        Err(UnsupportedContent::Later { name, since: 7 }) => Some(name),
         Ok(()) => None,
         other => panic!("{other:?}"),
     }
@@ -178,7 +178,7 @@ fn what_this_program_does_not_know_is_named() {
         let length = u8::try_from(bytes.len()).expect("a short command");
         check_known(&[&[0x08, 0x01, 0x1a, length][..], bytes].concat())
     };
-    let unknown = |number, of: &str| Err(Unready::Unknown { number, of: of.to_owned() });
+    let unknown = |number, of: &str| Err(UnsupportedContent::Unknown { number, of: of.to_owned() });
     // Field 14 is a deposit, its field 3 the bank.
     assert_eq!(command(&[0x72, 0x02, 0x18, 0x66]), Ok(()));
     assert_eq!(command(&[0x72, 0x02, 0x78, 0x66]), unknown(15, "registry.v1.DepositRequest"));

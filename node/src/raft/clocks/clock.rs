@@ -29,11 +29,11 @@ use tokio::time::Instant;
 use crate::consensus_types::LogId;
 use crate::consensus_types::wire;
 use crate::env;
-use crate::raft::clocks::offsets::{Apart, Offsets};
+use crate::raft::clocks::offsets::{ClockOffset, Offsets};
 use crate::raft::consensus::Consensus;
-use crate::raft::membership::hello::{self, NoHello};
+use crate::raft::membership::hello::{self, HelloError};
 use crate::raft::membership::peer_health::Answer;
-use crate::raft::progress::durability::{self, NoPart};
+use crate::raft::progress::durability::{self, NonVotingReason};
 
 /// Interval for checking whether this node is the leader, and for retrying the first comparison.
 const TICK: Duration = Duration::from_millis(100);
@@ -44,7 +44,7 @@ const INTERVAL_OF_FOLLOWERS: Duration = Duration::from_secs(5);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// Minimum interval between leadership transfers caused by a slow clock. Each attempt may delay
 /// writes, and a slow clock is not urgent.
-const PAUSE: Duration = Duration::from_secs(10);
+const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Offset added to this process's clock to rehearse clock skew.
 static REHEARSED_OFFSET_MS: AtomicI64 = AtomicI64::new(0);
@@ -61,7 +61,7 @@ pub(crate) fn now_ms() -> i64 {
 
 /// The result of the latest conclusive clock comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Known {
+enum ClockState {
     /// The clock has not been compared yet.
     Nothing,
     /// A majority agreed with the clock at monotonic time `at`, when it read `wall_ms`.
@@ -73,21 +73,21 @@ enum Known {
 /// This node's clock, validated against the clocks of the other voters.
 pub(in crate::raft) struct ComparedClock {
     limit_ms: i64,
-    known: watch::Sender<Known>,
+    known: watch::Sender<ClockState>,
     offsets: Mutex<Offsets>,
 }
 
 impl ComparedClock {
     pub(in crate::raft) fn new(limit_ms: u64) -> Self {
         let limit_ms = i64::try_from(limit_ms).unwrap_or(i64::MAX);
-        Self { limit_ms, known: watch::Sender::new(Known::Nothing), offsets: Mutex::default() }
+        Self { limit_ms, known: watch::Sender::new(ClockState::Nothing), offsets: Mutex::default() }
     }
 
     /// Waits until it is known whether this clock runs ahead.
     pub(in crate::raft) async fn first_compared(&self) {
         let mut known = self.known.subscribe();
         // This cannot fail, because `self` owns the sender.
-        let _ = known.wait_for(|known| *known != Known::Nothing).await;
+        let _ = known.wait_for(|known| *known != ClockState::Nothing).await;
     }
 
     /// Returns the timestamp for a new entry, or `None` if this clock is ahead, has jumped or has
@@ -106,8 +106,8 @@ impl ComparedClock {
             return Some(wall_ms - wall_ms % 3_600_000);
         }
         let latest_ms = match *self.known.borrow() {
-            Known::Nothing | Known::Ahead { .. } => return None,
-            Known::Agreed { wall_ms, at } => {
+            ClockState::Nothing | ClockState::Ahead { .. } => return None,
+            ClockState::Agreed { wall_ms, at } => {
                 let elapsed = now.saturating_duration_since(at).as_millis();
                 let elapsed_ms = i64::try_from(elapsed).unwrap_or(i64::MAX);
                 wall_ms.saturating_add(elapsed_ms).saturating_add(self.limit_ms)
@@ -119,8 +119,8 @@ impl ComparedClock {
     /// Returns how far this clock is ahead of a majority, or `None` if it is not.
     pub(in crate::raft) fn ahead_ms(&self) -> Option<i64> {
         match *self.known.borrow() {
-            Known::Ahead { by_ms } => Some(by_ms),
-            Known::Nothing | Known::Agreed { .. } => None,
+            ClockState::Ahead { by_ms } => Some(by_ms),
+            ClockState::Nothing | ClockState::Agreed { .. } => None,
         }
     }
 
@@ -150,7 +150,7 @@ impl ComparedClock {
     }
 
     fn was_compared(&self) -> bool {
-        *self.known.borrow() != Known::Nothing
+        *self.known.borrow() != ClockState::Nothing
     }
 
     /// Updates the clock's state from its lead over each voter that has responded so far
@@ -158,7 +158,13 @@ impl ComparedClock {
     ///
     /// A decision needs a majority of `voters`. If no more responses will come (`are_all`), a
     /// majority of the responders is enough. Without such a majority the state is unchanged.
-    fn compared(&self, asked: Asked, mut ahead_ms: Vec<i64>, voters: usize, are_all: bool) {
+    fn compared(
+        &self,
+        asked: ComparisonStart,
+        mut ahead_ms: Vec<i64>,
+        voters: usize,
+        are_all: bool,
+    ) {
         // This node agrees with itself.
         ahead_ms.push(0);
         if ahead_ms.len() * 2 <= voters {
@@ -168,25 +174,25 @@ impl ComparedClock {
         let (count, far) =
             (ahead_ms.len(), ahead_ms.iter().filter(|ahead| **ahead > self.limit_ms).count());
         let (agree, most) = (count - far, if are_all { count } else { voters });
-        let Asked { wall_ms, at } = asked;
+        let ComparisonStart { wall_ms, at } = asked;
         // A clock that jumped or was never compared needs a majority of all voters, because the
         // silent ones may have the correct time. A node with an earlier clock can issue timestamps
         // instead.
         let is_doubtful = self.stamp_at(wall_ms, at).is_none();
         let next = if agree * 2 > if is_doubtful { voters } else { most } {
-            Known::Agreed { wall_ms, at }
+            ClockState::Agreed { wall_ms, at }
         } else if far * 2 > most || (far > 0 && are_all && is_doubtful) {
             // The smallest lead among the voters that this clock is too far ahead of.
-            Known::Ahead { by_ms: ahead_ms[agree] }
+            ClockState::Ahead { by_ms: ahead_ms[agree] }
         } else {
             return;
         };
         let before = self.known.send_replace(next);
         match (before, next) {
-            (Known::Ahead { .. }, Known::Agreed { .. }) => {
+            (ClockState::Ahead { .. }, ClockState::Agreed { .. }) => {
                 tracing::info!("this node's clock agrees with the majority again");
             }
-            (Known::Nothing | Known::Agreed { .. }, Known::Ahead { by_ms }) => {
+            (ClockState::Nothing | ClockState::Agreed { .. }, ClockState::Ahead { by_ms }) => {
                 tracing::error!(
                     by_ms,
                     limit_ms = self.limit_ms,
@@ -202,7 +208,7 @@ impl ComparedClock {
 /// This node's wall and monotonic time at the start of a comparison. The wall clock may jump before
 /// the responses arrive.
 #[derive(Clone, Copy, Debug)]
-struct Asked {
+struct ComparisonStart {
     wall_ms: i64,
     at: Instant,
 }
@@ -216,7 +222,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     loop {
         let leads = consensus.leads();
         // Hello responses also carry this node's watermark, which the startup check is waiting for.
-        let is_urgent = !clock.was_compared() || durability.no_part() == Some(NoPart::Asking);
+        let is_urgent =
+            !clock.was_compared() || durability.no_part() == Some(NonVotingReason::Asking);
         let interval = match (!is_urgent, leads) {
             (false, _) => Duration::ZERO,
             (true, true) => INTERVAL,
@@ -225,7 +232,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         if compared_at.is_none_or(|at| at.elapsed() >= interval) {
             compare(&consensus).await;
             compared_at = Some(Instant::now());
-            was_behind = tell_behind(clock, was_behind);
+            was_behind = log_lag_change(clock, was_behind);
         }
         if leads && clock.ahead_ms().is_some() {
             // Choose a node that this clock is ahead of, because nearby nodes may share its time
@@ -233,7 +240,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             consensus.step_down(|id| clock.is_ahead_of(id)).await;
         } else if leads
             && was_behind.is_some()
-            && tried_at.is_none_or(|at| at.elapsed() >= PAUSE)
+            && tried_at.is_none_or(|at| at.elapsed() >= TRANSFER_RETRY_INTERVAL)
             && !consensus.caught_up(|id| clock.agrees_with_most(id, own)).is_empty()
         {
             consensus.step_down(|id| clock.agrees_with_most(id, own)).await;
@@ -244,7 +251,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
 }
 
 /// Logs once when this clock falls behind, and once when it recovers. Returns the current lag.
-fn tell_behind(clock: &ComparedClock, before: Option<i64>) -> Option<i64> {
+fn log_lag_change(clock: &ComparedClock, before: Option<i64>) -> Option<i64> {
     let behind_ms = clock.behind_ms();
     match (before, behind_ms) {
         (None, Some(by_ms)) => tracing::error!(
@@ -267,9 +274,9 @@ async fn compare(consensus: &Consensus) {
     let members = consensus.directory().present().into_iter().map(|member| member.id);
     let mut asked: BTreeSet<u64> = voters.iter().copied().chain(members).collect();
     asked.remove(&own);
-    let clocks = Asked { wall_ms: now_ms(), at: Instant::now() };
+    let clocks = ComparisonStart { wall_ms: now_ms(), at: Instant::now() };
     let mut answering: FuturesUnordered<_> =
-        asked.iter().map(|id| found_at(consensus, *id, clocks.wall_ms)).collect();
+        asked.iter().map(|id| query_peer_clock(consensus, *id, clocks.wall_ms)).collect();
     consensus.inner.clock.offsets.lock().vote(&voters);
     let (mut answers, mut of_voters) = (Vec::new(), Vec::new());
     let judge = |of_voters: &[i64], are_all| {
@@ -283,7 +290,7 @@ async fn compare(consensus: &Consensus) {
     judge(&of_voters, false);
     durability.answered(&heard, &knowing, &voter_sets);
     while let Some(found) = answering.next().await {
-        let Some(Found { answer, apart, own_held }) = found else { continue };
+        let Some(PeerClockReport { answer, apart, own_held }) = found else { continue };
         consensus.inner.clock.offsets.lock().found(answer.node_id, apart);
         // Ignore a node that came back with another data folder, because it has lost its
         // watermarks.
@@ -310,21 +317,25 @@ async fn compare(consensus: &Consensus) {
 }
 
 /// The information from one peer's hello response.
-struct Found {
+struct PeerClockReport {
     answer: Answer,
     /// The offset between this node's clock and the peer's.
-    apart: Apart,
+    apart: ClockOffset,
     /// This node's watermark as known to the peer.
     own_held: Option<LogId>,
 }
 
 /// Sends a hello request to a node. `asked_ms` is this node's clock at the start of the comparison.
-async fn found_at(consensus: &Consensus, node_id: u64, asked_ms: i64) -> Option<Found> {
+async fn query_peer_clock(
+    consensus: &Consensus,
+    node_id: u64,
+    asked_ms: i64,
+) -> Option<PeerClockReport> {
     let client = consensus.inner.peers.client(node_id);
     let asked = Instant::now();
     let hello = match hello::ask(client, false, ANSWER_TIMEOUT).await {
         Ok(hello) => hello,
-        Err(NoHello::Refused(why)) => {
+        Err(HelloError::Refused(why)) => {
             consensus.directory().heed(&why);
             return None;
         }
@@ -334,11 +345,11 @@ async fn found_at(consensus: &Consensus, node_id: u64, asked_ms: i64) -> Option<
     consensus.inner.copies.told(&hello.copies.unwrap_or_default());
     let (is_fenced, took) = (hello.lacks.is_some(), asked.elapsed());
     let took_ms = i64::try_from(took.as_millis()).unwrap_or(i64::MAX);
-    let apart = Apart::found(asked_ms, took_ms, hello.clock_ms);
+    let apart = ClockOffset::found(asked_ms, took_ms, hello.clock_ms);
     let answer = Answer { node_id, storage_id, is_fenced, took, rules_known, stops };
     // Treat a malformed watermark as unknown.
     let own_held = wire::optional_log_id(hello.you_held).ok().flatten();
-    Some(Found { answer, apart, own_held })
+    Some(PeerClockReport { answer, apart, own_held })
 }
 
 #[cfg(test)]
@@ -358,11 +369,16 @@ mod tests {
     fn a_clock_ahead_of_most_others_stamps_nothing_until_it_is_put_right() {
         let (clock, now) = (clock(), Instant::now());
         assert_eq!(clock.stamp_at(5, now), None, "nobody was asked yet");
-        clock.compared(Asked { wall_ms: 5, at: now }, vec![0, 0], VOTERS, true);
+        clock.compared(ComparisonStart { wall_ms: 5, at: now }, vec![0, 0], VOTERS, true);
         assert_eq!(clock.stamp_at(5, now), None, "too few have answered");
-        clock.compared(Asked { wall_ms: 100_000, at: now }, vec![60_000; 5], VOTERS, true);
+        clock.compared(
+            ComparisonStart { wall_ms: 100_000, at: now },
+            vec![60_000; 5],
+            VOTERS,
+            true,
+        );
         assert_eq!((clock.stamp_at(100_000, now), clock.ahead_ms()), (None, Some(60_000)));
-        clock.compared(Asked { wall_ms: 40_000, at: now }, vec![0; 5], VOTERS, true);
+        clock.compared(ComparisonStart { wall_ms: 40_000, at: now }, vec![0; 5], VOTERS, true);
         assert_eq!((clock.stamp_at(40_000, now), clock.ahead_ms()), (Some(40_000), None));
     }
 
@@ -370,7 +386,12 @@ mod tests {
     fn who_leads_right_after_the_start_waits_until_its_clock_was_compared() {
         let (clock, now) = (clock(), Instant::now());
         assert_eq!(clock.first_compared().now_or_never(), None, "nobody was asked yet");
-        clock.compared(Asked { wall_ms: 100_000, at: now }, vec![60_000; 5], VOTERS, true);
+        clock.compared(
+            ComparisonStart { wall_ms: 100_000, at: now },
+            vec![60_000; 5],
+            VOTERS,
+            true,
+        );
         assert_eq!(clock.first_compared().now_or_never(), Some(()));
         assert_eq!(clock.stamp_at(100_000, now), None);
     }
@@ -390,8 +411,13 @@ mod tests {
         ];
         for (ahead_ms, stamps) in rows {
             let clock = clock();
-            clock.compared(Asked { wall_ms: 100_000, at: now }, vec![0; 5], VOTERS, true);
-            clock.compared(Asked { wall_ms: 100_000, at: now }, ahead_ms.to_vec(), VOTERS, true);
+            clock.compared(ComparisonStart { wall_ms: 100_000, at: now }, vec![0; 5], VOTERS, true);
+            clock.compared(
+                ComparisonStart { wall_ms: 100_000, at: now },
+                ahead_ms.to_vec(),
+                VOTERS,
+                true,
+            );
             assert_eq!(clock.stamp_at(100_000, now).is_some(), stamps, "{ahead_ms:?}");
         }
     }
@@ -411,19 +437,24 @@ mod tests {
         for (ahead_ms, voters) in rows {
             let jumped = clock();
             let before = vec![0; ahead_ms.len()];
-            jumped.compared(Asked { wall_ms: 40_000, at: now }, before, voters, true);
-            jumped.compared(Asked { wall_ms: 100_000, at: now }, ahead_ms.clone(), voters, true);
+            jumped.compared(ComparisonStart { wall_ms: 40_000, at: now }, before, voters, true);
+            jumped.compared(
+                ComparisonStart { wall_ms: 100_000, at: now },
+                ahead_ms.clone(),
+                voters,
+                true,
+            );
             assert_eq!((jumped.stamp_at(100_000, now), jumped.ahead_ms()), (None, Some(60_000)));
-            jumped.compared(Asked { wall_ms: 40_000, at: now }, vec![0; 5], voters, true);
+            jumped.compared(ComparisonStart { wall_ms: 40_000, at: now }, vec![0; 5], voters, true);
             assert_eq!(jumped.stamp_at(40_000, now), Some(40_000), "put right");
 
             let first = clock();
-            first.compared(Asked { wall_ms: 100_000, at: now }, ahead_ms, voters, true);
+            first.compared(ComparisonStart { wall_ms: 100_000, at: now }, ahead_ms, voters, true);
             assert_eq!(first.first_compared().now_or_never(), Some(()), "somebody else leads");
         }
         let behind = clock();
         behind.compared(
-            Asked { wall_ms: 5, at: now },
+            ComparisonStart { wall_ms: 5, at: now },
             vec![-60_000, -60_000, -60_000, 0, 0],
             VOTERS,
             true,
@@ -434,14 +465,14 @@ mod tests {
     #[test]
     fn between_two_comparisons_a_jump_stamps_nothing() {
         let (clock, now) = (clock(), Instant::now());
-        clock.compared(Asked { wall_ms: 100_000, at: now }, vec![0; 5], VOTERS, true);
+        clock.compared(ComparisonStart { wall_ms: 100_000, at: now }, vec![0; 5], VOTERS, true);
         let later = now + Duration::from_secs(3);
         assert_eq!(clock.stamp_at(103_000, later), Some(103_000));
         assert_eq!(clock.stamp_at(90_000, later), Some(90_000), "backwards moves nothing");
         assert_eq!(clock.stamp_at(113_000, later), Some(113_000));
         assert_eq!(clock.stamp_at(113_001, later), None);
         // All clocks jumped forward together, for example after all machines were paused.
-        clock.compared(Asked { wall_ms: 200_000, at: later }, vec![0; 5], VOTERS, true);
+        clock.compared(ComparisonStart { wall_ms: 200_000, at: later }, vec![0; 5], VOTERS, true);
         assert_eq!(clock.stamp_at(200_000, later), Some(200_000));
     }
 }

@@ -10,12 +10,12 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The offset between this clock and another. Both fields are lower bounds, because the round trip
 /// takes time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::raft) struct Apart {
+pub(in crate::raft) struct ClockOffset {
     pub(in crate::raft) ahead_ms: i64,
     pub(in crate::raft) behind_ms: i64,
 }
 
-impl Apart {
+impl ClockOffset {
     /// Computes the offset, given that the other clock read `other_ms` at some point between
     /// `asked_ms` and `asked_ms + took_ms`.
     pub(in crate::raft) fn found(asked_ms: i64, took_ms: i64, other_ms: i64) -> Self {
@@ -33,13 +33,13 @@ impl Apart {
 /// The clock offset from each node's latest response.
 #[derive(Debug, Default)]
 pub(in crate::raft) struct Offsets {
-    of_nodes: BTreeMap<u64, Apart>,
+    of_nodes: BTreeMap<u64, ClockOffset>,
     /// The voters, including this node if it is a voter.
     voters: BTreeSet<u64>,
 }
 
 impl Offsets {
-    pub(in crate::raft) fn found(&mut self, node_id: u64, apart: Apart) {
+    pub(in crate::raft) fn found(&mut self, node_id: u64, apart: ClockOffset) {
         self.of_nodes.insert(node_id, apart);
     }
 
@@ -53,7 +53,7 @@ impl Offsets {
         self.of_nodes.retain(|id, _| answered(*id));
     }
 
-    pub(in crate::raft) fn of(&self, node_id: u64) -> Option<Apart> {
+    pub(in crate::raft) fn of(&self, node_id: u64) -> Option<ClockOffset> {
         self.of_nodes.get(&node_id).copied()
     }
 
@@ -90,7 +90,7 @@ impl Offsets {
     fn are_most(&self, node_id: u64, own: u64, fits: impl Fn(i64) -> bool) -> bool {
         let later = |id: &u64| match *id == own {
             true => Some(0),
-            false => self.of(*id).map(Apart::other_ms),
+            false => self.of(*id).map(ClockOffset::other_ms),
         };
         let Some(its) = later(&node_id) else { return false };
         let others = self.voters.iter().filter_map(later);
@@ -112,7 +112,7 @@ mod tests {
         offsets.vote(&others.clone().map(|(id, _)| id).chain([OWN]).collect());
         for (id, later) in others {
             if let Some(later) = later {
-                offsets.found(id, Apart::found(5_000_000, 40, 5_000_020 + later));
+                offsets.found(id, ClockOffset::found(5_000_000, 40, 5_000_020 + later));
             }
         }
         offsets
@@ -120,9 +120,9 @@ mod tests {
 
     #[test]
     fn an_answer_that_took_long_puts_no_clock_off() {
-        let apart = Apart::found(1_000, 900, 1_450);
+        let apart = ClockOffset::found(1_000, 900, 1_450);
         assert!(apart.ahead_ms < 0 && apart.behind_ms < 0, "{apart:?}");
-        assert_eq!(Apart::found(1_000, 100, 61_000).behind_ms, 59_900);
+        assert_eq!(ClockOffset::found(1_000, 100, 61_000).behind_ms, 59_900);
     }
 
     #[test]

@@ -35,7 +35,7 @@ pub(in crate::raft) const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// Step timeout while the members fetch the snapshot of a restored registry.
 const RESTORED_STEP_TIMEOUT: Duration = Duration::from_secs(1_800);
 /// How long a promise to join a bootstrap stays valid.
-const PROMISE: Duration = Duration::from_secs(30);
+const PROMISE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// This node's promise to join the bootstrap of one particular node.
 ///
@@ -54,7 +54,7 @@ impl Promise {
         match *held {
             Some((holder, until)) if holder != caller && until > Instant::now() => holder,
             _ => {
-                *held = Some((caller, Instant::now() + PROMISE));
+                *held = Some((caller, Instant::now() + PROMISE_TIMEOUT));
                 caller
             }
         }
@@ -100,7 +100,7 @@ pub(crate) enum BootstrapError {
 }
 
 fn promised(node: &str, holder: u64) -> BootstrapError {
-    BootstrapError::Promised { node: node.to_owned(), holder, wait_s: PROMISE.as_secs() }
+    BootstrapError::Promised { node: node.to_owned(), holder, wait_s: PROMISE_TIMEOUT.as_secs() }
 }
 
 pub(in crate::raft) fn failed(error: impl std::fmt::Display) -> BootstrapError {

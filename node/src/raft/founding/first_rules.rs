@@ -25,7 +25,7 @@ use crate::raft::consensus::Consensus;
 /// The document reference of these decisions. It is stored in the ledger.
 const DOCUMENT: &str = "founding of the registry";
 /// How long a command is retried while the new cluster has no leader or no quorum.
-const PATIENCE: Duration = Duration::from_secs(30);
+const BOOTSTRAP_COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
 /// Prefix of the actor names. The node or the operator is appended to it.
 const FOUNDING: &str = "registry/founding";
 
@@ -73,8 +73,9 @@ impl Consensus {
             let request_id = new_request_id()?;
             let propose =
                 ProposeRequest { request_id, content: content.clone().into(), time_to_live_ms: 0 };
-            let answer =
-                self.propose_as(maker.clone(), Command::Propose(propose), PATIENCE).await?;
+            let answer = self
+                .propose_as(maker.clone(), Command::Propose(propose), BOOTSTRAP_COMMAND_TIMEOUT)
+                .await?;
             anyhow::Ok((answer, content))
         });
         let proposed = try_join_all(proposing).await?;
@@ -89,7 +90,9 @@ impl Consensus {
                 content_sha256: content_sha256.to_vec().into(),
             };
             let approve = Approve { request: Some(approval), content: content.into() };
-            self.propose_as(checker.clone(), Command::Approve(approve), PATIENCE).await?.outcome?;
+            self.propose_as(checker.clone(), Command::Approve(approve), BOOTSTRAP_COMMAND_TIMEOUT)
+                .await?
+                .outcome?;
         }
         Ok(())
     }

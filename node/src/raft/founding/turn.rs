@@ -20,7 +20,7 @@ const RULES_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Consensus {
     /// Disables this node's elections while `founder` bootstraps the cluster.
-    pub(in crate::raft) fn stand_back(&self, founder: u64) {
+    pub(in crate::raft) fn suspend_elections(&self, founder: u64) {
         if self.has_genesis() {
             return;
         }

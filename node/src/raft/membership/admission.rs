@@ -9,7 +9,7 @@ use registry_proto::peer::HelloReply;
 use tokio::time::Instant;
 
 use crate::raft::consensus::{Consensus, Unavailable};
-use crate::raft::membership::hello::{self, NoHello};
+use crate::raft::membership::hello::{self, HelloError};
 use crate::raft::membership::leadership_transfer;
 use crate::raft::peers::network::epoch_of;
 
@@ -21,7 +21,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Why a node cannot be added, promoted or moved.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum NotMet {
+pub(crate) enum AdmissionError {
     /// The node does not respond.
     #[error(
         "node {node_id} at {address} does not respond ({why}): start it with its own \
@@ -65,24 +65,25 @@ impl Consensus {
         node_id: u64,
         city: &str,
         address: &str,
-    ) -> Result<Bytes, NotMet> {
+    ) -> Result<Bytes, AdmissionError> {
         let dial = self.inner.config.dial.iter().find(|dial| dial.id == node_id);
         let address = dial.map_or(address, |dial| &dial.peer_address).to_owned();
         let unreachable =
-            |why: String| NotMet::Unreachable { node_id, address: address.clone(), why };
+            |why: String| AdmissionError::Unreachable { node_id, address: address.clone(), why };
         let client = self.inner.peers.client_at(node_id, &address);
         let client = client.ok_or_else(|| unreachable("the address is not valid".to_owned()))?;
         let hello = hello::ask(Some(client), false, HELLO_TIMEOUT).await;
         let hello = hello.map_err(|why| match &why {
             // The new node must fetch the proof of the later epoch from this leader, so it needs
             // the leader's address.
-            NoHello::Refused(status) if epoch_of(status).is_some() => {
+            HelloError::Refused(status) if epoch_of(status).is_some() => {
                 let own = &self.inner.config.node.name;
                 unreachable(format!("{why}; its `members` must list the leader, {own}"))
             }
             _ => unreachable(why.to_string()),
         })?;
-        self.check_newcomer(&hello, city).map_err(|why| NotMet::Foreign { node_id, why })?;
+        self.check_newcomer(&hello, city)
+            .map_err(|why| AdmissionError::Foreign { node_id, why })?;
         Ok(hello.storage_id)
     }
 
@@ -92,19 +93,19 @@ impl Consensus {
         &self,
         member: &ClusterMember,
         address: &str,
-    ) -> Result<(), NotMet> {
+    ) -> Result<(), AdmissionError> {
         let storage_id = self.meet(member.node_id, &member.city, address).await?;
         if storage_id[..] == member.storage_id[..] {
             return Ok(());
         }
         let why = "it came back with another data folder, and counts as lost: replace it under a \
                    new node id (`registryctl runbook node-replaced`)";
-        Err(NotMet::Foreign { node_id: member.node_id, why: why.to_owned() })
+        Err(AdmissionError::Foreign { node_id: member.node_id, why: why.to_owned() })
     }
 
     /// Waits for a learner to catch up, because a dead or empty voter would weaken the quorum. The
     /// ledger decides whether the promotion is allowed at all.
-    pub(crate) async fn has_log_by_now(&self, node_id: u64) -> Result<(), NotMet> {
+    pub(crate) async fn wait_for_catch_up(&self, node_id: u64) -> Result<(), AdmissionError> {
         let deadline = Instant::now() + LOG_TIMEOUT;
         loop {
             let topology = self.directory().topology();
@@ -137,7 +138,7 @@ impl Consensus {
                         metrics.last_log_index.unwrap_or(0)
                     ),
                 };
-                return Err(NotMet::Behind { node_id, why });
+                return Err(AdmissionError::Behind { node_id, why });
             }
             tokio::time::sleep(INTERVAL).await;
         }

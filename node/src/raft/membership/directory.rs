@@ -19,7 +19,7 @@ use crate::raft::Raft;
 use crate::raft::peers::incarnation::{self, RunsTwice};
 use crate::raft::peers::network::retired;
 use crate::raft::recovery::epochs::Epochs;
-use crate::storage::epoch::Begun;
+use crate::storage::epoch::RecoveryEpochRecord;
 
 /// Metadata key for the sender's storage id, on every peer request and response.
 pub(in crate::raft) const STORAGE_ID: &str = "storage-id-bin";
@@ -297,13 +297,13 @@ impl Directory {
 
     /// Returns a recovery that names this node as a survivor, but that this node has not executed
     /// yet.
-    pub(crate) fn unfinished(&self) -> Option<Arc<Begun>> {
+    pub(crate) fn unfinished(&self) -> Option<Arc<RecoveryEpochRecord>> {
         let own = (self.inner.config.node.id, self.recovery_epoch());
         self.epochs().later().filter(|later| later.names(own.0) && later.id.number == own.1 + 1)
     }
 
     /// Returns a recovery that this node has executed, but that the ledger has not recorded yet.
-    pub(crate) fn unrecorded(&self) -> Option<Arc<Begun>> {
+    pub(crate) fn unrecorded(&self) -> Option<Arc<RecoveryEpochRecord>> {
         let own = self.inner.config.node.id;
         self.epochs().own().filter(|begun| begun.names(own) && !self.is_epoch_recorded())
     }

@@ -10,7 +10,7 @@ use crate::raft::peers::network::PeerClient;
 
 /// Why a hello request failed.
 #[derive(Debug)]
-pub(in crate::raft) enum NoHello {
+pub(in crate::raft) enum HelloError {
     /// This node has no address for the peer.
     Nowhere,
     /// The peer does not respond.
@@ -19,7 +19,7 @@ pub(in crate::raft) enum NoHello {
     Refused(Status),
 }
 
-impl fmt::Display for NoHello {
+impl fmt::Display for HelloError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Nowhere => write!(f, "its address is not known to this node"),
@@ -35,12 +35,12 @@ pub(in crate::raft) async fn ask(
     client: Option<PeerClient>,
     promise_bootstrap: bool,
     within: Duration,
-) -> Result<HelloReply, NoHello> {
-    let mut client = client.ok_or(NoHello::Nowhere)?;
+) -> Result<HelloReply, HelloError> {
+    let mut client = client.ok_or(HelloError::Nowhere)?;
     let mut request = Request::new(HelloRequest { promise_bootstrap, stopping: false });
     request.set_timeout(within);
     let unanswered =
-        || NoHello::Unreachable(format!("no response within {} ms", within.as_millis()));
+        || HelloError::Unreachable(format!("no response within {} ms", within.as_millis()));
     let reply = tokio::time::timeout(within, client.hello(request)).await;
     let refused = match reply.map_err(|_elapsed| unanswered())? {
         Ok(hello) => return Ok(hello.into_inner()),
@@ -51,9 +51,9 @@ pub(in crate::raft) async fn ask(
     match refused.code() {
         Code::DeadlineExceeded | Code::Cancelled => Err(unanswered()),
         _ if std::error::Error::source(&refused).is_some() => {
-            Err(NoHello::Unreachable(refused.message().to_owned()))
+            Err(HelloError::Unreachable(refused.message().to_owned()))
         }
-        _ => Err(NoHello::Refused(refused)),
+        _ => Err(HelloError::Refused(refused)),
     }
 }
 

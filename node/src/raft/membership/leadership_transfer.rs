@@ -23,9 +23,9 @@ const ELECTED_TIMEOUT: Duration = Duration::from_secs(1);
 const ATTEMPTS: usize = 6;
 /// How long to suspend heartbeats to force an election. It exceeds the leader lease plus one
 /// election.
-const SILENCE: Duration = Duration::from_secs(6);
+const FORCED_ELECTION_TIMEOUT: Duration = Duration::from_secs(6);
 /// A node that has not responded for this long counts as unreachable.
-const HEARD: Duration = Duration::from_secs(1);
+const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Timeout for announcing to a peer that this node is stopping.
 const LEAVING_TIMEOUT: Duration = Duration::from_millis(300);
 /// A node at most this many entries behind counts as caught up, which allows for in-flight entries.
@@ -42,7 +42,7 @@ pub(crate) struct Transferred {
 
 /// Why a leadership transfer failed.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
-pub(crate) enum NotTransferred {
+pub(crate) enum TransferError {
     /// This node is not the leader.
     #[error("this node is not the leader; send the request to the leader")]
     NotLeader,
@@ -66,7 +66,7 @@ pub(crate) enum NotTransferred {
 /// Returns whether a node recently responded to this leader's heartbeat.
 pub(in crate::raft) fn heard(metrics: &RaftMetrics<TypeConfig>, id: u64) -> bool {
     let heard = metrics.heartbeat.as_ref().and_then(|heard| (*heard.get(&id)?).as_ref());
-    heard.is_some_and(|at| openraft::Instant::elapsed(&**at) < HEARD)
+    heard.is_some_and(|at| openraft::Instant::elapsed(&**at) < UNREACHABLE_TIMEOUT)
 }
 
 /// Returns the match index and id of each node that has caught up and responded recently. Empty
@@ -83,16 +83,16 @@ pub(in crate::raft) fn caught_up(metrics: &RaftMetrics<TypeConfig>) -> Vec<(u64,
 }
 
 /// A guard that suspends heartbeats. Dropping it resumes them, even if the transfer is cancelled.
-struct Silent<'a>(&'a Raft);
+struct HeartbeatPause<'a>(&'a Raft);
 
-impl<'a> Silent<'a> {
+impl<'a> HeartbeatPause<'a> {
     fn new(raft: &'a Raft) -> Self {
         raft.runtime_config().heartbeat(false);
         Self(raft)
     }
 }
 
-impl Drop for Silent<'_> {
+impl Drop for HeartbeatPause<'_> {
     fn drop(&mut self) {
         self.0.runtime_config().heartbeat(true);
     }
@@ -117,27 +117,27 @@ impl Consensus {
     pub(crate) async fn transfer_leadership(
         &self,
         may_lead: impl Fn(u64) -> bool + Send,
-    ) -> Result<Transferred, NotTransferred> {
+    ) -> Result<Transferred, TransferError> {
         let from = self.inner.config.node.id;
         if self.current_leader() != Some(from) {
-            return Err(NotTransferred::NotLeader);
+            return Err(TransferError::NotLeader);
         }
         if self.caught_up(&may_lead).is_empty() {
-            return Err(NotTransferred::NobodyReady);
+            return Err(TransferError::NobodyReady);
         }
         let drained = tokio::time::timeout(DRAIN_TIMEOUT, self.inner.batcher.drained()).await;
-        let Ok(_nothing_under_way) = drained else { return Err(NotTransferred::Busy) };
+        let Ok(_nothing_under_way) = drained else { return Err(TransferError::Busy) };
         let (began, before) = (Instant::now(), self.raft().metrics().borrow_watched().current_term);
         let led_by = |(to, term): (u64, u64)| {
             if to == from {
                 // This node was re-elected, so the target cannot reach a quorum. Another attempt
                 // would only delay writes.
-                return Err(NotTransferred::NotElected);
+                return Err(TransferError::NotElected);
             }
             let took = began.elapsed();
             tracing::info!(to, term, ?took, "leadership transferred");
             let transferred = Transferred { from, to, term, took };
-            if may_lead(to) { Ok(transferred) } else { Err(NotTransferred::NotElected) }
+            if may_lead(to) { Ok(transferred) } else { Err(TransferError::NotElected) }
         };
         loop {
             // Fall back to any voter that has caught up, if no chosen node is elected.
@@ -146,7 +146,7 @@ impl Consensus {
             for to in chosen.iter().chain(&others).cycle().take(ATTEMPTS) {
                 tracing::info!(to, "transferring leadership");
                 if self.raft().trigger().transfer_leader(*to).await.is_err() {
-                    return Err(NotTransferred::NotLeader);
+                    return Err(TransferError::NotLeader);
                 }
                 if let Some(next) = self.next_leader((from, before), ELECTED_TIMEOUT).await {
                     return led_by(next);
@@ -157,12 +157,12 @@ impl Consensus {
             tracing::warn!(
                 "no node took over the leadership; suspending heartbeats to force an election"
             );
-            let _silent = Silent::new(self.raft());
-            if let Some(next) = self.next_leader((from, before), SILENCE).await {
+            let _silent = HeartbeatPause::new(self.raft());
+            if let Some(next) = self.next_leader((from, before), FORCED_ELECTION_TIMEOUT).await {
                 return led_by(next);
             }
             if self.raft().metrics().borrow_watched().state != ServerState::Leader {
-                return Err(NotTransferred::NotElected);
+                return Err(TransferError::NotElected);
             }
         }
     }
@@ -186,11 +186,11 @@ impl Consensus {
             _ => false,
         };
         let transferred = match self.transfer_leadership(near).await {
-            Err(NotTransferred::NobodyReady) => self.transfer_leadership(anywhere).await,
+            Err(TransferError::NobodyReady) => self.transfer_leadership(anywhere).await,
             other => other,
         };
         match transferred {
-            Ok(_) | Err(NotTransferred::NotLeader) => {}
+            Ok(_) | Err(TransferError::NotLeader) => {}
             Err(why) => {
                 tracing::warn!(%why, "this node should step down, but could not transfer leadership")
             }

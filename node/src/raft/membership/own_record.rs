@@ -5,7 +5,7 @@ use registry_ledger::{Standing, Topology};
 
 use crate::config::Config;
 use crate::raft::consensus::Consensus;
-use crate::storage::epoch::Begun;
+use crate::storage::epoch::RecoveryEpochRecord;
 
 /// The error for a data folder that does not belong to this node. Restarting with the same folder
 /// does not help.
@@ -50,7 +50,7 @@ pub(in crate::raft) fn check_own_record(
 pub(in crate::raft) fn check_own_epoch(
     topology: &Topology,
     config: &Config,
-    begun: Option<&Begun>,
+    begun: Option<&RecoveryEpochRecord>,
 ) -> anyhow::Result<()> {
     let (data, id) = (config.node.data_dir.display(), config.node.id);
     let (own, recorded) = (begun.map_or(0, |begun| begun.id.number), topology.recovery_epoch);
@@ -127,20 +127,22 @@ mod tests {
     #[test]
     fn an_epoch_needs_a_recovery_of_this_node_or_the_ledger_behind_it() {
         let (config, id) = (config(), config().node.id);
-        let begun = |number: u64, survivor: u64| Begun {
+        let begun = |number: u64, survivor: u64| RecoveryEpochRecord {
             id: EpochId { number, plan_sha256: [3; 32] },
             plan: RecoveryPlan {
                 survivors: vec![Survivor { node_id: survivor, ..Survivor::default() }],
                 ..RecoveryPlan::default()
             },
-            ..Begun::default()
+            ..RecoveryEpochRecord::default()
         };
         let at = |recorded: u64, known: u64| {
             let mut topology = topology("shanghai", known);
             topology.recovery_epoch = recorded;
             topology
         };
-        let check = |of: &Topology, begun: Option<&Begun>| check_own_epoch(of, &config, begun);
+        let check = |of: &Topology, begun: Option<&RecoveryEpochRecord>| {
+            check_own_epoch(of, &config, begun)
+        };
         check(&at(0, id), None).expect("no recovery ever was");
         check(&at(0, id), Some(&begun(1, id))).expect("it survived, and that is not recorded yet");
         check(&at(1, id), Some(&begun(1, 99))).expect("it joined after a recovery");

@@ -10,13 +10,13 @@ use tokio::time::Instant;
 
 /// Number of recent round trips whose minimum estimates the latency. A single sample may include
 /// connection setup or scheduling delay.
-const ANSWERS: usize = 4;
+const RTT_SAMPLES: usize = 4;
 /// Consecutive failures after which a member is repeatedly unreachable. A leader polls twice per
 /// second.
-const REPEATEDLY: u32 = 10;
+const UNREACHABLE_ROUNDS: u32 = 10;
 /// Time after which a member that failed more than once is long unreachable. A follower polls every
 /// five seconds.
-const LONG: Duration = Duration::from_secs(4);
+const LONG_UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// One peer's response to a hello request.
 pub(in crate::raft) struct Answer {
@@ -35,11 +35,11 @@ pub(in crate::raft) struct Answer {
 /// The health of each of the other members.
 #[derive(Default)]
 pub(in crate::raft) struct PeerHealth {
-    known: Mutex<Known>,
+    known: Mutex<PeerStates>,
 }
 
 #[derive(Default)]
-struct Known {
+struct PeerStates {
     /// Voters whose storage id differs from the recorded one.
     forgetful: BTreeSet<u64>,
     /// Members whose latest response said that they are fenced.
@@ -103,7 +103,7 @@ impl PeerHealth {
             };
             let earlier = known.took.entry(*node_id).or_default();
             earlier.push_back(*took);
-            if earlier.len() > ANSWERS {
+            if earlier.len() > RTT_SAMPLES {
                 earlier.pop_front();
             }
         }
@@ -130,18 +130,19 @@ impl PeerHealth {
         self.known.lock().unreachable.keys().copied().collect()
     }
 
-    /// Returns the members that failed `REPEATEDLY` rounds in a row.
+    /// Returns the members that failed `UNREACHABLE_ROUNDS` rounds in a row.
     pub(in crate::raft) fn repeatedly_unreachable(&self) -> Vec<u64> {
         let known = self.known.lock();
-        let repeatedly = known.unreachable.iter().filter(|(_, it)| it.times >= REPEATEDLY);
+        let repeatedly = known.unreachable.iter().filter(|(_, it)| it.times >= UNREACHABLE_ROUNDS);
         repeatedly.map(|(id, _)| *id).collect()
     }
 
-    /// Returns the members that have been unreachable for `LONG`, regardless of the polling
+    /// Returns the members that have been unreachable for `LONG_UNREACHABLE_TIMEOUT`, regardless of the polling
     /// interval.
     pub(in crate::raft) fn long_unreachable(&self) -> Vec<u64> {
         let known = self.known.lock();
-        let is_long = |it: &Unreachable| it.times > 1 && it.since.elapsed() >= LONG;
+        let is_long =
+            |it: &Unreachable| it.times > 1 && it.since.elapsed() >= LONG_UNREACHABLE_TIMEOUT;
         let long = known.unreachable.iter().filter(|(_, it)| is_long(it));
         long.map(|(id, _)| *id).collect()
     }
@@ -164,7 +165,7 @@ impl PeerHealth {
     /// Returns the members whose fastest recent round trip took at least `limit`, with that time.
     pub(in crate::raft) fn beyond(&self, limit: Duration) -> Vec<(u64, Duration)> {
         let known = self.known.lock();
-        let quickest = known.took.iter().filter(|(_, took)| took.len() == ANSWERS);
+        let quickest = known.took.iter().filter(|(_, took)| took.len() == RTT_SAMPLES);
         let quickest = quickest.filter_map(|(id, took)| Some((*id, *took.iter().min()?)));
         quickest.filter(|(_, took)| *took >= limit).collect()
     }
@@ -243,7 +244,7 @@ mod tests {
     #[test]
     fn who_is_repeatedly_unreachable_is_so_until_the_next_answer() {
         let (health, asked) = (PeerHealth::default(), BTreeSet::from([22, 23]));
-        for _ in 1..REPEATEDLY {
+        for _ in 1..UNREACHABLE_ROUNDS {
             health.asked((&asked, Instant::now()), &[answer(23, 23, 1)], &recorded());
         }
         assert_eq!((health.unreachable(), health.repeatedly_unreachable()), (vec![22], vec![]));

@@ -7,32 +7,32 @@ use registry_ledger::Topology;
 use tokio::time::Instant;
 
 use crate::raft::consensus::Consensus;
-use crate::raft::membership::leadership_transfer::NotTransferred;
+use crate::raft::membership::leadership_transfer::TransferError;
 
 const INTERVAL: Duration = Duration::from_millis(50);
 /// How long the preferred city must have a caught-up voter before leadership moves back to it.
-const STEADY: Duration = Duration::from_secs(5);
+const STABILITY_DELAY: Duration = Duration::from_secs(5);
 /// Delay after a failed transfer to the preferred city.
-const PAUSE: Duration = Duration::from_secs(10);
+const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_secs(10);
 /// Minimum and maximum backoff after caught-up nodes failed to be elected. Each attempt delays
 /// writes, and a link between other nodes may stay broken for hours.
 const NOT_ELECTED: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
 
 /// Why another node should lead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Wish {
+enum TransferReason {
     /// This node is the witness, so leadership should move to either city immediately.
     Elsewhere,
     /// Leadership should move to the preferred city once that city is stable.
     Preferred,
 }
 
-fn wish(topology: &Topology, own_city: &str) -> Option<Wish> {
+fn wish(topology: &Topology, own_city: &str) -> Option<TransferReason> {
     if topology.is_witness(own_city) {
-        return Some(Wish::Elsewhere);
+        return Some(TransferReason::Elsewhere);
     }
     let preferred = topology.preferred_city.as_deref();
-    preferred.is_some_and(|city| city != own_city).then_some(Wish::Preferred)
+    preferred.is_some_and(|city| city != own_city).then_some(TransferReason::Preferred)
 }
 
 /// Checks the leader's placement until the node stops.
@@ -61,8 +61,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             // A node with a wrong clock would transfer leadership again.
             consensus.inner.clock.may_lead(id, own)
                 && city_of(id).is_some_and(|city| match wish {
-                    Wish::Elsewhere => !topology.is_witness(city),
-                    Wish::Preferred => Some(city) == preferred,
+                    TransferReason::Elsewhere => !topology.is_witness(city),
+                    TransferReason::Preferred => Some(city) == preferred,
                 })
         };
         if consensus.caught_up(may_lead).is_empty() {
@@ -70,16 +70,20 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             continue;
         }
         let since = *steady_since.get_or_insert_with(Instant::now);
-        if wish == Wish::Preferred && since.elapsed() < STEADY {
+        if wish == TransferReason::Preferred && since.elapsed() < STABILITY_DELAY {
             continue;
         }
         match consensus.transfer_leadership(may_lead).await {
             Ok(_) => (steady_since, longer) = (None, Duration::ZERO),
-            Err(NotTransferred::NotLeader) => steady_since = None,
+            Err(TransferError::NotLeader) => steady_since = None,
             Err(why) => {
                 tracing::warn!(%why, ?wish, "the leadership transfer failed; it will be retried");
-                let pause = if wish == Wish::Elsewhere { INTERVAL } else { PAUSE };
-                if why == NotTransferred::NotElected {
+                let pause = if wish == TransferReason::Elsewhere {
+                    INTERVAL
+                } else {
+                    TRANSFER_RETRY_INTERVAL
+                };
+                if why == TransferError::NotElected {
                     longer = (longer * 2).clamp(pause.max(NOT_ELECTED.0), NOT_ELECTED.1);
                 }
                 tokio::time::sleep(pause.max(longer)).await;
@@ -108,11 +112,11 @@ mod tests {
                 ("wuhan".to_owned(), members(&[21, 22])),
             ],
         });
-        assert_eq!(wish(&topology, "beijing"), Some(Wish::Elsewhere));
+        assert_eq!(wish(&topology, "beijing"), Some(TransferReason::Elsewhere));
         assert_eq!(wish(&topology, "shanghai"), None);
         topology.preferred_city = Some("wuhan".to_owned());
-        assert_eq!(wish(&topology, "shanghai"), Some(Wish::Preferred));
+        assert_eq!(wish(&topology, "shanghai"), Some(TransferReason::Preferred));
         assert_eq!(wish(&topology, "wuhan"), None);
-        assert_eq!(wish(&topology, "beijing"), Some(Wish::Elsewhere));
+        assert_eq!(wish(&topology, "beijing"), Some(TransferReason::Elsewhere));
     }
 }

@@ -20,11 +20,11 @@ use crate::raft::membership::voters;
 const INTERVAL: Duration = Duration::from_millis(100);
 /// How long new voters must be caught up and responsive before they are added. The quorum must not
 /// come to depend on a city that is about to fail.
-const STEADY: Duration = Duration::from_secs(2);
+const STABILITY_DELAY: Duration = Duration::from_secs(2);
 
 /// How long a replaced voter keeps its vote while its replacement is not ready. After that the
 /// change proceeds anyway, because it blocks all other membership changes.
-const PATIENCE: Duration = Duration::from_secs(60);
+const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The next reconciliation step.
 #[derive(Debug, PartialEq, Eq)]
@@ -42,7 +42,7 @@ enum Step {
 }
 
 /// The leader's view of the Raft membership.
-struct Seen {
+struct MembershipView {
     own: u64,
     voters: VoterSets,
     /// All voters and learners.
@@ -53,7 +53,7 @@ struct Seen {
     is_patience_over: bool,
 }
 
-impl Seen {
+impl MembershipView {
     /// Returns whether every replacement voter has caught up. The nodes of a returning city are
     /// exempt, because a majority of them is enough.
     fn has_newcomers(&self, topology: &Topology, next: &VoterSets) -> bool {
@@ -68,7 +68,7 @@ impl Seen {
     }
 }
 
-fn next_step(topology: &Topology, seen: &Seen) -> Step {
+fn next_step(topology: &Topology, seen: &MembershipView) -> Step {
     let goal = topology.voters();
     let present: BTreeSet<u64> = topology.present().map(|member| member.node_id).collect();
     let nodes: BTreeSet<u64> = seen.nodes.union(&present).copied().collect();
@@ -138,12 +138,12 @@ async fn step(
     let mut caught_up: BTreeSet<u64> =
         leadership_transfer::caught_up(&metrics).into_iter().map(|(_, id)| id).collect();
     caught_up.insert(own);
-    let seen = Seen {
+    let seen = MembershipView {
         own,
         voters: stored.membership().get_joint_config().clone(),
         nodes: stored.membership().nodes().map(|(id, _)| *id).collect(),
         caught_up,
-        is_patience_over: waited >= PATIENCE,
+        is_patience_over: waited >= REPLACEMENT_TIMEOUT,
     };
     let next = next_step(topology, &seen);
     let adds_voters = match &next {
@@ -152,7 +152,7 @@ async fn step(
     };
     if !adds_voters {
         *ready_since = None;
-    } else if ready_since.get_or_insert_with(Instant::now).elapsed() < STEADY {
+    } else if ready_since.get_or_insert_with(Instant::now).elapsed() < STABILITY_DELAY {
         return Ok(());
     }
     match next {
@@ -205,10 +205,10 @@ mod tests {
         })
     }
 
-    fn seen(own: u64, voters: &[&[u64]], nodes: &[u64], caught_up: &[u64]) -> Seen {
+    fn seen(own: u64, voters: &[&[u64]], nodes: &[u64], caught_up: &[u64]) -> MembershipView {
         let voters = voters.iter().map(|set| ids(set)).collect();
         let (nodes, caught_up) = (ids(nodes), ids(caught_up));
-        Seen { own, voters, nodes, caught_up, is_patience_over: false }
+        MembershipView { own, voters, nodes, caught_up, is_patience_over: false }
     }
 
     const BOTH: &[&[u64]] = &[&[11, 12, 13], &[21, 22, 23]];

@@ -19,11 +19,11 @@ use tonic::Code;
 use crate::raft::consensus::Consensus;
 
 /// Timeout for asking the members about an unknown peer.
-const ASKING: Duration = Duration::from_secs(2);
-const ASKED_AGAIN_AFTER: Duration = Duration::from_millis(250);
+const MEMBERSHIP_QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+const MEMBERSHIP_QUERY_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
-pub(in crate::raft) struct Strangers {
+pub(in crate::raft) struct UnknownPeers {
     vouched_for: Mutex<BTreeSet<u64>>,
     asked_at: Mutex<BTreeMap<u64, Instant>>,
 }
@@ -41,7 +41,7 @@ impl Consensus {
 
     /// Returns whether a leader or candidate is known or confirmed. If it is not, queries the
     /// members in the background.
-    pub(in crate::raft) fn is_vouched_for(&self, node_id: u64) -> bool {
+    pub(in crate::raft) fn is_confirmed_member(&self, node_id: u64) -> bool {
         let (config, strangers) = (&self.inner.config, &self.inner.strangers);
         // Trust the operator's configuration too, in case all the members that this node knew are
         // gone.
@@ -52,9 +52,11 @@ impl Consensus {
                 || self.is_member(node_id)
                 || strangers.vouched_for.lock().contains(&node_id);
         let mut asked_at = strangers.asked_at.lock();
-        if !is_known && asked_at.get(&node_id).is_none_or(|at| at.elapsed() > ASKED_AGAIN_AFTER) {
+        if !is_known
+            && asked_at.get(&node_id).is_none_or(|at| at.elapsed() > MEMBERSHIP_QUERY_INTERVAL)
+        {
             asked_at.insert(node_id, Instant::now());
-            tokio::spawn(timeout(ASKING, self.clone().ask_about(node_id)));
+            tokio::spawn(timeout(MEMBERSHIP_QUERY_TIMEOUT, self.clone().ask_about(node_id)));
         }
         is_known
     }

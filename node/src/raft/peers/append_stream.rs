@@ -57,7 +57,7 @@ impl<S> Drop for Ends<S> {
 
 /// Yields responses until `let_go` fires, then yields an error. If the stream merely ended,
 /// openraft would open a new one and continue.
-pub(in crate::raft) fn until_let_go<T, S>(
+pub(in crate::raft) fn until_closed<T, S>(
     answers: impl Stream<Item = Result<T, Status>> + Unpin,
     let_go: watch::Receiver<()>,
     ends: Ends<S>,
@@ -89,7 +89,7 @@ mod tests {
         let (mut requests, ends) = ending(ReceiverStream::new(receiver));
         let (let_go, is_let_go) = watch::channel(());
         let answers = stream::iter([Ok(1), Ok(2)]).chain(stream::pending());
-        let mut answers = Box::pin(until_let_go(answers, is_let_go, ends));
+        let mut answers = Box::pin(until_closed(answers, is_let_go, ends));
         sender.send(7).await.expect("it is open");
         assert_eq!(requests.next().await, Some(7));
         let next = tokio::spawn(async move { requests.next().await });
@@ -111,7 +111,7 @@ mod tests {
         let (_let_go, is_let_go) = watch::channel(());
         let (mut requests, ends) = ending(stream::pending::<()>());
         let answers = stream::iter([Ok(1)]);
-        let answers: Vec<_> = until_let_go(answers, is_let_go, ends).collect().await;
+        let answers: Vec<_> = until_closed(answers, is_let_go, ends).collect().await;
         assert!(matches!(answers[..], [Ok(1)]));
         assert!(requests.next().await.is_none());
     }

@@ -37,7 +37,7 @@ use crate::consensus_types::{TypeConfig, Vote};
 use crate::env::simulation;
 use crate::raft::Snapshot;
 use crate::raft::membership::directory::{Directory, STORAGE_ID};
-use crate::raft::peers::append_stream::{ending, until_let_go};
+use crate::raft::peers::append_stream::{ending, until_closed};
 use crate::raft::peers::commit_news::with_next_entries;
 use crate::raft::peers::incarnation;
 use crate::raft::peers::protocol;
@@ -46,8 +46,8 @@ use crate::raft::progress::commits::stall_after;
 use crate::raft::progress::durability::Durability;
 use crate::raft::progress::slow_members::SlowMembers;
 use crate::raft::reads::freshness::{Freshness, whole_ms};
-use crate::raft::reads::heartbeat_acks::UnderWay;
-use crate::raft::snapshots::pace::SnapshotPace;
+use crate::raft::reads::heartbeat_acks::InFlightMessages;
+use crate::raft::snapshots::pace::SnapshotRateLimiter;
 use crate::raft::snapshots::send;
 use crate::raft::snapshots::stuck::StuckSnapshots;
 use crate::security::{Certificates, Port};
@@ -136,7 +136,7 @@ pub(crate) struct Peers {
     own_times: Arc<Mutex<BTreeMap<u64, u64>>>,
     /// Nodes whose latest call failed or was rejected.
     unreachable: Arc<Mutex<BTreeSet<u64>>>,
-    pace: SnapshotPace,
+    pace: SnapshotRateLimiter,
     #[cfg(feature = "planted")]
     pub(in crate::raft) config: Arc<Config>,
     certificates: Arc<Certificates>,
@@ -153,7 +153,7 @@ impl Peers {
         certificates: Arc<Certificates>,
         directory: Directory,
         (freshness, durability): (Arc<Freshness>, Arc<Durability>),
-        pace: SnapshotPace,
+        pace: SnapshotRateLimiter,
     ) -> anyhow::Result<Self> {
         let headers = CallerHeaders {
             cluster_id: config.cluster_id.parse()?,
@@ -278,7 +278,7 @@ impl Peers {
         &self,
         target: u64,
         request: &AppendEntriesRequest<TypeConfig>,
-        under_way: &UnderWay,
+        under_way: &InFlightMessages,
     ) -> peer::AppendRequest {
         let is_first = under_way.sent(request.vote.leader_id);
         let mut message = wire::append_out(request);
@@ -287,7 +287,7 @@ impl Peers {
         }
         // Read the echoed time first, because the leader's state must be at least as recent.
         let echoed_time = self.own_times.lock().get(&target).copied().unwrap_or_default();
-        let Some(known) = self.freshness.look_at_oneself() else { return message };
+        let Some(known) = self.freshness.refresh_as_leader() else { return message };
         peer::AppendRequest {
             echoed_time,
             quorum_age_ms: whole_ms(known.quorum_at.elapsed()),
@@ -303,11 +303,11 @@ impl Peers {
         &self,
         target: u64,
         reply: peer::AppendReply,
-        under_way: &UnderWay,
+        under_way: &InFlightMessages,
     ) -> Result<StreamAppendResult<TypeConfig>, Unreachable<TypeConfig>> {
         self.own_times.lock().insert(target, reply.own_time);
         if let Some(leader) = under_way.leader() {
-            self.durability.heard_back(leader, reply.held);
+            self.durability.check_follower_log(leader, reply.held);
         }
         self.takes_part()?;
         let result = wire::append_result_in(reply).map_err(unreachable)?;
@@ -438,7 +438,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
         self.peers.speaks_to(self.target, &rpc.vote)?;
-        let under_way = UnderWay::default();
+        let under_way = InFlightMessages::default();
         let message = self.peers.append_out(self.target, &rpc, &under_way);
         let reply = self.answer(self.client()?.append(Self::request(message, &option)).await)?;
         let result = self.peers.append_in(self.target, reply, &under_way)?;
@@ -476,7 +476,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             let let_go = self.peers.slow.streams_of(target);
             let (input, ends) = ending(input);
             let input = Box::pin(with_next_entries(input, |request| request.entries.is_empty()));
-            let under_way = UnderWay::default();
+            let under_way = InFlightMessages::default();
             let first = self.peers.append_out(target, &first, &under_way);
             let rest = (input, self.peers.clone(), under_way.clone(), self.peers.revoked());
             let rest = futures::stream::unfold(rest, move |rest| async move {
@@ -501,7 +501,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
             }
             let replies = self.answer(client.stream_append(requests).await)?;
             let peers = self.peers.clone();
-            let results = until_let_go(replies, let_go, ends).map(move |reply| {
+            let results = until_closed(replies, let_go, ends).map(move |reply| {
                 let reply = reply.map_err(unreachable)?;
                 Ok(peers.append_in(target, reply, &under_way)?)
             });

@@ -23,7 +23,7 @@ use crate::raft::membership::directory::{Directory, NotAMember, STORAGE_ID};
 use crate::raft::peers::incarnation::{Caller, Incarnations};
 use crate::raft::peers::network::header;
 use crate::raft::peers::protocol;
-use crate::raft::progress::durability::NoPart;
+use crate::raft::progress::durability::NonVotingReason;
 use crate::raft::reads::leadership;
 use crate::raft::snapshots::receive;
 use crate::raft::state_machine::as_snapshot;
@@ -75,7 +75,7 @@ impl PeerService {
     /// yet.
     fn admit_leading<T>(&self, request: &Request<T>) -> Result<u64, Status> {
         let caller = self.admit_of_epoch(request, Directory::check_leading)?;
-        if !self.consensus.is_vouched_for(caller) {
+        if !self.consensus.is_confirmed_member(caller) {
             return Err(Status::permission_denied(NotAMember::Unknown(caller).to_string()));
         }
         self.takes_part()?;
@@ -151,7 +151,7 @@ impl PeerService {
         }
         match self.consensus.inner.durability.no_part() {
             None => Ok(()),
-            Some(why @ NoPart::Asking) => Err(Status::unavailable(why.to_string())),
+            Some(why @ NonVotingReason::Asking) => Err(Status::unavailable(why.to_string())),
             Some(why) => Err(Status::failed_precondition(why.to_string())),
         }
     }
@@ -367,7 +367,7 @@ impl RaftService for PeerService {
         }
         let promised_to = if is_binding { inner.promise.keep(caller) } else { 0 };
         if promised_to == caller {
-            self.consensus.stand_back(caller);
+            self.consensus.suspend_elections(caller);
         }
         let durability = &inner.durability;
         Ok(self.answer(peer::HelloReply {
@@ -400,7 +400,7 @@ impl RaftService for PeerService {
         let checkpoint = checkpoint
             .parse()
             .map_err(|_| Status::invalid_argument("not a valid log checkpoint"))?;
-        let signed = self.consensus.cosign_to_the_end(policy_event, checkpoint).await;
+        let signed = self.consensus.cosign_detached(policy_event, checkpoint).await;
         let signature = signed.map_err(Status::failed_precondition)?.to_string();
         Ok(self.answer(peer::CosignReply { signature }))
     }

@@ -9,9 +9,9 @@ use std::ops::RangeInclusive;
 use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 
 /// The protocol versions that this release supports.
-const SPOKEN: RangeInclusive<u32> = 1..=1;
-/// `SPOKEN` formatted as a header value.
-const TOLD: &str = "1-1";
+const SUPPORTED_VERSIONS: RangeInclusive<u32> = 1..=1;
+/// `SUPPORTED_VERSIONS` formatted as a header value.
+const SUPPORTED_VERSIONS_HEADER: &str = "1-1";
 /// Metadata key for the supported versions, on every call.
 pub(in crate::raft) const HEADER: &str = "peer-protocol";
 
@@ -31,12 +31,12 @@ pub(in crate::raft) struct Incompatible {
 
 /// Returns the header value that lists this release's versions.
 pub(in crate::raft) fn spoken() -> MetadataValue<Ascii> {
-    MetadataValue::from_static(TOLD)
+    MetadataValue::from_static(SUPPORTED_VERSIONS_HEADER)
 }
 
 /// Rejects a caller with no version in common.
 pub(in crate::raft) fn check(node_id: u64, metadata: &MetadataMap) -> Result<(), Incompatible> {
-    check_against(SPOKEN, node_id, metadata)
+    check_against(SUPPORTED_VERSIONS, node_id, metadata)
 }
 
 fn check_against(
@@ -90,6 +90,6 @@ mod tests {
         let mut metadata = MetadataMap::new();
         metadata.insert(HEADER, spoken());
         assert_eq!(check(12, &metadata), Ok(()));
-        assert_eq!(versions(TOLD), Some(SPOKEN));
+        assert_eq!(versions(SUPPORTED_VERSIONS_HEADER), Some(SUPPORTED_VERSIONS));
     }
 }

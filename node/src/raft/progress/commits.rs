@@ -17,19 +17,19 @@ use crate::config::RaftConfig;
 use crate::consensus_types::TypeConfig;
 use crate::raft::consensus::Consensus;
 
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// Time without a commit after which the leader writes a no-op entry. An idle cluster writes 17,280
 /// of them per day, at about 20 bytes each.
-const IDLE: Duration = Duration::from_secs(5);
+const NOOP_INTERVAL: Duration = Duration::from_secs(5);
 /// Minimum delay before an idle leader proposes another no-op entry.
-const RETRY: Duration = Duration::from_secs(1);
+const NOOP_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// A member counts as lagging once it has been missing a committed entry for this long.
 const LAGS_AFTER: Duration = Duration::from_secs(10);
 
 /// Returns how long a node keeps serving without a known commit. This covers the no-op interval
 /// plus the time to elect a new leader.
 pub(in crate::raft) fn stall_after(config: &RaftConfig) -> Duration {
-    IDLE + 4 * Duration::from_millis(config.election_timeout_max_ms)
+    NOOP_INTERVAL + 4 * Duration::from_millis(config.election_timeout_max_ms)
 }
 
 /// The leader's record of commit progress. Empty on other nodes.
@@ -142,7 +142,7 @@ impl Consensus {
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let mut proved_at: Option<Instant> = None;
     loop {
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(CHECK_INTERVAL).await;
         let metrics = consensus.raft().metrics().borrow_watched().clone();
         consensus.note_commits(&metrics);
         if metrics.state != ServerState::Leader {
@@ -152,8 +152,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         let own = own_committed(&metrics);
         let is_idle = own.is_some() && own == metrics.last_log_index;
         let age = consensus.freshness().commit_age();
-        let is_due =
-            age.is_none_or(|age| age >= IDLE) && proved_at.is_none_or(|at| at.elapsed() >= RETRY);
+        let is_due = age.is_none_or(|age| age >= NOOP_INTERVAL)
+            && proved_at.is_none_or(|at| at.elapsed() >= NOOP_RETRY_INTERVAL);
         if is_idle && is_due && consensus.has_genesis() && !consensus.has_lost_quorum() {
             proved_at = Some(Instant::now());
             tokio::spawn(write_empty(consensus.clone()));

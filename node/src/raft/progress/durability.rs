@@ -40,11 +40,11 @@ use crate::storage::{LogStore, StorageError, Watermarks};
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum duration of the startup check. The log may list voters that were replaced long ago. In
 /// that case the leader supplies the watermark later.
-const PATIENCE: Duration = Duration::from_secs(5);
+const STARTUP_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why this node neither votes nor acknowledges entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum NoPart {
+pub(crate) enum NonVotingReason {
     /// The node has just started and is querying its watermark.
     #[error(
         "this node has just started, and is checking with its peers that it has every entry it \
@@ -75,7 +75,7 @@ pub(crate) struct Durability {
 struct State {
     watermarks: Watermarks,
     is_written: bool,
-    no_part: Option<NoPart>,
+    no_part: Option<NonVotingReason>,
     /// Whether a majority of each city has confirmed that this node lost no entries. Not persisted
     /// across restarts.
     is_confirmed: bool,
@@ -97,7 +97,7 @@ impl Durability {
         let state = State {
             watermarks,
             is_written: true,
-            no_part: (!is_new).then_some(NoPart::Asking),
+            no_part: (!is_new).then_some(NonVotingReason::Asking),
             is_confirmed: is_new,
             lacking: BTreeSet::new(),
         };
@@ -112,13 +112,13 @@ impl Durability {
     pub(in crate::raft) fn of(&self, raft: &Raft) {
         // Called once, right after the Raft instance is created.
         let _ = self.raft.set(raft.clone());
-        if matches!(self.no_part(), Some(NoPart::Fenced { .. })) {
+        if matches!(self.no_part(), Some(NonVotingReason::Fenced { .. })) {
             self.fall_silent();
         }
     }
 
     /// Returns why this node may not vote, or `None` if it may.
-    pub(crate) fn no_part(&self) -> Option<NoPart> {
+    pub(crate) fn no_part(&self) -> Option<NonVotingReason> {
         self.state.lock().no_part
     }
 
@@ -126,15 +126,15 @@ impl Durability {
     /// log.
     pub(crate) fn lacks(&self) -> Option<u64> {
         match self.no_part()? {
-            NoPart::Fenced { lacks } => Some(lacks),
-            NoPart::Asking => None,
+            NonVotingReason::Fenced { lacks } => Some(lacks),
+            NonVotingReason::Asking => None,
         }
     }
 
     /// Like `lacks`, but returns the full log id of this node's watermark.
     pub(in crate::raft) fn lacked(&self) -> Option<LogId> {
         let state = self.state.lock();
-        let is_fenced = matches!(state.no_part, Some(NoPart::Fenced { .. }));
+        let is_fenced = matches!(state.no_part, Some(NonVotingReason::Fenced { .. }));
         state.watermarks.get(&self.own).filter(|_| is_fenced).copied()
     }
 
@@ -208,7 +208,7 @@ impl Durability {
                 && voter_sets.iter().all(|set| set.iter().filter(here).count() * 2 > set.len())
         };
         let mut state = self.state.lock();
-        if state.no_part == Some(NoPart::Asking) && are_most(by) {
+        if state.no_part == Some(NonVotingReason::Asking) && are_most(by) {
             state.no_part = None;
         }
         state.is_confirmed |= state.no_part.is_none() && are_most(known);
@@ -219,7 +219,7 @@ impl Durability {
     /// If the follower holds an entry from this leader that the leader itself is missing, the
     /// leader's machine was rolled back together with its memory. The leader is then fenced,
     /// because it would reuse that log id for different content.
-    pub(in crate::raft) fn heard_back(&self, leader: LeaderId, held: Option<peer::LogId>) {
+    pub(in crate::raft) fn check_follower_log(&self, leader: LeaderId, held: Option<peer::LogId>) {
         let held = held.and_then(|held| wire::log_id_in(held).ok());
         if let Some(held) = held.filter(|held| held.leader_id == leader)
             && self.log.end() < Some(held)
@@ -274,10 +274,10 @@ impl Durability {
             return;
         }
         let held = state.watermarks.get(&self.own).copied();
-        let is_fenced = matches!(state.no_part, Some(NoPart::Fenced { .. }));
+        let is_fenced = matches!(state.no_part, Some(NonVotingReason::Fenced { .. }));
         let end = self.log.end();
         let Some(held) = held.filter(|held| !is_fenced && end < Some(*held)) else { return };
-        state.no_part = Some(NoPart::Fenced { lacks: held.index });
+        state.no_part = Some(NonVotingReason::Fenced { lacks: held.index });
         state.is_confirmed = false;
         tracing::error!(
             acknowledged_log_index = held.index,
@@ -299,9 +299,9 @@ impl Durability {
 
     /// Ends the startup check after its timeout. The leader will supply this node's watermark
     /// later.
-    fn wait_no_longer(&self) {
+    fn end_startup_check(&self) {
         let mut state = self.state.lock();
-        if state.no_part == Some(NoPart::Asking) {
+        if state.no_part == Some(NonVotingReason::Asking) {
             tracing::warn!(
                 "too few peers responded to the startup check for lost log entries; continuing"
             );
@@ -309,7 +309,7 @@ impl Durability {
         }
     }
 
-    async fn write_down(&self, epoch: EpochId) -> std::io::Result<()> {
+    async fn persist_watermarks(&self, epoch: EpochId) -> std::io::Result<()> {
         let watermarks = {
             let mut state = self.state.lock();
             if std::mem::replace(&mut state.is_written, true) {
@@ -326,14 +326,14 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     let (durability, began) = (&consensus.inner.durability, Instant::now());
     loop {
         let _ = tokio::time::timeout(INTERVAL, durability.urgent.notified()).await;
-        if began.elapsed() >= PATIENCE {
-            durability.wait_no_longer();
+        if began.elapsed() >= STARTUP_CHECK_TIMEOUT {
+            durability.end_startup_check();
         }
         durability.learn(durability.of_followers());
         // Read the epoch each time, because an empty node adopts the epoch of the cluster that it
         // joins.
         let epoch = consensus.directory().epochs().own_id();
-        if durability.write_down(epoch).await.is_err() {
+        if durability.persist_watermarks(epoch).await.is_err() {
             // The log writer has stopped, so the node is stopping too.
             return;
         }
@@ -382,12 +382,12 @@ mod tests {
     async fn who_starts_takes_part_once_most_of_each_city_have_answered() {
         let (_folder, node) = holding(9).await;
         let cities = [ids(&[11, 12, 13]), ids(&[21, 22, 23])];
-        assert_eq!(node.no_part(), Some(NoPart::Asking));
+        assert_eq!(node.no_part(), Some(NonVotingReason::Asking));
         node.answered(&ids(&[]), &ids(&[]), &[]);
-        assert_eq!(node.no_part(), Some(NoPart::Asking), "who votes is not known yet");
+        assert_eq!(node.no_part(), Some(NonVotingReason::Asking), "who votes is not known yet");
         for too_few in [&[11, 12, 13][..], &[11, 22, 23], &[22, 23]] {
             node.answered(&ids(too_few), &ids(too_few), &cities);
-            assert_eq!(node.no_part(), Some(NoPart::Asking), "{too_few:?}");
+            assert_eq!(node.no_part(), Some(NonVotingReason::Asking), "{too_few:?}");
         }
         node.answered(&ids(&[11, 12, 22]), &ids(&[11]), &cities);
         assert_eq!(node.no_part(), None);
@@ -409,11 +409,11 @@ mod tests {
         node.learn([(OWN, log_id(3, 9)), (22, log_id(3, 50))]);
         assert_eq!(node.no_part(), None, "it has all of it");
         node.learn([(OWN, log_id(3, 12))]);
-        let fenced = Some(NoPart::Fenced { lacks: 12 });
+        let fenced = Some(NonVotingReason::Fenced { lacks: 12 });
         assert_eq!((node.no_part(), node.evidence().confirmed), (fenced, false));
         node.answered(&ids(&[11]), &ids(&[11]), &[ids(&[OWN])]);
         assert_eq!(node.no_part(), fenced, "whatever others say");
-        node.write_down(EpochId::default()).await.expect("written");
+        node.persist_watermarks(EpochId::default()).await.expect("written");
         drop(node);
         // The node stays fenced after a restart, without input from its peers.
         let node = |epoch| {
@@ -423,7 +423,7 @@ mod tests {
         assert_eq!(node(EpochId::default()).no_part(), fenced);
         // An approved recovery starts a new epoch, which discards the old watermarks.
         let next = EpochId { number: 1, plan_sha256: [7; 32] };
-        assert_eq!(node(next).no_part(), Some(NoPart::Asking));
+        assert_eq!(node(next).no_part(), Some(NonVotingReason::Asking));
     }
 
     #[tokio::test]
@@ -436,7 +436,7 @@ mod tests {
         append(&mut log, vec![entry(4, 6, 10)]).await;
         let node = Durability::open(OWN, EpochId::default(), log).expect("opened");
         node.learn([(OWN, log_id(3, 5))]);
-        assert_eq!(node.no_part(), Some(NoPart::Asking));
+        assert_eq!(node.no_part(), Some(NonVotingReason::Asking));
         node.learn([(OWN, log_id(4, 7))]);
         assert_eq!(node.lacks(), Some(7));
     }
@@ -446,11 +446,11 @@ mod tests {
         let (_folder, node) = holding(9).await;
         let leader = log_id(3, 0).leader_id;
         let held = |term, index| Some(wire::log_id_out(&log_id(term, index)));
-        node.heard_back(leader, held(3, 9));
-        node.heard_back(leader, held(4, 12));
-        node.heard_back(leader, None);
+        node.check_follower_log(leader, held(3, 9));
+        node.check_follower_log(leader, held(4, 12));
+        node.check_follower_log(leader, None);
         assert_eq!(node.lacks(), None, "a leader that was deposed may have less");
-        node.heard_back(leader, held(3, 10));
+        node.check_follower_log(leader, held(3, 10));
         assert_eq!(node.lacks(), Some(10));
     }
 

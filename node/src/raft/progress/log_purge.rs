@@ -24,11 +24,11 @@ use crate::consensus_types::LogId;
 use crate::raft::consensus::Consensus;
 use crate::raft::progress::written_log::WrittenLog;
 
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The state of this node's log, and the members that replicate from it.
 #[derive(Default)]
-struct Seen {
+struct LogState {
     snapshot: u64,
     purged: u64,
     committed: u64,
@@ -47,14 +47,14 @@ struct Member {
 
 /// Purges the log periodically until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus, settings: RaftConfig) {
-    let mut tick = interval(LOOK_EVERY);
+    let mut tick = interval(CHECK_INTERVAL);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut written = WrittenLog::new(settings.lagging_log_bytes);
     // The purge target and the log state from the previous iteration.
-    let (mut wanted, mut before) = (0, Seen::default());
+    let (mut wanted, mut before) = (0, LogState::default());
     loop {
         tick.tick().await;
-        let seen = Seen::of(&consensus);
+        let seen = LogState::of(&consensus);
         let log = &consensus.inner.log;
         let appended_bytes = log.counters().appended_bytes.load(Ordering::Relaxed);
         written.look(appended_bytes, log.last().last_index, seen.purged);
@@ -104,7 +104,7 @@ fn note_fallen_behind(consensus: &Consensus, members: impl Iterator<Item = u64>)
     }
 }
 
-impl Seen {
+impl LogState {
     fn of(consensus: &Consensus) -> Self {
         let metrics = consensus.raft().metrics();
         let metrics = metrics.borrow_watched();
@@ -157,11 +157,11 @@ impl Seen {
 mod tests {
     use super::*;
 
-    fn seen(members: &[(u64, u64)]) -> Seen {
+    fn seen(members: &[(u64, u64)]) -> LogState {
         let members = members.iter().zip(1..);
         let members =
             members.map(|((matched, sent), id)| Member { id, matched: *matched, sent: *sent });
-        Seen { snapshot: 1_900, purged: 0, committed: 2_000, members: members.collect() }
+        LogState { snapshot: 1_900, purged: 0, committed: 2_000, members: members.collect() }
     }
 
     #[test]
@@ -182,14 +182,14 @@ mod tests {
         let unbounded = RaftConfig { lagging_log_bytes: 0, ..settings.clone() };
         let upto = seen(&[(1_799, 0)]).purge_upto(&unbounded, |_| 0);
         assert_eq!(upto, Some(1_800), "0 waits for nobody");
-        let young = Seen { snapshot: 99, ..seen(&[]) };
+        let young = LogState { snapshot: 99, ..seen(&[]) };
         assert_eq!(young.purge_upto(&settings, kept_bytes), None);
     }
 
     #[test]
     fn who_lacks_what_should_be_gone_holds_it() {
         let members = [(2_000, 0), (1_799, 0), (1_200, 1_200), (7, 1_700)];
-        let seen = Seen { purged: 1_000, ..seen(&members) };
+        let seen = LogState { purged: 1_000, ..seen(&members) };
         let holding = |wanted| seen.holding(wanted).collect::<Vec<u64>>();
         assert_eq!(holding(1_800), [2, 3], "the last one is being sent a snapshot");
         assert_eq!(holding(1_500), [3]);
@@ -200,8 +200,8 @@ mod tests {
     fn a_member_falls_behind_when_the_log_that_it_needs_goes() {
         let before = [(1_200, 0), (1_200, 0), (1_200, 0), (7, 1_100), (7, 0), (7, 1_800)];
         let now = [(1_800, 0), (1_300, 0), (1_300, 1_900), (7, 1_100), (7, 0), (7, 1_800)];
-        let before = Seen { purged: 1_000, ..seen(&before) };
-        let now = Seen { purged: 1_800, ..seen(&now) };
+        let before = LogState { purged: 1_000, ..seen(&before) };
+        let now = LogState { purged: 1_800, ..seen(&now) };
         assert_eq!(now.left_behind_since(&before).collect::<Vec<u64>>(), [2, 3, 4]);
         assert_eq!(now.left_behind_since(&now).count(), 0, "once");
     }

@@ -27,8 +27,8 @@ impl Consensus {
         let topology = self.directory().topology();
         let own_city = &self.inner.config.node.city;
         let out = topology.as_deref().and_then(|topology| out_of_quorum(topology, own_city));
-        let own = Own { city: own_city, topology: topology.as_deref() };
-        let tail = match self.inner.log.entries_behind(applied) {
+        let own = RecoveringCity { city: own_city, topology: topology.as_deref() };
+        let tail = match self.inner.log.entries_after_index(applied) {
             Ok(tail) => tail.iter().filter_map(|entry| own.changed_by(entry)).collect(),
             Err(error) => vec![format!("cannot read the log after entry {applied}: {error}")],
         };
@@ -50,12 +50,12 @@ fn out_of_quorum(topology: &Topology, city: &str) -> Option<String> {
 }
 
 /// The recovering city, with the topology that this node has applied.
-struct Own<'a> {
+struct RecoveringCity<'a> {
     city: &'a str,
     topology: Option<&'a Topology>,
 }
 
-impl Own<'_> {
+impl RecoveringCity<'_> {
     /// Returns whether every commit under `sets` needs a majority of this city's current or desired
     /// voters.
     fn is_needed_by(&self, sets: &[BTreeSet<u64>]) -> bool {
@@ -180,7 +180,7 @@ mod tests {
     #[test]
     fn only_what_lets_others_go_on_or_changes_who_votes_here_is_uncertain() {
         let topology = topology();
-        let wuhan = Own { city: "wuhan", topology: Some(&topology) };
+        let wuhan = RecoveringCity { city: "wuhan", topology: Some(&topology) };
         let request_id = "00000000-0000-4000-8000-000000000001".to_owned();
         let bank = OpenBankRequest {
             request_id: request_id.clone(),
@@ -228,7 +228,7 @@ mod tests {
             document: document(),
         };
         for (own, other) in [("wuhan", "shanghai"), ("shanghai", "wuhan")] {
-            let of = Own { city: own, topology: Some(&topology) };
+            let of = RecoveringCity { city: own, topology: Some(&topology) };
             assert!(of.may_be_changed_by(&leave(own)) && !of.may_be_changed_by(&leave(other)));
             assert!(of.may_be_changed_by(&right(other)) && !of.may_be_changed_by(&right(own)));
         }

@@ -18,22 +18,22 @@ use super::cosigner::{APPLIED_WITHIN, signing_under};
 use crate::raft::consensus::{Consensus, Unavailable};
 use crate::security::signing_keys;
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Minimum average interval between rounds, because each round costs every node an fsync. `BURST`
 /// allows a few rounds back to back.
-const PACE: Duration = Duration::from_millis(100);
+const ROUND_INTERVAL: Duration = Duration::from_millis(100);
 const BURST: Duration = Duration::from_millis(400);
 /// Timeout for one node's signature.
 const ROUND: Duration = APPLIED_WITHIN.saturating_add(Duration::from_millis(500));
 /// How long a checkpoint with too few signatures is retried, unless a client waits for a newer one.
 /// Lagging nodes could never sign the very newest checkpoint.
-const ASKED_AGAIN_FOR: Duration = Duration::from_secs(10);
+const CHECKPOINT_RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Interval at which an unchanged tree is signed again, so that monitors can see that the log is
 /// live.
-const SIGNED_ANEW_AFTER: Duration = Duration::from_secs(60);
+const SIGNATURE_REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a proof request waits for enough signatures. After that it gets the signatures
 /// collected so far.
-const WAITED_FOR: Duration = Duration::from_secs(3);
+const PROOF_WAIT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Time without enough signatures after which an alarm is raised.
 const STALLS_AFTER: Duration = Duration::from_secs(15);
 /// Interval between attempts to get a policy signed under its predecessor.
@@ -91,7 +91,7 @@ impl Consensus {
             checkpoints.waiting.notify_one();
         }
         let whole = async { latest.wait_for(is_whole).await.ok().and_then(|it| it.clone()) };
-        let found = timeout(WAITED_FOR, whole).await;
+        let found = timeout(PROOF_WAIT_TIMEOUT, whole).await;
         found.unwrap_or_else(|_| latest.borrow().clone().filter(fits)).ok_or(Unavailable::NoQuorum)
     }
 
@@ -173,7 +173,7 @@ impl Consensus {
         checkpoint: Checkpoint,
     ) -> Result<NoteSignature, String> {
         if node_id == self.inner.config.node.id {
-            return self.cosign_to_the_end(policy_event, checkpoint).await;
+            return self.cosign_detached(policy_event, checkpoint).await;
         }
         let mut client = self.inner.peers.client(node_id).ok_or("its address is unknown")?;
         let request = CosignRequest { policy_event, checkpoint: checkpoint.to_string() };
@@ -186,7 +186,7 @@ impl Consensus {
     ///
     /// The first signature reads all events, and signing must not be interrupted between reading
     /// and writing the last signed checkpoint.
-    pub(in crate::raft) async fn cosign_to_the_end(
+    pub(in crate::raft) async fn cosign_detached(
         &self,
         policy_event: u64,
         checkpoint: Checkpoint,
@@ -205,8 +205,8 @@ impl Consensus {
         if let Some(last) = last.filter(|last| last.policy_event == policy_event) {
             let (age, wanted) = (last.begun.elapsed(), *checkpoints.wanted.lock());
             match last.lacking {
-                None if last.size() == next.size() && age < SIGNED_ANEW_AFTER => return,
-                Some(_) if wanted <= last.size() && age < ASKED_AGAIN_FOR => {
+                None if last.size() == next.size() && age < SIGNATURE_REFRESH_INTERVAL => return,
+                Some(_) if wanted <= last.size() && age < CHECKPOINT_RETRY_TIMEOUT => {
                     (next.signed.checkpoint, next.begun) =
                         (last.signed.checkpoint.clone(), last.begun);
                 }
@@ -246,7 +246,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         tokio::select! {
             biased;
             () = checkpoints.waiting.notified() => {}
-            () = sleep(LOOK_EVERY) => {}
+            () = sleep(CHECK_INTERVAL) => {}
         }
         let signing = match consensus.leads() {
             true => {
@@ -264,7 +264,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         if free_at > Instant::now() + BURST {
             sleep_until(free_at - BURST).await;
         }
-        free_at = free_at.max(Instant::now()) + PACE;
+        free_at = free_at.max(Instant::now()) + ROUND_INTERVAL;
         consensus.sign_what_is_due(policy_event).await;
         for (event, before) in awaited {
             let (at, attempts): &mut (Option<Instant>, u32) = handed_over.entry(event).or_default();

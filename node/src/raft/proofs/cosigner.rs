@@ -22,7 +22,7 @@ use crate::security::signing_keys;
 pub(super) const APPLIED_WITHIN: Duration = Duration::from_secs(1);
 /// How long conflicting histories are reported. The alarm must outlast a change to an honest
 /// leader.
-const CONFLICT_TOLD_FOR: Duration = Duration::from_secs(24 * 3_600);
+const CONFLICT_ALARM_TIMEOUT: Duration = Duration::from_secs(24 * 3_600);
 
 /// Why a node refuses to sign.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -190,7 +190,7 @@ impl Consensus {
     /// Describes the conflicting histories that this node recently detected, if any.
     pub(crate) fn conflict_of_histories(&self) -> Option<String> {
         let conflict = self.inner.cosigner.conflict.lock();
-        let lately = conflict.as_ref().filter(|(at, _)| at.elapsed() < CONFLICT_TOLD_FOR);
+        let lately = conflict.as_ref().filter(|(at, _)| at.elapsed() < CONFLICT_ALARM_TIMEOUT);
         lately.map(|(_, why)| why.to_string())
     }
 }

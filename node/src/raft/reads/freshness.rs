@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use crate::raft::Raft;
 use crate::raft::clocks::clock::now_ms;
-use crate::raft::reads::heartbeat_acks::{HeartbeatAcks, UnderWay};
+use crate::raft::reads::heartbeat_acks::{HeartbeatAcks, InFlightMessages};
 use crate::raft::state_machine::Applied;
 
 /// Number of low bits of [`Freshness::own_time`] that hold milliseconds. The other bits identify
@@ -26,7 +26,7 @@ const TIME_BITS: u32 = 40;
 pub(crate) struct Freshness {
     own: OnceLock<(Raft, Arc<Applied>)>,
     acks: Mutex<HeartbeatAcks>,
-    heard: Mutex<Heard>,
+    heard: Mutex<FreshnessState>,
     /// The origin of this process's local time.
     zero: Instant,
     process: u64,
@@ -50,7 +50,7 @@ struct Mark {
 }
 
 #[derive(Clone, Copy, Default)]
-struct Heard {
+struct FreshnessState {
     /// When a quorum last acknowledged the leader.
     quorum_at: Option<Instant>,
     /// The latest time for which this node has applied every committed entry.
@@ -64,7 +64,7 @@ struct Heard {
 }
 
 /// The leader's latest quorum acknowledgement, and its commit index at that time.
-pub(in crate::raft) struct Known {
+pub(in crate::raft) struct LeaderFreshness {
     /// When a majority of each voter set last acknowledged the leader.
     pub(in crate::raft) quorum_at: Instant,
     /// Upper bound on the index of every entry that was committed at `quorum_at`.
@@ -76,7 +76,7 @@ pub(crate) fn whole_ms(age: Duration) -> u64 {
     u64::try_from(age.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }
 
-impl Heard {
+impl FreshnessState {
     /// Records a newer commit point, if any, and advances `current_at` to the points that are
     /// applied.
     fn learn(&mut self, committed: Option<Mark>, applied_index: u64) {
@@ -105,7 +105,7 @@ impl Freshness {
 
     /// Records that a node acknowledged the oldest outstanding message, and so had not voted in a
     /// later term.
-    pub(in crate::raft) fn took(&self, node_id: u64, under_way: &UnderWay) {
+    pub(in crate::raft) fn took(&self, node_id: u64, under_way: &InFlightMessages) {
         if let Some(sent) = under_way.answered() {
             self.acks.lock().took(node_id, sent);
         }
@@ -189,12 +189,12 @@ impl Freshness {
 
     /// Updates the leader's own freshness, since its applied index can trail its commit index.
     /// Returns `None` in the same cases as [`Self::own_quorum_age`].
-    pub(in crate::raft) fn look_at_oneself(&self) -> Option<Known> {
+    pub(in crate::raft) fn refresh_as_leader(&self) -> Option<LeaderFreshness> {
         let quorum_at = self.own_quorum_at()?;
         let committed = self.own_committed(quorum_at);
         let applied_index = *self.own.get()?.1.index.borrow();
         self.heard.lock().learn(committed, applied_index);
-        Some(Known { quorum_at, committed_index: committed.map(|mark| mark.log_index) })
+        Some(LeaderFreshness { quorum_at, committed_index: committed.map(|mark| mark.log_index) })
     }
 
     /// Returns the leader's commit point as of `quorum_at`. Returns `None` until it has committed

@@ -16,9 +16,9 @@ type Sent = (LeaderId, Instant);
 
 /// The unanswered messages of one stream, oldest first. Responses arrive in the same order.
 #[derive(Clone, Default)]
-pub(in crate::raft) struct UnderWay(Arc<Mutex<VecDeque<Sent>>>);
+pub(in crate::raft) struct InFlightMessages(Arc<Mutex<VecDeque<Sent>>>);
 
-impl UnderWay {
+impl InFlightMessages {
     /// Records that a message is being sent. Returns whether it is the only one in flight.
     pub(in crate::raft) fn sent(&self, leader: LeaderId) -> bool {
         let mut under_way = self.0.lock();
@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn an_answer_belongs_to_the_oldest_message_without_one() {
-        let (under_way, leader) = (UnderWay::default(), LeaderId::new(3, 11));
+        let (under_way, leader) = (InFlightMessages::default(), LeaderId::new(3, 11));
         assert_eq!(under_way.answered(), None);
         under_way.sent(leader);
         let between = Instant::now();

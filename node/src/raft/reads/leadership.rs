@@ -26,7 +26,7 @@ use crate::raft::peers::network::Peers;
 
 /// Maximum number of outstanding requests per voter. An unreachable voter is skipped once it
 /// reaches the limit.
-const OPEN_QUESTIONS: usize = 64;
+const MAX_REQUESTS_PER_VOTER: usize = 64;
 
 /// The leadership claim that a round confirms.
 struct Claim {
@@ -62,7 +62,7 @@ impl Claim {
 }
 
 fn open_questions() -> Arc<Semaphore> {
-    Arc::new(Semaphore::new(OPEN_QUESTIONS))
+    Arc::new(Semaphore::new(MAX_REQUESTS_PER_VOTER))
 }
 
 /// Runs leadership confirmation rounds.

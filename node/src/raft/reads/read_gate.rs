@@ -25,7 +25,7 @@ use crate::raft::reads::leadership::Leadership;
 const ROUND_TIMEOUT: Duration = Duration::from_secs(3);
 /// Minimum interval between the starts of overlapping rounds. It is a quarter of the round trip
 /// between the cities, and keeps the load on the voters low.
-const PACE: Duration = Duration::from_millis(3);
+const ROUND_INTERVAL: Duration = Duration::from_millis(3);
 const QUEUE: usize = 16_384;
 
 type Reader = oneshot::Sender<Result<u64, Unavailable>>;
@@ -99,7 +99,7 @@ async fn ask(readers: &mpsc::Sender<Reader>) -> Result<u64, Unavailable> {
 ///
 /// All readers that are waiting when a round begins share it. A later reader waits for the next
 /// round, because the current round's index may be too old for it. The next round begins when no
-/// round is in flight, or `PACE` after the previous one began.
+/// round is in flight, or `ROUND_INTERVAL` after the previous one began.
 async fn serve<F>(mut waiting: mpsc::Receiver<Reader>, round: impl Fn() -> F)
 where
     F: Future<Output = Result<u64, Unavailable>>,
@@ -112,7 +112,7 @@ where
             first = waiting.recv(), if is_open => {
                 let Some(first) = first else { return };
                 let began = Instant::now();
-                next_at = began + PACE;
+                next_at = began + ROUND_INTERVAL;
                 let mut sharing = vec![first];
                 while let Ok(next) = waiting.try_recv() {
                     sharing.push(next);

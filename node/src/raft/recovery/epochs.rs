@@ -36,7 +36,7 @@ use tonic::Request;
 use crate::config::Config;
 use crate::raft::consensus::Consensus;
 use crate::security::signed::{SignError, sign};
-use crate::storage::epoch::{self, Begun, EpochId, FORMAT};
+use crate::storage::epoch::{self, EpochId, FORMAT, RecoveryEpochRecord};
 use crate::storage::{LogEnd, StorageError};
 
 /// The purpose string under which an epoch statement is signed.
@@ -49,7 +49,7 @@ const QUEUE: usize = 16;
 
 /// Why an epoch statement is rejected.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
-pub(in crate::raft) enum NoProof {
+pub(in crate::raft) enum InvalidEpochProof {
     /// The statement has no valid node signature.
     #[error("{0}")]
     NotSigned(String),
@@ -69,8 +69,8 @@ pub(crate) struct Epochs {
 
 #[derive(Default)]
 struct State {
-    own: Option<Arc<Begun>>,
-    later: Option<Arc<Begun>>,
+    own: Option<Arc<RecoveryEpochRecord>>,
+    later: Option<Arc<RecoveryEpochRecord>>,
 }
 
 impl Epochs {
@@ -110,11 +110,16 @@ impl Epochs {
     /// ledger.
     pub(in crate::raft) fn of_copy(config: &Arc<Config>, number: u64) -> Self {
         let id = EpochId { number, ..EpochId::default() };
-        let own = (number > 0).then(|| Begun { id, ..Begun::default() });
+        let own =
+            (number > 0).then(|| RecoveryEpochRecord { id, ..RecoveryEpochRecord::default() });
         Self::new(config.clone(), own, None)
     }
 
-    fn new(config: Arc<Config>, own: Option<Begun>, later: Option<Begun>) -> Self {
+    fn new(
+        config: Arc<Config>,
+        own: Option<RecoveryEpochRecord>,
+        later: Option<RecoveryEpochRecord>,
+    ) -> Self {
         let (told, to_ask) = mpsc::channel(QUEUE);
         let state = State { own: own.map(Arc::new), later: later.map(Arc::new) };
         Self { config, state: state.into(), told, to_ask: Some(to_ask).into() }
@@ -126,12 +131,12 @@ impl Epochs {
     }
 
     /// Returns the statement that began this node's epoch, or `None` in epoch 0.
-    pub(in crate::raft) fn own(&self) -> Option<Arc<Begun>> {
+    pub(in crate::raft) fn own(&self) -> Option<Arc<RecoveryEpochRecord>> {
         self.state.read().own.clone()
     }
 
     /// Returns the statement that began a later epoch, if this node is superseded.
-    pub(in crate::raft) fn later(&self) -> Option<Arc<Begun>> {
+    pub(in crate::raft) fn later(&self) -> Option<Arc<RecoveryEpochRecord>> {
         self.state.read().later.clone()
     }
 
@@ -178,7 +183,7 @@ impl Epochs {
     }
 
     /// Replaces this node's statement with one for the same epoch that has a valid certificate.
-    fn replace_own(&self, anew: Begun) -> Result<(), StorageError> {
+    fn replace_own(&self, anew: RecoveryEpochRecord) -> Result<(), StorageError> {
         let mut state = self.state.write();
         epoch::write(&self.config.node.data_dir, &anew)?;
         tracing::info!(epoch = anew.id.number, "the proof of the recovery epoch was signed again");
@@ -240,7 +245,7 @@ impl Epochs {
             return Ok(());
         };
         anyhow::ensure!(
-            begun.recorded || !has_gone_on(&begun.plan, self.config.node.id, &log),
+            begun.recorded || !old_epoch_continued(&begun.plan, self.config.node.id, &log),
             "node {} began recovery epoch {epoch}, which was never completed, and this cluster \
              has continued since: replace that node (`registryctl runbook node-replaced`)",
             begun.said_by
@@ -281,7 +286,7 @@ pub(in crate::raft) fn state(
 ///
 /// If so, a majority of the surviving city continued with it, and too few nodes remain to execute
 /// the plan. This does not apply to a recorded plan, which was already executed.
-fn has_gone_on(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
+fn old_epoch_continued(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
     match plan.survivors.iter().find(|survivor| survivor.node_id == own) {
         Some(survivor) => survivor.position() != log.position(),
         None => log.committed_index > plan.last_log_index(),
@@ -290,14 +295,14 @@ fn has_gone_on(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
 
 /// Returns whether `begun` supersedes `than`. For equal epoch numbers the recorded plan wins. The
 /// other can never be recorded, because two plans without an accepted loss share a survivor.
-fn is_later(begun: &Begun, than: Option<&Begun>) -> bool {
+fn is_later(begun: &RecoveryEpochRecord, than: Option<&RecoveryEpochRecord>) -> bool {
     let than = than.map_or_else(EpochId::default, |than| than.id);
     begun.id.number > than.number
         || (begun.id.number == than.number && begun.id != than && begun.recorded)
 }
 
 /// Validates the epoch statement in this node's data folder.
-fn check_own(begun: &Begun, config: &Config) -> anyhow::Result<()> {
+fn check_own(begun: &RecoveryEpochRecord, config: &Config) -> anyhow::Result<()> {
     let data = config.node.data_dir.display();
     anyhow::ensure!(
         begun.plan.cluster_id == config.cluster_id,
@@ -325,13 +330,16 @@ fn check_own(begun: &Begun, config: &Config) -> anyhow::Result<()> {
 
 /// Verifies an epoch statement. The signer must be a survivor of the plan, and two different people
 /// must have approved the plan.
-fn check(document: SignedDocument, config: &Config) -> Result<Begun, NoProof> {
-    let not_signed = |why: String| NoProof::NotSigned(why);
+fn check(
+    document: SignedDocument,
+    config: &Config,
+) -> Result<RecoveryEpochRecord, InvalidEpochProof> {
+    let not_signed = |why: String| InvalidEpochProof::NotSigned(why);
     let authority = PeerAuthority::from_file(&config.tls.peer_ca);
     let authority = authority.map_err(|e| not_signed(e.to_string()))?;
     let signer = verify(&document, PURPOSE, &authority).map_err(|e| not_signed(e.to_string()))?;
-    let begun = Begun::of(document).map_err(not_signed)?;
-    let wrong = |what| Err(NoProof::Contradiction(what));
+    let begun = RecoveryEpochRecord::of(document).map_err(not_signed)?;
+    let wrong = |what| Err(InvalidEpochProof::Contradiction(what));
     let mut people = begun.approved_by.clone();
     people.sort_unstable();
     people.dedup();

@@ -85,7 +85,7 @@ fn of_two_plans_of_one_number_the_recorded_one_went_on() {
     let with_two = plan(&six);
     let mut with_three = with_two.clone();
     with_three.survivors.push(Survivor { node_id: six[5].node.id, ..Survivor::default() });
-    let begun = Begun::of(signed(&six[5], &with_three)).expect("a statement");
+    let begun = RecoveryEpochRecord::of(signed(&six[5], &with_three)).expect("a statement");
     epoch::write(&six[5].node.data_dir, &begun).expect("written");
     let alone = epochs(&six[5]);
     assert!(!alone.met(21, &with_two_id(&six)), "another epoch");
@@ -123,7 +123,7 @@ fn a_recovery_that_was_never_finished_stops_nobody_who_has_gone_on_since() {
 }
 
 fn with_two_id(six: &[Arc<Config>]) -> String {
-    Begun::of(signed(&six[3], &plan(six))).expect("a statement").id.to_string()
+    RecoveryEpochRecord::of(signed(&six[3], &plan(six))).expect("a statement").id.to_string()
 }
 
 #[test]
@@ -139,14 +139,14 @@ fn an_empty_node_joins_the_epoch_that_is_proven_to_it() {
 #[test]
 fn an_epoch_of_another_node_or_cluster_is_refused_at_the_start() {
     let (_folder, six) = six();
-    let begun = Begun::of(signed(&six[3], &plan(&six))).expect("a statement");
+    let begun = RecoveryEpochRecord::of(signed(&six[3], &plan(&six))).expect("a statement");
     epoch::write(&six[3].node.data_dir, &begun).expect("written");
     assert_eq!(epochs(&six[3]).own_id(), begun.id);
     epoch::write(&six[4].node.data_dir, &begun).expect("copied");
     let copied = Epochs::open(&six[4]).err().expect("of another survivor").to_string();
     assert!(copied.contains("was written by node 21"), "{copied}");
     let elsewhere = RecoveryPlan { cluster_id: "other".to_owned(), ..plan(&six) };
-    let begun = Begun::of(signed(&six[3], &elsewhere)).expect("a statement");
+    let begun = RecoveryEpochRecord::of(signed(&six[3], &elsewhere)).expect("a statement");
     epoch::write(&six[3].node.data_dir, &begun).expect("written");
     let foreign = Epochs::open(&six[3]).err().expect("of another cluster").to_string();
     assert!(foreign.contains("is of cluster other"), "{foreign}");
@@ -157,7 +157,7 @@ fn a_file_that_nobody_signed_moves_nobody() {
     let (_folder, six) = six();
     let mut changed = signed(&six[3], &plan(&six));
     changed.content = [&changed.content[..], b"\x28\x01"].concat().into();
-    let begun = Begun::of(changed).expect("it decodes");
+    let begun = RecoveryEpochRecord::of(changed).expect("it decodes");
     epoch::write_later(&six[0].node.data_dir, &begun).expect("written");
     assert_eq!(epochs(&six[0]).later(), None, "nothing supersedes it");
     epoch::write(&six[3].node.data_dir, &begun).expect("written");
@@ -172,7 +172,7 @@ fn an_epoch_is_said_anew_under_a_new_peer_authority() {
     };
 
     let (folder, six) = six();
-    let begun = Begun::of(signed(&six[3], &plan(&six))).expect("a statement");
+    let begun = RecoveryEpochRecord::of(signed(&six[3], &plan(&six))).expect("a statement");
     // A survivor, and a node that joined later.
     for config in [&six[3], &six[0]] {
         epoch::write(&config.node.data_dir, &begun).expect("written");

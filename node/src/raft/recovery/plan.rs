@@ -14,7 +14,7 @@ pub(crate) const TERM_STEP: u64 = 1_000;
 
 /// Why this node refuses a recovery plan. Nothing was changed.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
-pub(crate) enum NotRecovered {
+pub(crate) enum RecoveryError {
     /// The bytes are not a valid plan.
     #[error("not a valid recovery plan; create one with `registryctl failover recover`")]
     Malformed,
@@ -173,19 +173,19 @@ pub(crate) enum NotRecovered {
 }
 
 /// Decodes a plan, and returns it with the SHA-256 of its bytes.
-pub(crate) fn decode_plan(bytes: &[u8]) -> Result<(RecoveryPlan, [u8; 32]), NotRecovered> {
-    let plan = RecoveryPlan::decode(bytes).map_err(|_| NotRecovered::Malformed)?;
+pub(crate) fn decode_plan(bytes: &[u8]) -> Result<(RecoveryPlan, [u8; 32]), RecoveryError> {
+    let plan = RecoveryPlan::decode(bytes).map_err(|_| RecoveryError::Malformed)?;
     // Require the canonical encoding, so that the approved hash covers exactly the plan that is
     // executed.
     if plan.encode_to_vec() != bytes || plan.survivors.is_empty() {
-        return Err(NotRecovered::Malformed);
+        return Err(RecoveryError::Malformed);
     }
     Ok((plan, Sha256::digest(bytes).into()))
 }
 
 /// Returns whether the operators accept both risks: the other city may still be running, and
 /// acknowledged entries may be lost.
-pub(in crate::raft) fn is_told_all(plan: &RecoveryPlan) -> bool {
+pub(in crate::raft) fn accepts_all_risks(plan: &RecoveryPlan) -> bool {
     plan.with_override && plan.with_possible_loss
 }
 
@@ -198,12 +198,12 @@ pub(in crate::raft) fn voters(topology: &Topology) -> BTreeSet<u64> {
 pub(in crate::raft) fn check_cities(
     topology: &Topology,
     plan: &RecoveryPlan,
-) -> Result<(), NotRecovered> {
+) -> Result<(), RecoveryError> {
     let lost = &plan.lost_city;
     let can_be_lost =
         topology.seats.contains_key(lost) && !topology.is_witness(lost) && topology.seats.len() > 1;
     if !can_be_lost {
-        return Err(NotRecovered::City(lost.clone()));
+        return Err(RecoveryError::City(lost.clone()));
     }
     // Until the change of voters is confirmed, the quorum may still need the city.
     match &topology.one_city {
@@ -218,15 +218,15 @@ pub(in crate::raft) fn check_cities(
 ///
 /// A recovery is then needed only if the remaining voters have lost their majority. The operators
 /// must accept that the missing voters may be alive or have more entries.
-fn check_stopped(topology: &Topology, plan: &RecoveryPlan) -> Result<(), NotRecovered> {
+fn check_stopped(topology: &Topology, plan: &RecoveryPlan) -> Result<(), RecoveryError> {
     let survives = |id: &&u64| plan.survivors.iter().any(|of| of.node_id == **id);
     let count = |set: &BTreeSet<u64>| set.iter().filter(survives).count();
     match topology.in_force.iter().find(|set| count(set) * 2 <= set.len()) {
-        None => Err(NotRecovered::CityOut(plan.lost_city.clone())),
+        None => Err(RecoveryError::CityOut(plan.lost_city.clone())),
         Some(_) if plan.with_possible_loss => Ok(()),
         Some(set) => {
             let (survivors, voters) = (count(set), set.len());
-            Err(NotRecovered::TooFew { survivors, voters, needed: voters / 2 + 1 })
+            Err(RecoveryError::TooFew { survivors, voters, needed: voters / 2 + 1 })
         }
     }
 }
@@ -236,8 +236,8 @@ fn check_stopped(topology: &Topology, plan: &RecoveryPlan) -> Result<(), NotReco
 pub(in crate::raft) fn check_survivors(
     topology: &Topology,
     plan: &RecoveryPlan,
-) -> Result<(), NotRecovered> {
-    let contradiction = |what| Err(NotRecovered::Contradiction(what));
+) -> Result<(), RecoveryError> {
+    let contradiction = |what| Err(RecoveryError::Contradiction(what));
     let greatest = plan.survivors.iter().map(Survivor::position).max();
     let chosen = plan.survivors.iter().find(|of| of.node_id == plan.chosen_node_id);
     if chosen.map(Survivor::position) != greatest {
@@ -256,7 +256,7 @@ pub(in crate::raft) fn check_survivors(
         topology.members.get(id).is_some_and(|member| member.standing == Standing::Voter)
     };
     let voters = voters(topology);
-    let may_go_on = |id: &u64| voters.contains(id) || (is_told_all(plan) && stays(id));
+    let may_go_on = |id: &u64| voters.contains(id) || (accepts_all_risks(plan) && stays(id));
     if !ids.iter().all(may_go_on) {
         return contradiction("a survivor is not a voter");
     }
@@ -275,15 +275,15 @@ pub(in crate::raft) fn check_whole(
     topology: &Topology,
     plan: &RecoveryPlan,
     held: &BTreeMap<u64, LogPosition>,
-) -> Result<(), NotRecovered> {
+) -> Result<(), RecoveryError> {
     let is_whole = |of: &&Survivor| Some(&of.position()) >= held.get(&of.node_id);
     let (whole, lacking): (Vec<&Survivor>, Vec<&Survivor>) =
         plan.survivors.iter().partition(is_whole);
     let ids = whole.iter().map(|survivor| survivor.node_id).collect();
     check_enough(topology, plan, &ids).map_err(|refused| match refused {
-        NotRecovered::TooFew { needed, .. } if !lacking.is_empty() => {
+        RecoveryError::TooFew { needed, .. } if !lacking.is_empty() => {
             let names: Vec<&str> = lacking.iter().map(|of| of.node_name.as_str()).collect();
-            NotRecovered::Lacking { names: names.join(", "), whole: whole.len(), needed }
+            RecoveryError::Lacking { names: names.join(", "), whole: whole.len(), needed }
         }
         other => other,
     })
@@ -295,7 +295,7 @@ fn check_enough(
     topology: &Topology,
     plan: &RecoveryPlan,
     ids: &BTreeSet<u64>,
-) -> Result<(), NotRecovered> {
+) -> Result<(), RecoveryError> {
     // An entry is acknowledged once a majority of every set has it. So it is enough that the
     // survivors overlap every majority of one set. For example, 2 of 3 voters are needed.
     let enough = |set: &BTreeSet<u64>| {
@@ -311,7 +311,7 @@ fn check_enough(
     let [before, after] = best;
     let (survivors, voters, needed) = if after.0 < after.2 { after } else { before };
     if survivors < needed && !plan.with_possible_loss {
-        return Err(NotRecovered::TooFew { survivors, voters, needed });
+        return Err(RecoveryError::TooFew { survivors, voters, needed });
     }
     Ok(())
 }
@@ -320,12 +320,12 @@ fn check_enough(
 pub(in crate::raft) fn check_signers(
     topology: &Topology,
     signed_by: &BTreeSet<u64>,
-) -> Result<(), NotRecovered> {
+) -> Result<(), RecoveryError> {
     let city_of = |id: &u64| topology.members.get(id).map(|member| member.city.as_str());
     let cities: BTreeSet<&str> = signed_by.iter().filter_map(city_of).collect();
     let mut leading = topology.seats.keys().filter(|city| !topology.is_witness(city));
     match leading.find(|city| !cities.contains(city.as_str())) {
-        Some(city) => Err(NotRecovered::NotSealed(format!("no node in {city} signed it"))),
+        Some(city) => Err(RecoveryError::NotSealed(format!("no node in {city} signed it"))),
         None => Ok(()),
     }
 }
@@ -334,7 +334,7 @@ pub(in crate::raft) fn check_right(
     topology: &Topology,
     plan: &RecoveryPlan,
     secret: &[u8],
-) -> Result<(), NotRecovered> {
+) -> Result<(), RecoveryError> {
     let lost = &plan.lost_city;
     let own = topology.seats.keys().find(|city| *city != lost && !topology.is_witness(city));
     let own = own.cloned().unwrap_or_default();
@@ -342,12 +342,12 @@ pub(in crate::raft) fn check_right(
         return Ok(());
     }
     if !plan.with_override {
-        return Err(NotRecovered::NoRight { own, holder: topology.recovery_city.clone() });
+        return Err(RecoveryError::NoRight { own, holder: topology.recovery_city.clone() });
     }
     let sha256: [u8; 32] = Sha256::digest(secret).into();
     let issued = topology.overrides.iter();
     let mut issued = issued.filter(|of| of.city == own && of.secret_sha256 == sha256);
-    if issued.next().is_some() { Ok(()) } else { Err(NotRecovered::Override(own)) }
+    if issued.next().is_some() { Ok(()) } else { Err(RecoveryError::Override(own)) }
 }
 
 #[cfg(test)]

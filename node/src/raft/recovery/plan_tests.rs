@@ -45,7 +45,7 @@ fn plan() -> RecoveryPlan {
     }
 }
 
-fn refused(change: impl FnOnce(&mut RecoveryPlan)) -> NotRecovered {
+fn refused(change: impl FnOnce(&mut RecoveryPlan)) -> RecoveryError {
     let mut changed = plan();
     change(&mut changed);
     check_survivors(&topology(), &changed).expect_err("refused")
@@ -63,7 +63,7 @@ fn who_lacks_what_it_had_acknowledged_vouches_for_nothing() {
     check(&plan(), &[(21, 3, 90), (22, 4, 80), (23, 4, 79)]).expect("each has its own");
     check(&plan(), &[(21, 4, 60)]).expect("two are whole, and hold everything");
     let refused = check(&plan(), &[(21, 4, 60), (23, 4, 80)]).expect_err("one is whole");
-    assert_eq!(refused, NotRecovered::Lacking { names: "n-21, n-23".into(), whole: 1, needed: 2 });
+    assert_eq!(refused, RecoveryError::Lacking { names: "n-21, n-23".into(), whole: 1, needed: 2 });
     let told = RecoveryPlan { with_possible_loss: true, ..plan() };
     check(&told, &[(21, 4, 60), (23, 4, 80)]).expect("accepted");
 }
@@ -71,7 +71,7 @@ fn who_lacks_what_it_had_acknowledged_vouches_for_nothing() {
 #[test]
 fn the_greatest_position_by_term_then_index_goes_on() {
     check_survivors(&topology(), &plan()).expect("fits");
-    let contradiction = |of| matches!(of, NotRecovered::Contradiction(_));
+    let contradiction = |of| matches!(of, RecoveryError::Contradiction(_));
     assert!(
         contradiction(refused(|plan| plan.chosen_node_id = 21)),
         "a longer log of an older term"
@@ -98,7 +98,7 @@ fn of_two_leaders_of_a_term_the_later_one_goes_on() {
     ends(&mut right, 22);
     check_survivors(&topology(), &right).expect("the later leader's");
     let longer = refused(|plan| ends(plan, 21));
-    assert!(matches!(longer, NotRecovered::Contradiction(_)), "{longer}");
+    assert!(matches!(longer, RecoveryError::Contradiction(_)), "{longer}");
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn two_of_three_hold_everything_one_may_not() {
     one.survivors.retain(|survivor| survivor.node_id == 22);
     assert_eq!(
         check_survivors(&topology(), &one),
-        Err(NotRecovered::TooFew { survivors: 1, voters: 3, needed: 2 })
+        Err(RecoveryError::TooFew { survivors: 1, voters: 3, needed: 2 })
     );
     one.with_possible_loss = true;
     check_survivors(&topology(), &one).expect("told so");
@@ -121,9 +121,9 @@ fn without_the_right_only_the_issued_secret_helps() {
     let mut topology = topology();
     check_right(&topology, &plan(), b"").expect("wuhan has the right");
     topology.recovery_city = "shanghai".to_owned();
-    assert!(matches!(check_right(&topology, &plan(), b""), Err(NotRecovered::NoRight { .. })));
+    assert!(matches!(check_right(&topology, &plan(), b""), Err(RecoveryError::NoRight { .. })));
     let with_override = RecoveryPlan { with_override: true, ..plan() };
-    let none = Err(NotRecovered::Override("wuhan".to_owned()));
+    let none = Err(RecoveryError::Override("wuhan".to_owned()));
     assert_eq!(check_right(&topology, &with_override, b"secret"), none);
     topology.overrides = vec![SealedOverride {
         city: "wuhan".to_owned(),
@@ -140,7 +140,8 @@ fn without_the_right_only_the_issued_secret_helps() {
 fn an_override_is_sealed_by_nodes_of_both_cities_as_the_ledger_knows_them() {
     let by = |ids: &[u64]| check_signers(&topology(), &ids.iter().copied().collect());
     by(&[11, 23]).expect("one of each city");
-    let none_of = |city: &str| Err(NotRecovered::NotSealed(format!("no node of {city} signed it")));
+    let none_of =
+        |city: &str| Err(RecoveryError::NotSealed(format!("no node of {city} signed it")));
     assert_eq!(by(&[21, 22, 23]), none_of("shanghai"));
     assert_eq!(by(&[11, 99]), none_of("wuhan"), "the ledger knows no node 99");
 }
@@ -150,7 +151,7 @@ fn only_one_of_two_cities_that_is_in_the_quorum_can_be_given_up() {
     let mut topology = topology();
     let of = |city: &str| RecoveryPlan { lost_city: city.to_owned(), ..plan() };
     check_cities(&topology, &of("shanghai")).expect("one of two");
-    let unknown = Err(NotRecovered::City("beijing".to_owned()));
+    let unknown = Err(RecoveryError::City("beijing".to_owned()));
     assert_eq!(check_cities(&topology, &of("beijing")), unknown);
     topology.one_city = Some(registry_ledger::OneCity {
         city_out: "shanghai".to_owned(),
@@ -161,12 +162,12 @@ fn only_one_of_two_cities_that_is_in_the_quorum_can_be_given_up() {
     // Only just: its nodes may still be needed to commit, and to elect.
     assert_eq!(check_cities(&topology, &of("shanghai")), Ok(()));
     topology.in_force = topology.voters();
-    let out = Err(NotRecovered::CityOut("shanghai".to_owned()));
+    let out = Err(RecoveryError::CityOut("shanghai".to_owned()));
     assert_eq!(check_cities(&topology, &of("shanghai")), out);
     // Unless most of the others are lost as well, and that is accepted.
     let mut alone = of("shanghai");
     alone.survivors.truncate(1);
-    let too_few = Err(NotRecovered::TooFew { survivors: 1, voters: 3, needed: 2 });
+    let too_few = Err(RecoveryError::TooFew { survivors: 1, voters: 3, needed: 2 });
     assert_eq!(check_cities(&topology, &alone), too_few);
     alone.with_possible_loss = true;
     assert_eq!(check_cities(&topology, &alone), Ok(()));
@@ -178,9 +179,9 @@ fn only_one_of_two_cities_that_is_in_the_quorum_can_be_given_up() {
 fn a_plan_is_carried_out_as_it_was_hashed() {
     let bytes = plan().encode_to_vec();
     assert_eq!(decode_plan(&bytes).expect("a plan").0, plan());
-    assert_eq!(decode_plan(&[&bytes[..], &[0x50, 1]].concat()), Err(NotRecovered::Malformed));
-    assert_eq!(decode_plan(&bytes[..bytes.len() - 1]), Err(NotRecovered::Malformed));
-    assert_eq!(decode_plan(b""), Err(NotRecovered::Malformed));
+    assert_eq!(decode_plan(&[&bytes[..], &[0x50, 1]].concat()), Err(RecoveryError::Malformed));
+    assert_eq!(decode_plan(&bytes[..bytes.len() - 1]), Err(RecoveryError::Malformed));
+    assert_eq!(decode_plan(b""), Err(RecoveryError::Malformed));
 }
 
 #[test]
@@ -195,7 +196,7 @@ fn while_voters_change_the_survivors_must_hold_what_either_could_acknowledge() {
         let survivors = ids.iter().map(|id| survivor(*id, 4, 80)).collect();
         check_survivors(&topology, &RecoveryPlan { survivors, ..plan() })
     };
-    let too_few = Err(NotRecovered::TooFew { survivors: 1, voters: 3, needed: 2 });
+    let too_few = Err(RecoveryError::TooFew { survivors: 1, voters: 3, needed: 2 });
     assert_eq!(of(&[21, 22]), too_few, "23 and 24 may hold more");
     assert_eq!(of(&[22, 24]), too_few, "21 and 23 may");
     assert_eq!(of(&[22, 23]), Ok(()));
@@ -213,10 +214,10 @@ fn a_city_that_was_taken_out_goes_on_only_when_all_is_accepted() {
     });
     // Until the voters are changed the record still has those of both cities.
     let leaving = check_survivors(&topology, &plan());
-    assert_eq!(leaving, Err(NotRecovered::TooFew { survivors: 0, voters: 3, needed: 2 }));
+    assert_eq!(leaving, Err(RecoveryError::TooFew { survivors: 0, voters: 3, needed: 2 }));
     topology.in_force = topology.voters();
     let out = check_survivors(&topology, &plan());
-    assert_eq!(out, Err(NotRecovered::Contradiction("a survivor is no voter")));
+    assert_eq!(out, Err(RecoveryError::Contradiction("a survivor is no voter")));
     let told = |with_override, with_possible_loss| {
         check_survivors(&topology, &RecoveryPlan { with_override, with_possible_loss, ..plan() })
     };

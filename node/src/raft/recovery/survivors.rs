@@ -27,17 +27,17 @@ use tokio::sync::watch;
 
 use crate::config::MemberConfig;
 use crate::raft::consensus::Consensus;
-use crate::raft::membership::hello::{self, NoHello};
+use crate::raft::membership::hello::{self, HelloError};
 use crate::raft::peers::network::epoch_of;
 use crate::raft::recovery::epochs;
 use crate::raft::recovery::plan;
 use crate::raft::recovery::plan::{
-    NotRecovered, check_cities, check_right, check_signers, check_survivors, check_whole,
-    decode_plan, is_told_all,
+    RecoveryError, accepts_all_risks, check_cities, check_right, check_signers, check_survivors,
+    check_whole, decode_plan,
 };
 use crate::raft::recovery::preflight;
 use crate::storage::LogEnd;
-use crate::storage::epoch::{Begun, EpochId};
+use crate::storage::epoch::{EpochId, RecoveryEpochRecord};
 
 /// A node that does not respond within this time counts as down.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
@@ -46,7 +46,7 @@ const PLANS: usize = 16;
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// A node's response to a hello request.
-enum Greeted {
+enum ProbeResult {
     Hello(Box<HelloReply>),
     /// The node is in an earlier epoch, so it is unaware of this node's recovery.
     OfEarlierEpoch,
@@ -72,7 +72,7 @@ pub(in crate::raft) struct Recovering {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Closed {
     /// Begin the next recovery epoch.
-    Recover(Box<Begun>),
+    Recover(Box<RecoveryEpochRecord>),
     /// Delete the node's data and exit.
     Wipe,
 }
@@ -90,13 +90,13 @@ impl Consensus {
 
     /// Returns the recovery that began this epoch, if this node was one of its survivors. Returns
     /// `None` in epoch 0, or if the node joined later.
-    pub(crate) fn survived(&self) -> Option<Arc<Begun>> {
+    pub(crate) fn survived(&self) -> Option<Arc<RecoveryEpochRecord>> {
         let own = self.inner.config.node.id;
         self.directory().epochs().own().filter(|begun| begun.names(own))
     }
 
     /// Returns the later epoch that other nodes have begun, if any.
-    pub(crate) fn later(&self) -> Option<Arc<Begun>> {
+    pub(crate) fn later(&self) -> Option<Arc<RecoveryEpochRecord>> {
         self.directory().epochs().later()
     }
 
@@ -104,10 +104,10 @@ impl Consensus {
     /// superseded or in an earlier epoch do not count.
     pub(crate) async fn answering_in(&self, city: &str) -> Vec<String> {
         let members = self.directory().present().into_iter().filter(|member| member.city == city);
-        let asked = members.map(async |member| match self.asked_who(&member).await? {
-            Greeted::Hello(hello) => (hello.later_epoch == 0).then_some(member.name),
-            Greeted::OfEarlierEpoch => None,
-            Greeted::Refused => Some(member.name),
+        let asked = members.map(async |member| match self.probe_member(&member).await? {
+            ProbeResult::Hello(hello) => (hello.later_epoch == 0).then_some(member.name),
+            ProbeResult::OfEarlierEpoch => None,
+            ProbeResult::Refused => Some(member.name),
         });
         join_all(asked).await.into_iter().flatten().collect()
     }
@@ -122,25 +122,25 @@ impl Consensus {
             votes && !survives && member.city != plan.lost_city
         };
         let members = self.directory().present().into_iter().filter(is_left_out);
-        let asked = members.map(async |member| match self.asked_who(&member).await? {
-            Greeted::Hello(hello) => hello.has_log.then_some(member.name),
-            Greeted::OfEarlierEpoch | Greeted::Refused => None,
+        let asked = members.map(async |member| match self.probe_member(&member).await? {
+            ProbeResult::Hello(hello) => hello.has_log.then_some(member.name),
+            ProbeResult::OfEarlierEpoch | ProbeResult::Refused => None,
         });
         join_all(asked).await.into_iter().flatten().collect()
     }
 
     /// Sends a hello request to a member. Returns `None` if it does not respond.
-    async fn asked_who(&self, member: &MemberConfig) -> Option<Greeted> {
+    async fn probe_member(&self, member: &MemberConfig) -> Option<ProbeResult> {
         let client = self.inner.peers.client(member.id);
         let refused = match hello::ask(client, false, PROBE_TIMEOUT).await {
-            Ok(hello) => return Some(Greeted::Hello(Box::new(hello))),
-            Err(NoHello::Nowhere | NoHello::Unreachable(_)) => return None,
-            Err(NoHello::Refused(refused)) => refused,
+            Ok(hello) => return Some(ProbeResult::Hello(Box::new(hello))),
+            Err(HelloError::Nowhere | HelloError::Unreachable(_)) => return None,
+            Err(HelloError::Refused(refused)) => refused,
         };
         let its_epoch = epoch_of(&refused).and_then(|epoch| epoch.parse::<EpochId>().ok());
         let own = self.directory().recovery_epoch();
         let is_earlier = its_epoch.is_some_and(|its| its.number < own);
-        Some(if is_earlier { Greeted::OfEarlierEpoch } else { Greeted::Refused })
+        Some(if is_earlier { ProbeResult::OfEarlierEpoch } else { ProbeResult::Refused })
     }
 
     /// Records an operator's approval of a plan. Returns the plan's hash and all its approvers so
@@ -149,7 +149,7 @@ impl Consensus {
         &self,
         bytes: &[u8],
         actor: String,
-    ) -> Result<([u8; 32], Vec<String>), NotRecovered> {
+    ) -> Result<([u8; 32], Vec<String>), RecoveryError> {
         let (plan, sha256) = decode_plan(bytes)?;
         self.check_plan(&plan)?;
         let by_plan = &self.inner.recovering.approvals.by_plan;
@@ -174,7 +174,7 @@ impl Consensus {
         bytes: &[u8],
         secret: &[u8],
         statements: &[SignedDocument],
-    ) -> Result<(), NotRecovered> {
+    ) -> Result<(), RecoveryError> {
         let (plan, sha256) = decode_plan(bytes)?;
         let topology = self.check_plan(&plan)?;
         check_right(&topology, &plan, secret)?;
@@ -187,23 +187,23 @@ impl Consensus {
         };
         if approved_by.len() < 2 {
             let so_far = if approved_by.is_empty() { "nobody" } else { &approved_by[0] };
-            return Err(NotRecovered::Approvals(so_far.to_owned()));
+            return Err(RecoveryError::Approvals(so_far.to_owned()));
         }
         let answering = self.answering_in(&plan.lost_city).await;
         if !answering.is_empty() {
             let (lost, answering) = (plan.lost_city.clone(), answering.join(", "));
-            return Err(NotRecovered::Answering { lost, answering });
+            return Err(RecoveryError::Answering { lost, answering });
         }
         let left_out = self.left_out(&topology, &plan).await;
         if !left_out.is_empty() {
-            return Err(NotRecovered::LeftOut(left_out.join(", ")));
+            return Err(RecoveryError::LeftOut(left_out.join(", ")));
         }
         self.check_no_obstacles().await?;
         let (plan_bytes, evidence) = (bytes.to_vec(), Some(self.evidence()));
         let document =
             epochs::state(&self.inner.config, plan_bytes, approved_by.clone(), evidence, false)
-                .map_err(|error| NotRecovered::NotSigned(error.to_string()))?;
-        let begun = Begun::of(document).map_err(NotRecovered::NotSigned)?;
+                .map_err(|error| RecoveryError::NotSigned(error.to_string()))?;
+        let begun = RecoveryEpochRecord::of(document).map_err(RecoveryError::NotSigned)?;
         tracing::warn!(
             ?approved_by,
             lost_city = plan.lost_city,
@@ -214,12 +214,12 @@ impl Consensus {
         Ok(())
     }
 
-    async fn check_no_obstacles(&self) -> Result<(), NotRecovered> {
+    async fn check_no_obstacles(&self) -> Result<(), RecoveryError> {
         let obstacles = preflight::obstacles(&self.inner.config).await;
         if obstacles.is_empty() {
             Ok(())
         } else {
-            Err(NotRecovered::Obstacles(obstacles.join("; ")))
+            Err(RecoveryError::Obstacles(obstacles.join("; ")))
         }
     }
 
@@ -247,8 +247,8 @@ impl Consensus {
         topology: &Topology,
         secret: &[u8],
         statements: &[SignedDocument],
-    ) -> Result<(), NotRecovered> {
-        let not_sealed = |why: String| NotRecovered::NotSealed(why);
+    ) -> Result<(), RecoveryError> {
+        let not_sealed = |why: String| RecoveryError::NotSealed(why);
         let authority = PeerAuthority::from_file(&self.inner.config.tls.peer_ca);
         let authority = authority.map_err(|e| not_sealed(e.to_string()))?;
         let said =
@@ -289,34 +289,34 @@ impl Consensus {
     }
 
     /// Runs the checks on a plan that need no other node.
-    fn check_plan(&self, plan: &RecoveryPlan) -> Result<Arc<Topology>, NotRecovered> {
+    fn check_plan(&self, plan: &RecoveryPlan) -> Result<Arc<Topology>, RecoveryError> {
         let config = &self.inner.config;
         // Read this before the topology, so that a decision applied in between still counts as
         // uncertain.
         let uncertain = self.uncertain();
-        let topology = self.directory().topology().ok_or(NotRecovered::NotBootstrapped)?;
+        let topology = self.directory().topology().ok_or(RecoveryError::NotBootstrapped)?;
         if plan.cluster_id != config.cluster_id {
             let (plan, own) = (plan.cluster_id.clone(), config.cluster_id.clone());
-            return Err(NotRecovered::OtherCluster { plan, own });
+            return Err(RecoveryError::OtherCluster { plan, own });
         }
         let own_epoch = self.directory().recovery_epoch();
         if plan.recovery_epoch != own_epoch + 1 {
-            return Err(NotRecovered::Epoch { plan: plan.recovery_epoch, own: own_epoch });
+            return Err(RecoveryError::Epoch { plan: plan.recovery_epoch, own: own_epoch });
         }
         check_cities(&topology, plan)?;
         if plan.lost_city == config.node.city {
-            return Err(NotRecovered::OwnCity(plan.lost_city.clone()));
+            return Err(RecoveryError::OwnCity(plan.lost_city.clone()));
         }
         self.check_own_end(plan)?;
-        if !uncertain.is_empty() && !is_told_all(plan) {
-            return Err(NotRecovered::Uncertain(uncertain.join("; ")));
+        if !uncertain.is_empty() && !accepts_all_risks(plan) {
+            return Err(RecoveryError::Uncertain(uncertain.join("; ")));
         }
         check_survivors(&topology, plan)?;
         check_whole(&topology, plan, &self.inner.durability.positions())?;
         Ok(topology)
     }
 
-    fn check_own_end(&self, plan: &RecoveryPlan) -> Result<(), NotRecovered> {
+    fn check_own_end(&self, plan: &RecoveryPlan) -> Result<(), RecoveryError> {
         let end = self.log_end();
         let own = self.inner.config.node.id;
         let mut own = plan.survivors.iter().filter(|survivor| survivor.node_id == own);
@@ -324,14 +324,14 @@ impl Consensus {
             return Ok(());
         }
         let LogEnd { last_term, last_index, .. } = end;
-        Err(NotRecovered::Outdated { last_term, last_index })
+        Err(RecoveryError::Outdated { last_term, last_index })
     }
 }
 
 /// Records the recovery in the ledger, once the new epoch has a leader.
 pub(in crate::raft) async fn record(consensus: Consensus) {
     let Some(begun) = consensus.survived() else { return };
-    let Begun { plan, approved_by, .. } = &*begun;
+    let RecoveryEpochRecord { plan, approved_by, .. } = &*begun;
     let own = consensus.inner.config.node.id;
     loop {
         let recorded = consensus.directory().topology();

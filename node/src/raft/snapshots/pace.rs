@@ -17,7 +17,7 @@ const BURST: Duration = Duration::from_millis(50);
 
 /// The rate limiter that all of a node's snapshot transfers share.
 #[derive(Clone)]
-pub(in crate::raft) struct SnapshotPace {
+pub(in crate::raft) struct SnapshotRateLimiter {
     log: Arc<LogCounters>,
     /// The rate while entries are being appended. `None` means no limit.
     bytes_per_s: Option<u64>,
@@ -31,7 +31,7 @@ struct State {
     free_at: Instant,
 }
 
-impl SnapshotPace {
+impl SnapshotRateLimiter {
     /// Creates the limiter. A rate of 0 MB/s means no limit.
     pub(in crate::raft) fn new(log: Arc<LogCounters>, rate_mb_per_s: u64) -> Self {
         let now = Instant::now();
@@ -88,7 +88,7 @@ mod tests {
     #[test]
     fn a_busy_log_bounds_the_rate_and_a_quiet_one_does_not() {
         let log = Arc::new(LogCounters::default());
-        let pace = SnapshotPace::new(log.clone(), 10);
+        let pace = SnapshotRateLimiter::new(log.clone(), 10);
         let start = Instant::now() + Duration::from_secs(10);
         for _ in 0..100 {
             assert_eq!(pace.admitted_at(1_000_000, start), None, "nothing else is written");
@@ -99,7 +99,7 @@ mod tests {
         let second = pace.admitted_at(1_000_000, start).expect("it waits");
         assert_eq!(second - first, Duration::from_millis(100));
         assert_eq!(pace.admitted_at(1_000_000, start + QUIET_AFTER), None, "quiet again");
-        let unbounded = SnapshotPace::new(log.clone(), 0);
+        let unbounded = SnapshotRateLimiter::new(log.clone(), 0);
         log.appended_entries.fetch_add(1, Ordering::Relaxed);
         assert_eq!(unbounded.admitted_at(1_000_000, start), None);
     }
@@ -107,7 +107,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn who_waits_for_a_quiet_log_waits_no_longer_than_allowed() {
         let log = Arc::new(LogCounters::default());
-        let (pace, began) = (SnapshotPace::new(log.clone(), 10), Instant::now());
+        let (pace, began) = (SnapshotRateLimiter::new(log.clone(), 10), Instant::now());
         let writing = tokio::spawn(async move {
             for _ in 0..100 {
                 log.appended_entries.fetch_add(1, Ordering::Relaxed);

@@ -23,7 +23,7 @@ use crate::consensus_types::Vote;
 use crate::consensus_types::wire;
 use crate::env::{blocking, spawn_busy};
 use crate::raft::Snapshot;
-use crate::raft::snapshots::pace::SnapshotPace;
+use crate::raft::snapshots::pace::SnapshotRateLimiter;
 use crate::storage::{MANIFEST, SnapshotFolder, StorageError};
 
 /// Size of one part. It keeps both the overhead per part and the buffered data small.
@@ -37,7 +37,7 @@ pub(in crate::raft) async fn send<T>(
     mut client: RaftServiceClient<T>,
     vote: Vote,
     snapshot: Snapshot,
-    pace: SnapshotPace,
+    pace: SnapshotRateLimiter,
     holds: impl FnOnce(u64),
 ) -> Result<Response<SnapshotReply>, Status>
 where

@@ -120,7 +120,7 @@ impl Bed {
     async fn send(&self) -> Result<Response<SnapshotReply>, Status> {
         let client = RaftServiceClient::new(self.receiver.clone());
         let snapshot = as_snapshot(self.sent.clone()).expect("a snapshot");
-        let pace = SnapshotPace::new(Arc::new(LogCounters::default()), 0);
+        let pace = SnapshotRateLimiter::new(Arc::new(LogCounters::default()), 0);
         send(client, Vote::new_committed(1, SENDER), snapshot, pace, |_| ()).await
     }
 

@@ -19,7 +19,7 @@ use crate::consensus_types::LeaderId;
 
 /// Grace period after a connection failure, in which the next offer can show that the transfer made
 /// progress. A new leader would have to start over with different files.
-const GOES_ON_WITHIN: Duration = Duration::from_secs(3);
+const PROGRESS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The state of the snapshot transfer to each follower.
 #[derive(Clone, Default)]
@@ -68,7 +68,7 @@ impl StuckSnapshots {
     pub(in crate::raft) fn is_stuck(&self, id: u64, leader: LeaderId) -> bool {
         let transfers = self.0.lock();
         let transfer = transfers.get(&id).filter(|transfer| transfer.leader == leader);
-        transfer.and_then(|it| it.failed_at).is_some_and(|at| at.elapsed() > GOES_ON_WITHIN)
+        transfer.and_then(|it| it.failed_at).is_some_and(|at| at.elapsed() > PROGRESS_TIMEOUT)
     }
 }
 
@@ -83,7 +83,7 @@ mod tests {
     }
 
     async fn later() {
-        tokio::time::advance(GOES_ON_WITHIN * 2).await;
+        tokio::time::advance(PROGRESS_TIMEOUT * 2).await;
     }
 
     #[tokio::test(start_paused = true)]

@@ -10,13 +10,13 @@ use tokio::time::{MissedTickBehavior, interval};
 use crate::consensus_types::LogId;
 use crate::raft::consensus::Consensus;
 
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Monitors the log's growth until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus, snapshot_log_bytes: u64) {
-    let mut tick = interval(LOOK_EVERY);
+    let mut tick = interval(CHECK_INTERVAL);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut wish = Wish { every_bytes: snapshot_log_bytes, since_bytes: 0, up_to: None };
+    let mut wish = SnapshotTarget { every_bytes: snapshot_log_bytes, since_bytes: 0, up_to: None };
     loop {
         tick.tick().await;
         let log = &consensus.inner.log;
@@ -33,13 +33,13 @@ pub(in crate::raft) async fn run(consensus: Consensus, snapshot_log_bytes: u64) 
 
 /// The index that the next snapshot must cover, including entries that are not applied yet. It is
 /// remembered because openraft ignores a trigger while it builds another snapshot.
-struct Wish {
+struct SnapshotTarget {
     every_bytes: u64,
     since_bytes: u64,
     up_to: Option<u64>,
 }
 
-impl Wish {
+impl SnapshotTarget {
     /// Returns the pending target index. The target is fixed until a snapshot covers it, because
     /// the applied index would never catch up with the end of a busy log.
     fn look(&mut self, appended_bytes: u64, last_index: u64, newest: Option<u64>) -> Option<u64> {
@@ -68,11 +68,11 @@ fn gap(newest: Option<u64>, purged: Option<u64>) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Wish, gap};
+    use super::{SnapshotTarget, gap};
 
     #[test]
     fn a_log_that_grows_at_every_look_gets_its_snapshots() {
-        let mut wish = Wish { every_bytes: 100, since_bytes: 0, up_to: None };
+        let mut wish = SnapshotTarget { every_bytes: 100, since_bytes: 0, up_to: None };
         assert_eq!(wish.look(99, 9, None), None);
         assert_eq!(wish.look(150, 15, None), Some(15));
         assert_eq!(wish.look(300, 30, None), Some(15), "entry 15 is applied by now, 30 is not");

@@ -11,7 +11,7 @@ use crate::raft::{Directory, RaftStatus, Replica};
 
 /// A node that has learned of a quorum within this time raises no alarm about peers that it cannot
 /// reach itself.
-const QUORUM_STANDS: Duration = Duration::from_secs(3);
+const QUORUM_FRESHNESS_TIMEOUT: Duration = Duration::from_secs(3);
 
 fn named(directory: &Directory, id: u64) -> String {
     let name = directory.member(id).map_or_else(String::new, |member| member.name);
@@ -73,7 +73,7 @@ pub(super) fn of_commits(
     raft: &RaftStatus,
 ) -> Vec<Alarm> {
     let mut alarms = Vec::new();
-    let stands = raft.quorum_age.is_some_and(|age| age < QUORUM_STANDS);
+    let stands = raft.quorum_age.is_some_and(|age| age < QUORUM_FRESHNESS_TIMEOUT);
     // An isolated node cannot know whether the other nodes commit. It reports only the missing
     // quorum, below.
     let is_isolated = !stands && is_isolated(own, &raft.voter_sets, &raft.long_unreachable);
@@ -119,7 +119,7 @@ pub(super) fn of_cluster(
         alarms.push(Alarm::new(Code::MembershipWrong, text));
     }
     alarms.extend(of_city_out(topology, directory, raft));
-    alarms.extend(of_newcomers(topology, directory, raft));
+    alarms.extend(membership_change_alarm(topology, directory, raft));
     alarms.extend(of_unreachable_voters(topology, directory, raft));
     alarms.extend(of_lagging(directory, raft));
     for (city, missing) in topology.incomplete() {
@@ -132,7 +132,7 @@ pub(super) fn of_cluster(
 
 /// Returns alarms for members that lost acknowledged log entries because their disks were restored
 /// from older copies.
-pub(super) fn of_lacking(own: u64, replica: &Replica, raft: &RaftStatus) -> Vec<Alarm> {
+pub(super) fn fenced_member_alarms(own: u64, replica: &Replica, raft: &RaftStatus) -> Vec<Alarm> {
     let replace = "replace it under a new node id (`registryctl runbook node-replaced`)";
     let told = |id: &u64| match replica.lacks().filter(|_| *id == own) {
         Some(lacks) => format!(
@@ -163,7 +163,7 @@ pub(super) fn of_lacking(own: u64, replica: &Replica, raft: &RaftStatus) -> Vec<
 
 /// Returns alarms for members that restarted with a different data folder, or whose latency exceeds
 /// the heartbeat interval.
-pub(super) fn of_others(config: &Config, directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
+pub(super) fn peer_alarms(config: &Config, directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     let fenced = raft.forgetful.iter().map(|id| {
         let text = format!(
             "{} restarted with another data folder and is refused: it counts as lost, so \
@@ -220,7 +220,11 @@ fn of_city_out(topology: &Topology, directory: &Directory, raft: &RaftStatus) ->
 
 /// Returns an alarm if a membership change is waiting for unreachable nodes. Only the leader can
 /// tell.
-fn of_newcomers(topology: &Topology, directory: &Directory, raft: &RaftStatus) -> Option<Alarm> {
+fn membership_change_alarm(
+    topology: &Topology,
+    directory: &Directory,
+    raft: &RaftStatus,
+) -> Option<Alarm> {
     let is_returning = topology.one_city.as_ref().is_some_and(|one| one.returning);
     if raft.state != "leader" || is_returning || !topology.is_changing() {
         return None;

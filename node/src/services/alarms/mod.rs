@@ -72,8 +72,8 @@ pub(super) async fn of(
         alarms.extend(members::of_cluster(&topology, directory, raft));
     }
     alarms.extend(fault);
-    alarms.extend(members::of_lacking(config.node.id, replica, raft));
-    alarms.extend(members::of_others(config, directory, raft));
+    alarms.extend(members::fenced_member_alarms(config.node.id, replica, raft));
+    alarms.extend(members::peer_alarms(config, directory, raft));
     alarms.extend(node::of(config, certificates, raft));
     alarms
         .extend(quotas.recent_refusal().map(|why| Alarm::new(Code::LimitReached, why.to_string())));

@@ -12,7 +12,7 @@ use crate::storage::recovery_copy;
 /// The disk alarm is raised when less than 1/20 of the disk is free.
 const DISK_PARTS: u64 = 20;
 /// A log write that takes longer raises an alarm. A healthy disk needs milliseconds.
-const WRITE_LIMIT: Duration = Duration::from_secs(3);
+const LOG_WRITE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Free and total space of the file system that holds the data folder.
 #[derive(Clone, Copy)]
@@ -52,7 +52,7 @@ pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus
         );
         alarms.push(Alarm::new(Code::ClockBehind, text));
     }
-    if let Some(age) = raft.log_write_age.filter(|age| *age > WRITE_LIMIT) {
+    if let Some(age) = raft.log_write_age.filter(|age| *age > LOG_WRITE_TIMEOUT) {
         let text = format!(
             "a log write has been waiting for the disk for {} s: this node cannot acknowledge \
              entries until the write completes",

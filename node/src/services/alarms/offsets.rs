@@ -7,12 +7,12 @@ use super::{Alarm, Code};
 
 /// How long an instruction may stay open before the alarm. It exceeds a restart of the bridge or of
 /// the CCER registry.
-const PATIENCE_MS: i64 = 3_600_000;
+const INSTRUCTION_TIMEOUT_MS: i64 = 3_600_000;
 
 /// Returns an alarm if the oldest open instruction has waited too long.
 pub(super) fn of(oldest: &OffsetInstruction, now: LedgerTime) -> Option<Alarm> {
     let waited_ms = now.0.saturating_sub(oldest.issued_at.0);
-    (waited_ms > PATIENCE_MS).then(|| {
+    (waited_ms > INSTRUCTION_TIMEOUT_MS).then(|| {
         let (number, minutes) = (oldest.number, waited_ms / 60_000);
         let text = format!(
             "the CCER registry has not responded to instruction {number} for {minutes} minutes: \
@@ -43,8 +43,8 @@ mod tests {
             issued_at: LedgerTime(1_000),
             answered_at: None,
         };
-        assert_eq!(of(&open, LedgerTime(1_000 + PATIENCE_MS)), None);
-        let alarm = of(&open, LedgerTime(1_001 + PATIENCE_MS)).expect("an alarm");
+        assert_eq!(of(&open, LedgerTime(1_000 + INSTRUCTION_TIMEOUT_MS)), None);
+        let alarm = of(&open, LedgerTime(1_001 + INSTRUCTION_TIMEOUT_MS)).expect("an alarm");
         assert!(alarm.text.contains("instruction 7 for 60 minutes"), "{}", alarm.text);
     }
 }

@@ -9,21 +9,21 @@ use tonic::Status;
 
 use super::failed;
 use crate::raft::{Consensus, Unavailable, now_ms};
-use crate::services::feed::Pulse;
+use crate::services::feed::HeartbeatTimer;
 use crate::services::gateway::Gateway;
 use crate::services::status::{self, BackupRefusal};
 
 /// Maximum bytes of entries in one message, unless a single entry is larger.
 const MESSAGE_BYTES: usize = 1 << 20;
 /// Polling interval while applied entries are not on disk yet. No notification signals that write.
-const LOOK_AGAIN: Duration = Duration::from_millis(10);
+const DURABILITY_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How often a node without a quorum checks whether it has regained one.
-const LOOK_FOR_THE_OTHERS: Duration = Duration::from_millis(500);
+const QUORUM_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a node without a quorum stays silent before it ends the stream.
 ///
 /// Clients switch away from a silent node after ten seconds and keep trying indefinitely, whereas
 /// they tolerate only a few streams that end.
-const LEFT_BY_THEN: Duration = Duration::from_secs(13);
+const NO_QUORUM_SILENCE_TIMEOUT: Duration = Duration::from_secs(13);
 
 struct Following {
     gateway: Gateway,
@@ -32,7 +32,7 @@ struct Following {
     next_index: u64,
     /// The heartbeat timer. The first message is sent immediately, to tell the caller which cluster
     /// it follows.
-    pulse: Pulse,
+    pulse: HeartbeatTimer,
     comes_daily: bool,
     /// A log index that is not archived yet, and the time at which it was the last applied index.
     goal: Option<(u64, i64)>,
@@ -55,7 +55,7 @@ pub(super) fn follow(
         applied: consensus.applied_index(),
         consensus: consensus.clone(),
         next_index: request.from_index,
-        pulse: Pulse::default(),
+        pulse: HeartbeatTimer::default(),
         comes_daily: request.once,
         goal: None,
     };
@@ -114,7 +114,7 @@ impl Following {
             return stopped(&self.gateway);
         }
         if applied_log_index >= self.next_index {
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(DURABILITY_POLL_INTERVAL).await;
             return Ok(false);
         }
         let news = tokio::select! {
@@ -125,10 +125,12 @@ impl Following {
             Some(Ok(())) => Ok(false),
             Some(Err(_)) => stopped(&self.gateway),
             None if !self.gateway.replica.is_cut_off() => Ok(true),
-            None if self.pulse.quiet_for() >= LEFT_BY_THEN => Err(self.gateway.cut_off()),
+            None if self.pulse.quiet_for() >= NO_QUORUM_SILENCE_TIMEOUT => {
+                Err(self.gateway.cut_off())
+            }
             None => {
                 // The quorum may return and bring new entries.
-                tokio::time::sleep(LOOK_FOR_THE_OTHERS).await;
+                tokio::time::sleep(QUORUM_POLL_INTERVAL).await;
                 Ok(false)
             }
         }

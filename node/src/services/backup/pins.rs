@@ -29,8 +29,8 @@ const FORMAT: u32 = 1;
 const PURPOSE: &str = "backup-manifest";
 /// A checkpoint is released after this time without a request, because it keeps obsolete RocksDB
 /// tables on disk.
-const IDLE: Duration = Duration::from_secs(600);
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
+const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const CHUNK_BYTES: usize = 256 << 10;
 
 /// A handle to the checkpoint that is retained for a backup. Cheap to clone.
@@ -38,10 +38,10 @@ const CHUNK_BYTES: usize = 256 << 10;
 pub(in crate::services) struct Pins {
     backups: BackupStore,
     /// The retained checkpoint. The lock is held while one is being created.
-    kept: Arc<Mutex<Option<Kept>>>,
+    kept: Arc<Mutex<Option<RetainedCheckpoint>>>,
 }
 
-struct Kept {
+struct RetainedCheckpoint {
     id: String,
     document: SignedDocument,
     files: Vec<BackupFile>,
@@ -51,7 +51,7 @@ struct Kept {
     was_fetched: bool,
 }
 
-impl Kept {
+impl RetainedCheckpoint {
     fn of(id: String, document: SignedDocument) -> Result<Self, StorageError> {
         let manifest = BackupManifest::decode(document.content.clone()).map_err(|e| {
             StorageError::Corrupt {
@@ -70,7 +70,7 @@ impl Pins {
         let mut kept = None;
         for (id, document) in backups.kept()? {
             match kept {
-                None => kept = Some(Kept::of(id, document)?),
+                None => kept = Some(RetainedCheckpoint::of(id, document)?),
                 Some(_) => backups.release(&id)?,
             }
         }
@@ -89,7 +89,7 @@ impl Pins {
         let mut kept = Arc::clone(&self.kept).lock_owned().await;
         if let Some(other) = kept.as_mut() {
             if other.id != id {
-                let idle = IDLE.saturating_sub(other.asked_at.elapsed());
+                let idle = IDLE_TIMEOUT.saturating_sub(other.asked_at.elapsed());
                 return Err(status::backup(&BackupRefusal::InProgress { frees_in: idle }));
             }
             other.asked_at = Instant::now();
@@ -100,7 +100,7 @@ impl Pins {
         let id = id.to_owned();
         let making = tokio::spawn(async move {
             let document = pins.make(&of_node, &consensus, &id).await?;
-            *kept = Some(Kept::of(id, document.clone())?);
+            *kept = Some(RetainedCheckpoint::of(id, document.clone())?);
             Ok(document)
         });
         let made = making.await.unwrap_or_else(|error| Err(ExportError::Task(error)));
@@ -189,8 +189,8 @@ impl Pins {
     /// Releases the checkpoint whenever it has been idle for too long. Never returns.
     pub(in crate::services) async fn release_idle(self) {
         loop {
-            tokio::time::sleep(LOOK_EVERY).await;
-            self.release_if_idle(IDLE).await;
+            tokio::time::sleep(IDLE_CHECK_INTERVAL).await;
+            self.release_if_idle(IDLE_TIMEOUT).await;
         }
     }
 
@@ -256,7 +256,7 @@ mod tests {
     async fn a_checkpoint_goes_when_nobody_asks_for_it() {
         let folder = tempfile::tempdir().expect("temporary folder");
         let pins = Pins::open(store_with(folder.path(), &["a1"])).expect("opens");
-        pins.release_if_idle(IDLE).await;
+        pins.release_if_idle(IDLE_TIMEOUT).await;
         assert_eq!(pins.length_of("a1", "CURRENT").await.expect("it is kept"), 7);
         pins.release_if_idle(Duration::ZERO).await;
         let gone = pins.length_of("a1", "CURRENT").await.expect_err("it is gone");

@@ -36,12 +36,12 @@ const CONNECTIONS: usize = 64;
 
 /// The HTTP endpoints of the metrics port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Asked {
+enum Endpoint {
     Metrics,
     Serving,
 }
 
-impl Asked {
+impl Endpoint {
     fn at(path: &str) -> Option<Self> {
         match path {
             "/metrics" => Some(Self::Metrics),
@@ -52,10 +52,10 @@ impl Asked {
 }
 
 /// The status and body of an HTTP response.
-type Told = (StatusCode, String);
+type StatusAndBody = (StatusCode, String);
 
 /// Reports the same status as the gRPC health service, without requiring a client certificate.
-fn serving(is_serving: bool) -> Told {
+fn serving(is_serving: bool) -> StatusAndBody {
     match is_serving {
         true => (StatusCode::OK, "serving\n".to_owned()),
         false => (StatusCode::SERVICE_UNAVAILABLE, "not serving\n".to_owned()),
@@ -83,7 +83,7 @@ pub(crate) async fn serve(
             let (certificates, requests) = (Arc::clone(&certificates), Arc::clone(&requests));
             let quotas = Arc::clone(&quotas);
             async move {
-                if asked == Asked::Serving {
+                if asked == Endpoint::Serving {
                     return serving(replica.is_serving());
                 }
                 let text =
@@ -98,8 +98,8 @@ pub(crate) async fn serve(
 /// Accepts connections and serves one request on each, with the response from `tell`.
 async fn accept<T, F>(listener: TcpListener, tell: T)
 where
-    T: Fn(Asked) -> F + Clone + Send + Sync + 'static,
-    F: Future<Output = Told> + Send + 'static,
+    T: Fn(Endpoint) -> F + Clone + Send + Sync + 'static,
+    F: Future<Output = StatusAndBody> + Send + 'static,
 {
     let mut connections = JoinSet::new();
     let mut oldest_first: VecDeque<AbortHandle> = VecDeque::new();
@@ -122,8 +122,8 @@ where
 
 async fn connection<T, F>(stream: TcpStream, tell: T)
 where
-    T: Fn(Asked) -> F,
-    F: Future<Output = Told>,
+    T: Fn(Endpoint) -> F,
+    F: Future<Output = StatusAndBody>,
 {
     let answer = service_fn(|request| answered(request, &tell));
     let served = http1::Builder::new()
@@ -140,11 +140,11 @@ async fn answered<T, F>(
     tell: &T,
 ) -> Result<Response<Full<Bytes>>, Infallible>
 where
-    T: Fn(Asked) -> F,
-    F: Future<Output = Told>,
+    T: Fn(Endpoint) -> F,
+    F: Future<Output = StatusAndBody>,
 {
     let mut response = Response::new(Full::default());
-    let asked = Asked::at(request.uri().path()).filter(|_| request.method() == Method::GET);
+    let asked = Endpoint::at(request.uri().path()).filter(|_| request.method() == Method::GET);
     if let Some(asked) = asked {
         let (status, text) = tell(asked).await;
         *response.status_mut() = status;
@@ -169,8 +169,8 @@ mod tests {
         let address = listener.local_addr().expect("bound");
         tokio::spawn(accept(listener, |asked| async move {
             match asked {
-                Asked::Metrics => (StatusCode::OK, "registry_alarms 0\n".to_owned()),
-                Asked::Serving => serving(false),
+                Endpoint::Metrics => (StatusCode::OK, "registry_alarms 0\n".to_owned()),
+                Endpoint::Serving => serving(false),
             }
         }));
         address

@@ -64,7 +64,7 @@ pub(super) async fn proof(
     let (_, (policy_event, handover)) = gateway.read(OWN_STATE, look).await?;
     let read =
         move |it: &LiveHistory| Ok((it.journal().event(number)?.bytes, it.event(number)?.salt));
-    let (event, salt) = history(gateway).read_little(read).await?;
+    let (event, salt) = history(gateway).read_without_permit(read).await?;
     // A caller could guess an unsalted event by trying bytes here. Hashes are compared, because the
     // timing of a byte comparison would also leak the content.
     let is_shown = salt.is_some() && leaf_hash(&asked.canonical) == leaf_hash(&event);
@@ -84,7 +84,10 @@ pub(super) async fn proof(
         let path = TiledTree { tiles: it.journal(), size }.path_of(index)?;
         Ok(Certificate { event, index, path, signed }.to_string())
     };
-    Ok(proto::GetProofReply { certificate: history(gateway).read_little(prove).await?, lacking })
+    Ok(proto::GetProofReply {
+        certificate: history(gateway).read_without_permit(prove).await?,
+        lacking,
+    })
 }
 
 pub(super) async fn checkpoint(gateway: &Gateway) -> Result<proto::GetCheckpointReply, Status> {
@@ -97,7 +100,7 @@ pub(super) async fn checkpoint(gateway: &Gateway) -> Result<proto::GetCheckpoint
         checkpoint: it.signed.to_string(),
         lacking: it.lacking.clone().unwrap_or_default(),
         first_public_leaf: history(gateway)
-            .read_little(move |it| first_public_leaf(it, size))
+            .read_without_permit(move |it| first_public_leaf(it, size))
             .await?,
     })
 }
@@ -155,7 +158,7 @@ pub(super) async fn tile(
         }
         Ok(Some(it.journal().hashes(tile)?))
     };
-    let hashes = history(gateway).read_little(read).await?;
+    let hashes = history(gateway).read_without_permit(read).await?;
     let hashes =
         hashes.ok_or_else(|| denied(caller, "read the hashes of events without a salt"))?;
     Ok(proto::GetTileReply { hashes: hashes.concat().into() })

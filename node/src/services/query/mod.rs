@@ -41,7 +41,7 @@ pub(super) struct Queries(pub(super) Gateway);
 
 /// The account that a query is about.
 #[derive(Clone, Copy)]
-struct Asked {
+struct AccountQuery {
     account: AccountId,
     /// If set, limits the query to the account's money at this bank.
     bank: Option<BankId>,
@@ -49,7 +49,7 @@ struct Asked {
 
 /// The trade that a query is about.
 #[derive(Clone, Copy)]
-struct AskedTrade {
+struct TradeQuery {
     date: Date,
     number: TradeNumber,
     /// The caller's account if it is a firm, which may see only its own trades.
@@ -120,7 +120,7 @@ impl QueryService for Queries {
         let caller = Caller::of_account(request.extensions(), request.get_ref().account_id)?;
         let message = request.into_inner();
         let date = fields::date(&message.date, "date").map_err(|no| status::rejected(&no))?;
-        let asked = AskedTrade {
+        let asked = TradeQuery {
             date,
             number: TradeNumber(message.trade_number),
             only_of: (caller.scope == Scope::Own).then_some(message.account_id),
@@ -253,9 +253,9 @@ impl Queries {
     async fn trade_history(
         &self,
         basis: Basis,
-        asked: AskedTrade,
+        asked: TradeQuery,
     ) -> Result<GetTradeHistoryReply, Status> {
-        let AskedTrade { date, number, only_of } = asked;
+        let TradeQuery { date, number, only_of } = asked;
         let last = |ledger: &Ledger| Ok(ledger.journal().leaves());
         let (stamp, last) = self.0.look(basis, last).await?;
         let look = move |source: &LiveHistory| match history::trade_steps(source, date, number) {
@@ -294,7 +294,7 @@ impl Queries {
         basis: Basis,
         account: u64,
         bank: u32,
-    ) -> Result<(Stamp, End, Asked), Status> {
+    ) -> Result<(Stamp, End, AccountQuery), Status> {
         let (stamp, (event, now, asked)) = self
             .0
             .look(basis, |ledger| {
@@ -308,15 +308,15 @@ impl Queries {
 
 /// Validates the account. If a bank is given, the account must have money at that bank or a pledge
 /// to it.
-fn asked(ledger: &Ledger, account: u64, bank: u32) -> Result<Asked, Rejection> {
+fn asked(ledger: &Ledger, account: u64, bank: u32) -> Result<AccountQuery, Rejection> {
     let account = fields::account(account, "account_id")?;
     ledger.account(account).ok_or_else(|| unknown_account(account))?;
     if bank == 0 {
-        return Ok(Asked { account, bank: None });
+        return Ok(AccountQuery { account, bank: None });
     }
     let bank = ledger.known_bank_id(fields::bank(bank, "bank_id")?)?;
     if is_customer(ledger, account, bank) {
-        return Ok(Asked { account, bank: Some(bank) });
+        return Ok(AccountQuery { account, bank: Some(bank) });
     }
     let text =
         format!("account {} has no money at bank {} and nothing pledged to it", account.0, bank.0);

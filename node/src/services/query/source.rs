@@ -54,7 +54,7 @@ impl LiveHistory {
         read: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
     ) -> Result<T, Status> {
         let turn = self.gateway.long_read().await;
-        self.read_little(move |history| {
+        self.read_without_permit(move |history| {
             let _until_read = turn;
             read(history)
         })
@@ -62,7 +62,7 @@ impl LiveHistory {
     }
 
     /// Runs a short `read` on a blocking thread, without waiting for a permit.
-    pub(in crate::services) async fn read_little<T: Send + 'static>(
+    pub(in crate::services) async fn read_without_permit<T: Send + 'static>(
         self,
         read: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
     ) -> Result<T, Status> {

@@ -6,18 +6,22 @@ use registry_proto::registry::{GetPeriodStatementReply, GetPeriodStatementReques
 
 use super::cursor::{self, Cursor};
 use super::source::{HistoryError, LiveHistory};
-use super::{Asked, encode_history, moment};
+use super::{AccountQuery, encode_history, moment};
 
 /// Returns the requested page, without a stamp.
 pub(super) fn page(
     source: &LiveHistory,
     request: &GetPeriodStatementRequest,
-    asked: Asked,
+    asked: AccountQuery,
     end: End,
     limit: usize,
 ) -> Result<GetPeriodStatementReply, HistoryError> {
     let first = request.cursor.is_empty();
-    let at = if first { begin(source, request, asked, end)? } else { go_on(request, asked, end)? };
+    let at = if first {
+        begin(source, request, asked, end)?
+    } else {
+        resume_from_cursor(request, asked, end)?
+    };
     let (account, through) = (asked.account, at.through_event);
     let balances = |event| -> Result<_, HistoryError> {
         let found = history::balances_at(source, account, event)?;
@@ -44,7 +48,7 @@ pub(super) fn page(
 fn begin(
     source: &LiveHistory,
     request: &GetPeriodStatementRequest,
-    asked: Asked,
+    asked: AccountQuery,
     end: End,
 ) -> Result<Cursor, HistoryError> {
     let given = |field: &str, given: Option<_>| given.map(|at| moment(Some(at), field)).transpose();
@@ -81,9 +85,9 @@ fn begin(
     })
 }
 
-fn go_on(
+fn resume_from_cursor(
     request: &GetPeriodStatementRequest,
-    asked: Asked,
+    asked: AccountQuery,
     end: End,
 ) -> Result<Cursor, HistoryError> {
     let cursor = Cursor::of(request, asked.account, asked.bank)?;

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use crate::code::{Date, ParameterName};
 use crate::event::{Event, EventKind as E};
-use crate::finding::Checked;
+use crate::finding::CheckResult;
 use crate::kept::kept;
 use crate::parameters::Parameters;
 
@@ -40,7 +40,7 @@ pub(crate) struct Calendar {
 kept!(Calendar: parameters, last_opened, holidays);
 
 impl Calendar {
-    pub(super) fn record(&mut self, event: &Event) -> Checked {
+    pub(super) fn record(&mut self, event: &Event) -> CheckResult {
         match &event.what {
             E::DayOpened { date, .. } => self.last_opened = Some(*date),
             E::HolidaysSet { dates } => self.holidays = dates.iter().copied().collect(),

@@ -15,7 +15,7 @@ pub(super) use reserve::lent_tonnes;
 use crate::code::{TradeStatus, beijing_days};
 use crate::controls::ReversedTrade;
 use crate::event::{Event, EventKind as E};
-use crate::finding::Checked;
+use crate::finding::CheckResult;
 use crate::kept::kept;
 use crate::trade::TradeLine;
 
@@ -34,7 +34,7 @@ pub(super) struct History {
 kept!(History: accounts, banks, calendar, contracts, obligations, reserve, settlement);
 
 impl History {
-    pub(super) fn record(&mut self, event: &Event) -> Checked {
+    pub(super) fn record(&mut self, event: &Event) -> CheckResult {
         self.calendar.record(event)?;
         self.accounts.record(event);
         self.banks.record(event);
@@ -80,7 +80,7 @@ impl History {
         if is_held { self.settlement.hold(trade) } else { self.deliver(event, trade) }
     }
 
-    fn end_held_trade(&mut self, event: &Event, number: u64, status: TradeStatus) -> Checked {
+    fn end_held_trade(&mut self, event: &Event, number: u64, status: TradeStatus) -> CheckResult {
         let trade = self.settlement.release(number)?;
         if status.is_failed() {
             self.settlement.count_in_close(&trade, -1);

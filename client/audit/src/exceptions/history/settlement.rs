@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::code::{Instrument, TradeWay};
 use crate::controls::ReversedTrade;
 use crate::event::{Event, EventKind as E};
-use crate::finding::{Checked, Wrong};
+use crate::finding::{CheckResult, Violation};
 use crate::kept::kept;
 use crate::parameters::WHOLE_BP;
 use crate::trade::{TradeLine, TradeRange};
@@ -86,8 +86,8 @@ impl Settlement {
         self.held.insert(trade.number, *trade);
     }
 
-    pub(super) fn release(&mut self, number: u64) -> Checked<TradeLine> {
-        self.held.remove(&number).ok_or_else(|| Wrong::new("trade", "held", number))
+    pub(super) fn release(&mut self, number: u64) -> CheckResult<TradeLine> {
+        self.held.remove(&number).ok_or_else(|| Violation::new("trade", "held", number))
     }
 
     /// Adds a trade to the sums for the closing price, or removes it if `sign` is -1.

@@ -16,7 +16,7 @@ use crate::views::{holder, next, stamp};
 
 /// The account that a decision applies to, and the supporting document.
 #[derive(Debug, Args)]
-struct Decided {
+struct AccountDecision {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
     #[arg(long)]
     account: AccountArg,
@@ -51,7 +51,7 @@ enum Scope {
 #[derive(Debug, Args)]
 pub(crate) struct Restrict {
     #[command(flatten)]
-    decided: Decided,
+    decided: AccountDecision,
     /// Operations that the restriction blocks.
     #[arg(long, value_enum)]
     scope: Scope,
@@ -67,7 +67,7 @@ pub(crate) struct Restrict {
 #[derive(Debug, Args)]
 pub(crate) struct Lift {
     #[command(flatten)]
-    decided: Decided,
+    decided: AccountDecision,
     /// Number of the restriction, as `account get` shows it. The exchange obtains it from the
     /// registry.
     #[arg(long)]
@@ -79,7 +79,7 @@ pub(crate) struct Lift {
 #[derive(Debug, Args)]
 pub(crate) struct Limits {
     #[command(flatten)]
-    decided: Decided,
+    decided: AccountDecision,
     /// Daily limit in whole tonnes. With 0, one person alone cannot commit any allowances.
     #[arg(long, required_unless_present = "none", allow_negative_numbers = true)]
     tonnes: Option<i64>,
@@ -95,7 +95,7 @@ pub(crate) struct Limits {
 #[derive(Debug, Args)]
 pub(crate) struct Close {
     #[command(flatten)]
-    decided: Decided,
+    decided: AccountDecision,
     /// Account of the legal successor, if any. Naming it does not transfer any assets.
     #[arg(long, default_value_t, hide_default_value = true)]
     successor: AccountArg,

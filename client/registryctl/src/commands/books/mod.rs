@@ -54,7 +54,7 @@ impl Load {
         let mut books = Books::default();
         let read = files::table(&self.books, |input| file::read(input, &mut books))?;
         if self.checker.dry_run {
-            return Ok(understood(&read.file, &read.notes, &books));
+            return Ok(dry_run_page(&read.file, &read.notes, &books));
         }
         let Books { accounts, sums, .. } = books;
         let parts = parts(&accounts);
@@ -101,7 +101,7 @@ fn to_open(accounts: &[Account]) -> Vec<OpeningBooks> {
 }
 
 /// Builds the output of a dry run: the file's totals and its first accounts.
-fn understood(file: &str, notes: &[String], books: &Books) -> Page {
+fn dry_run_page(file: &str, notes: &[String], books: &Books) -> Page {
     let totals = Record::default()
         .with("accounts", books.accounts.len())
         .with("issued_tco2e", books.sums.tonnes.to_string())
@@ -152,7 +152,7 @@ fn explain(error: Error, file: &str, accounts: &[Account], part: &Range<usize>) 
         Some(ClientError::Rejected(rejected)) => rejected,
         _ => return error,
     };
-    let place = match place_in_part(refused) {
+    let place = match rejected_account_index(refused) {
         Some(place) => format!("line {} of {file}", line(part.start + place)),
         None => format!("lines {} and following of {file}", line(part.start)),
     };
@@ -167,7 +167,7 @@ fn explain(error: Error, file: &str, accounts: &[Account], part: &Range<usize>) 
 }
 
 /// Returns the account's index from a rejected field such as `accounts[17].uscc`.
-fn place_in_part(refused: &RejectedError) -> Option<usize> {
+fn rejected_account_index(refused: &RejectedError) -> Option<usize> {
     let (place, _) = refused.field.strip_prefix("accounts[")?.split_once(']')?;
     place.parse().ok()
 }

@@ -9,7 +9,7 @@ use registry_client::proto::{
     CarryOverFigures, CarryOverLimits, GetCarryOverLimitReply, GetCarryOverLimitRequest,
 };
 
-use super::{PER_ORDER, READERS, file};
+use super::{MAX_ITEMS_PER_PROPOSAL, READERS, file};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::{control, files};
@@ -166,7 +166,12 @@ impl FixLimits {
                 document: self.document.clone(),
             })
         };
-        control::propose_each(global, page, firms.chunks(PER_ORDER).map(order).collect()).await
+        control::propose_each(
+            global,
+            page,
+            firms.chunks(MAX_ITEMS_PER_PROPOSAL).map(order).collect(),
+        )
+        .await
     }
 }
 

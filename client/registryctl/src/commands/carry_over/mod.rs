@@ -27,7 +27,7 @@ use crate::words::moment;
 use crate::{later, own};
 
 /// Maximum number of firms or applications in one proposal.
-const PER_ORDER: usize = 500;
+const MAX_ITEMS_PER_PROPOSAL: usize = 500;
 /// The roles that may read limits and applications.
 const READERS: &[&str] = &["registry", "auditor", "firm"];
 
@@ -195,9 +195,9 @@ impl Process {
             0 => {
                 bail!(Usage("there is no pending application from that day or earlier".to_owned()))
             }
-            1..=PER_ORDER => control::propose(global, order(&numbers)).await,
+            1..=MAX_ITEMS_PER_PROPOSAL => control::propose(global, order(&numbers)).await,
             _ => {
-                let orders = numbers.chunks(PER_ORDER).map(order).collect();
+                let orders = numbers.chunks(MAX_ITEMS_PER_PROPOSAL).map(order).collect();
                 control::propose_each(global, Page::default(), orders).await
             }
         }

@@ -13,13 +13,13 @@ use registry_client::verify_compliance;
 use super::text;
 
 /// Maximum file size. A typical document has about 3 KiB.
-pub(super) const MOST_BYTES: u64 = 256 << 10;
+pub(super) const MAX_FILE_BYTES: u64 = 256 << 10;
 /// Number of Base64 characters in one line of the signed block.
-const DIGITS: usize = 64;
+const BLOCK_LINE_LENGTH: usize = 64;
 
 /// The reason why a file fails verification.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum Broken {
+pub(super) enum InvalidDocument {
     #[error("it is larger than any notice or certificate")]
     TooLarge,
     #[error("it is not valid UTF-8 or UTF-16 text")]
@@ -39,7 +39,12 @@ pub(super) enum Broken {
 pub(super) fn written(said: &ComplianceStatement, document: &SignedDocument) -> String {
     let mut lines = vec![text::of(said, document.signed_at_ms), text::BEGIN.to_owned()];
     let digits = BASE64.encode(&document.encode_to_vec());
-    lines.extend(digits.as_bytes().chunks(DIGITS).map(|line| String::from_utf8_lossy(line).into()));
+    lines.extend(
+        digits
+            .as_bytes()
+            .chunks(BLOCK_LINE_LENGTH)
+            .map(|line| String::from_utf8_lossy(line).into()),
+    );
     lines.push(text::END.to_owned());
     lines.join("\n") + "\n"
 }
@@ -48,29 +53,30 @@ pub(super) fn written(said: &ComplianceStatement, document: &SignedDocument) -> 
 pub(super) fn checked(
     bytes: &[u8],
     authority: &PeerAuthority,
-) -> Result<(ComplianceStatement, i64), Broken> {
-    if bytes.len() as u64 > MOST_BYTES {
-        return Err(Broken::TooLarge);
+) -> Result<(ComplianceStatement, i64), InvalidDocument> {
+    if bytes.len() as u64 > MAX_FILE_BYTES {
+        return Err(InvalidDocument::TooLarge);
     }
-    let content = decoded(bytes).ok_or(Broken::Encoding)?;
+    let content = decoded(bytes).ok_or(InvalidDocument::Encoding)?;
     let all = lines(&content);
-    let at = |mark: &str| all.iter().position(|(_, line)| *line == mark).ok_or(Broken::NoBlock);
+    let at =
+        |mark: &str| all.iter().position(|(_, line)| *line == mark).ok_or(InvalidDocument::NoBlock);
     let (begin, end) = (at(text::BEGIN)?, at(text::END)?);
-    let block = all.get(begin + 1..end).ok_or(Broken::NoBlock)?;
+    let block = all.get(begin + 1..end).ok_or(InvalidDocument::NoBlock)?;
     let digits: String = block.iter().map(|(_, line)| *line).collect();
-    let encoded = BASE64.decode(digits.as_bytes()).map_err(|_| Broken::Damaged)?;
-    let document = SignedDocument::decode(&encoded[..]).map_err(|_| Broken::Damaged)?;
+    let encoded = BASE64.decode(digits.as_bytes()).map_err(|_| InvalidDocument::Damaged)?;
+    let document = SignedDocument::decode(&encoded[..]).map_err(|_| InvalidDocument::Damaged)?;
 
     let said = verify_compliance(&document, authority)?;
     if said.kind() == Kind::Unspecified {
-        return Err(Broken::UnknownKind);
+        return Err(InvalidDocument::UnknownKind);
     }
     let signed = text::of(&said, document.signed_at_ms);
     // Include the `BEGIN` marker, so that a longer or shorter text also differs.
     let signed = lines(&signed).into_iter().map(|(_, line)| line).chain([text::BEGIN]);
     let differs = all.iter().zip(signed).find(|((_, found), signed)| found != signed);
     match differs.map(|(found, _)| found).or(all.get(end + 1)) {
-        Some((number, _)) => Err(Broken::Text(*number)),
+        Some((number, _)) => Err(InvalidDocument::Text(*number)),
         None => Ok((said, document.signed_at_ms)),
     }
 }

@@ -93,7 +93,7 @@ impl Verify {
         let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
         let (mut bytes, path) = (Vec::new(), self.file.display());
         File::open(&self.file)
-            .and_then(|opened| opened.take(file::MOST_BYTES + 1).read_to_end(&mut bytes))
+            .and_then(|opened| opened.take(file::MAX_FILE_BYTES + 1).read_to_end(&mut bytes))
             .with_context(|| format!("cannot read {path}"))?;
         let (said, signed_at_ms) = file::checked(&bytes, &authority).map_err(|why| Coded {
             reason: "REPORT_BROKEN",

@@ -8,7 +8,7 @@ use rustls::crypto::ring::sign::any_supported_type;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
-use super::file::Broken;
+use super::file::InvalidDocument;
 use super::*;
 use crate::commands::drill::now_ms;
 use crate::exit;
@@ -110,7 +110,7 @@ impl Nodes {
         file::written(said, &self.sign(said))
     }
 
-    fn check(&self, content: impl AsRef<[u8]>) -> Result<ComplianceStatement, Broken> {
+    fn check(&self, content: impl AsRef<[u8]>) -> Result<ComplianceStatement, InvalidDocument> {
         let authority = PeerAuthority::from_file(&self.path("pki/peer-ca.pem"));
         file::checked(content.as_ref(), &authority.expect("an authority")).map(|(said, _)| said)
     }
@@ -161,37 +161,37 @@ fn no_line_can_be_changed_left_out_or_added() {
             assert!(nodes.check(content).is_err(), "line {}: {forged}", at + 1);
         }
     }
-    assert_eq!(nodes.check(saved.replace("武汉", "上海")), Err(Broken::Text(5)));
+    assert_eq!(nodes.check(saved.replace("武汉", "上海")), Err(InvalidDocument::Text(5)));
 }
 
 #[test]
 fn a_text_that_fits_its_block_needs_the_signature_and_the_authority() {
     let nodes = Nodes::new();
     let (forged, of_notice) = (certificate(), nodes.sign(&notice(true)));
-    assert_eq!(nodes.check(file::written(&forged, &of_notice)), Err(Broken::Text(1)));
+    assert_eq!(nodes.check(file::written(&forged, &of_notice)), Err(InvalidDocument::Text(1)));
     let document = SignedDocument { content: forged.encode_to_vec().into(), ..of_notice };
-    let unsigned = Broken::Signed(SignedError::Signature.into());
+    let unsigned = InvalidDocument::Signed(SignedError::Signature.into());
     assert_eq!(nodes.check(file::written(&forged, &document)), Err(unsigned));
     let of_others = nodes.check(Nodes::new().saved(&forged));
     let is_of_others = matches!(
         of_others,
-        Err(Broken::Signed(StatementError::Signed(SignedError::Certificate(_))))
+        Err(InvalidDocument::Signed(StatementError::Signed(SignedError::Certificate(_))))
     );
     assert!(is_of_others, "{of_others:?}");
     let later = ComplianceStatement { kind: 3, ..forged };
-    assert_eq!(nodes.check(nodes.saved(&later)), Err(Broken::UnknownKind));
+    assert_eq!(nodes.check(nodes.saved(&later)), Err(InvalidDocument::UnknownKind));
 }
 
 #[test]
 fn what_is_no_document_is_not_to_be_relied_on() {
     let nodes = Nodes::new();
     let saved = nodes.saved(&certificate());
-    let rows: [(Vec<u8>, Broken); 5] = [
-        (Vec::new(), Broken::NoBlock),
-        (format!("{}\n{}\n", text::END, text::BEGIN).into(), Broken::NoBlock),
-        (format!("{}\n*\n{}\n", text::BEGIN, text::END).into(), Broken::Damaged),
-        (vec![0xc2, 0xc4, 0xd4, 0xbc], Broken::Encoding),
-        ((saved + &" ".repeat(1 << 20)).into(), Broken::TooLarge),
+    let rows: [(Vec<u8>, InvalidDocument); 5] = [
+        (Vec::new(), InvalidDocument::NoBlock),
+        (format!("{}\n{}\n", text::END, text::BEGIN).into(), InvalidDocument::NoBlock),
+        (format!("{}\n*\n{}\n", text::BEGIN, text::END).into(), InvalidDocument::Damaged),
+        (vec![0xc2, 0xc4, 0xd4, 0xbc], InvalidDocument::Encoding),
+        ((saved + &" ".repeat(1 << 20)).into(), InvalidDocument::TooLarge),
     ];
     let verify = Verify { file: nodes.path("file.txt"), peer_ca: nodes.path("pki/peer-ca.pem") };
     for (content, why) in rows {

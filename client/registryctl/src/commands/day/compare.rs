@@ -9,7 +9,7 @@ use registry_client::proto::{Trade, TradeKind, TradeRecord, TradeStatus};
 use super::dates::moment;
 
 /// Maximum number of differences that are listed individually.
-const TOLD: usize = 20;
+const MAX_LISTED_DIFFERENCES: usize = 20;
 
 /// The subset of a day's trades that a file must contain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,7 +123,7 @@ impl<'f> Comparison<'f> {
         if let Some(changed) = changed(self.part, &self.file[row], trade) {
             self.rows[row] = Row::Changed;
             self.changed.insert(row, changed);
-            if self.changed.len() > TOLD {
+            if self.changed.len() > MAX_LISTED_DIFFERENCES {
                 self.changed.pop_last();
             }
         }
@@ -132,7 +132,7 @@ impl<'f> Comparison<'f> {
     fn lacks(&mut self, trade_number: u64, settled_at_once: bool) {
         self.only_in_day_count += 1;
         self.settled_at_once_count += usize::from(settled_at_once);
-        if self.only_in_day.len() < TOLD {
+        if self.only_in_day.len() < MAX_LISTED_DIFFERENCES {
             let kind = Kind::OnlyInDay { settled_at_once };
             self.only_in_day.push(Difference { row: None, trade_number, kind });
         }
@@ -142,7 +142,7 @@ impl<'f> Comparison<'f> {
     pub(super) fn finish(mut self) -> Differences {
         let others = self.rows.iter().enumerate().filter(|(_, found)| **found != Row::Same);
         let of_file = others.clone().filter_map(|(row, found)| self.difference(row, *found));
-        let first: Vec<Difference> = of_file.take(TOLD).collect();
+        let first: Vec<Difference> = of_file.take(MAX_LISTED_DIFFERENCES).collect();
         let in_file = others.count();
         let unmet = self.rows.iter().filter(|found| **found == Row::NotMet).count();
         let known = self.rows.len() - in_file;
@@ -162,7 +162,7 @@ impl<'f> Comparison<'f> {
     fn difference(&self, row: usize, found: Row) -> Option<Difference> {
         let kind = match found {
             Row::Same => return None,
-            // Only the first `TOLD` changed rows are retained.
+            // Only the first `MAX_LISTED_DIFFERENCES` changed rows are retained.
             Row::Changed => self.changed.get(&row)?.clone(),
             Row::NotMet => Kind::OnlyInFile,
             Row::Voided => Kind::Voided,

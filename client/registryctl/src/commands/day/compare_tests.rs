@@ -125,7 +125,7 @@ fn of_many_differences_the_first_are_told_and_all_are_counted() {
     // Whatever the order in which the day has them.
     day.reverse();
     let found = compared(Part::Cleared, &file, &accepted(&day));
-    assert_eq!((found.count, found.first.len()), (200, 2 * TOLD));
-    let rows: Vec<_> = found.first.iter().take(TOLD).map(|of| of.row).collect();
-    assert_eq!(rows, (0..TOLD).map(Some).collect::<Vec<_>>());
+    assert_eq!((found.count, found.first.len()), (200, 2 * MAX_LISTED_DIFFERENCES));
+    let rows: Vec<_> = found.first.iter().take(MAX_LISTED_DIFFERENCES).map(|of| of.row).collect();
+    assert_eq!(rows, (0..MAX_LISTED_DIFFERENCES).map(Some).collect::<Vec<_>>());
 }

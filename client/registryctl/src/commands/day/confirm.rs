@@ -49,7 +49,7 @@ pub(crate) struct Confirm {
 struct Books(Rows<Trade>);
 
 /// The result of comparing the file with the day before sending.
-enum Looked {
+enum PreSendDecision {
     /// Send the confirmation. `same_trades` says whether the file's trades are known to match the
     /// day's.
     Send { same_trades: bool },
@@ -71,8 +71,8 @@ impl Confirm {
         let mut same_trades = false;
         if let Some(books) = &books {
             match self.look(global, books, cleared.as_ref(), &clearing_sha256).await? {
-                Looked::Send { same_trades: same } => same_trades = same,
-                Looked::Refuse(page) => return Ok(*page),
+                PreSendDecision::Send { same_trades: same } => same_trades = same,
+                PreSendDecision::Refuse(page) => return Ok(*page),
             }
         }
         let request = ConfirmClearingRequest {
@@ -109,18 +109,18 @@ impl Confirm {
         books: &Books,
         cleared: Result<&Option<Day>, &ClientError>,
         own_sha256: &[u8],
-    ) -> Result<Looked> {
+    ) -> Result<PreSendDecision> {
         let day = match cleared {
             Ok(Some(day)) => day,
             // Send anyway: a day that is not cleared cannot be disputed, and a repeated request
             // must get its stored response.
             Ok(None) | Err(ClientError::Rejected(_) | ClientError::Denied { .. }) => {
-                return Ok(Looked::Send { same_trades: false });
+                return Ok(PreSendDecision::Send { same_trades: false });
             }
             Err(error) => return Err(error.clone().into()),
         };
         match (day.clearing_sha256 == own_sha256, self.dispute) {
-            (true, false) => return Ok(Looked::Send { same_trades: true }),
+            (true, false) => return Ok(PreSendDecision::Send { same_trades: true }),
             (true, true) => bail!(Usage(
                 "nothing was sent: the file agrees with the registry's clearing, so there is \
                  nothing to dispute; confirm it without --dispute"
@@ -135,9 +135,9 @@ impl Confirm {
         let (found, registry) =
             look::compare(global, &self.date, &books.0.rows, Part::Cleared).await?;
         if found.count == 0 || self.dispute {
-            return Ok(Looked::Send { same_trades: found.count == 0 });
+            return Ok(PreSendDecision::Send { same_trades: found.count == 0 });
         }
-        Ok(Looked::Refuse(Box::new(books.differ(day, &found, &registry))))
+        Ok(PreSendDecision::Refuse(Box::new(books.differ(day, &found, &registry))))
     }
 }
 
@@ -163,9 +163,9 @@ impl Books {
 
 const NOTHING_SENT: &str = "nothing was sent, and the day still waits for its confirmation";
 
-fn refused(cleared: &Day, alarm: Alarm) -> Looked {
+fn refused(cleared: &Day, alarm: Alarm) -> PreSendDecision {
     let page = Page::default().with_headline(NOTHING_SENT.to_owned()).one(day::day(cleared));
-    Looked::Refuse(Box::new(page.with_alarm(alarm)))
+    PreSendDecision::Refuse(Box::new(page.with_alarm(alarm)))
 }
 
 fn another_day(date: &str, place: &str, moment: &str) -> Alarm {

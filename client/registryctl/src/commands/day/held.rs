@@ -4,7 +4,7 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::proto::{HeldTradesRequest, TradeResult, TradeResultsReply, TradeStatus};
 
-use super::AskedDate;
+use super::QueryDate;
 use super::short::Holders;
 use crate::args::Global;
 use crate::date::Day;
@@ -13,7 +13,7 @@ use crate::output::{Page, Record};
 use crate::views::{day, stamp};
 
 /// Maximum number of trades in the suggested `day retry-held` command.
-const LISTED: usize = 100;
+const MAX_SUGGESTED_TRADES: usize = 100;
 
 #[derive(Debug, Args)]
 pub(crate) struct Numbers {
@@ -25,7 +25,7 @@ pub(crate) struct Numbers {
     trades: Vec<u64>,
 }
 
-pub(super) async fn list(global: &Global, asked: &AskedDate) -> Result<Page> {
+pub(super) async fn list(global: &Global, asked: &QueryDate) -> Result<Page> {
     let date = asked.date.date(global).await?;
     let reads = global.reads()?;
     let trades = reads.all_trades(&date, TradeStatus::Held).await?;
@@ -61,7 +61,7 @@ pub(super) async fn list(global: &Global, asked: &AskedDate) -> Result<Page> {
         .filter_map(|record| Some(record.trade.as_ref()?.trade_number.to_string()))
         .collect();
     Ok(page.note(match numbers.len() {
-        ..=LISTED => format!(
+        ..=MAX_SUGGESTED_TRADES => format!(
             "after a top-up: registryctl day retry-held --date {date} --trades {}",
             numbers.join(",")
         ),

@@ -118,13 +118,13 @@ impl Difference {
 
 /// Details that help the user understand a rejection: its cause, the position in the file and
 /// advice.
-pub(super) struct Explained {
+pub(super) struct RejectionDetails {
     pub(super) told: String,
     pub(super) place: Option<String>,
     pub(super) advice: String,
 }
 
-impl Explained {
+impl RejectionDetails {
     /// Adds these details to the rejection.
     pub(super) fn beside(self, refused: ClientError) -> anyhow::Error {
         let error = match refused {

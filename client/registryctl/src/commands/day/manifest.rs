@@ -18,7 +18,7 @@ use registry_tables::Lines;
 
 use super::compare::{Differences, Kind, Part};
 use super::dates::of_another_day;
-use super::look::{self, Explained};
+use super::look::{self, RejectionDetails};
 use super::sums::Sums;
 use crate::args::Global;
 use crate::commands::files::{self, Rows};
@@ -85,7 +85,9 @@ impl Manifest {
         // prove a mismatch.
         let (found, stream) = look::compare(global, &self.date, &trades.rows, Part::Stream).await?;
         match other_day.or_else(|| explain(trades, &found)) {
-            Some(explained) => Err(explained.beside(not_sent(&Sums::of(&trades.rows), &stream))),
+            Some(explained) => {
+                Err(explained.beside(mismatch_rejection(&Sums::of(&trades.rows), &stream)))
+            }
             None => Ok(()),
         }
     }
@@ -116,10 +118,10 @@ impl Manifest {
         Ok(Rows { rows, lines: Lines::default(), ..trades })
     }
 
-    fn of_another_day(&self, trades: &Rows<Trade>) -> Option<Explained> {
+    fn of_another_day(&self, trades: &Rows<Trade>) -> Option<RejectionDetails> {
         let date = &self.date;
         let (row, moment) = of_another_day(&trades.rows, date)?;
-        Some(Explained {
+        Some(RejectionDetails {
             told: format!("this is not the file of day {date}: traded at {moment}"),
             place: trades.place(row),
             advice: "give this day's file, or set --date to the date of the file".to_owned(),
@@ -127,7 +129,7 @@ impl Manifest {
     }
 
     /// Finds the cause of a `MANIFEST_MISMATCH`. Returns `None` if the day's trades cannot be read.
-    async fn explained(&self, global: &Global, trades: &Rows<Trade>) -> Option<Explained> {
+    async fn explained(&self, global: &Global, trades: &Rows<Trade>) -> Option<RejectionDetails> {
         let (found, _) =
             look::compare(global, &self.date, &trades.rows, Part::Stream).await.ok()?;
         explain(trades, &found)
@@ -141,7 +143,7 @@ fn has_totals(day: &proto::Day, manifest: &SubmitManifestRequest) -> bool {
 
 /// Builds the rejection that a node would return, because scripts depend on its reason code and
 /// field.
-fn not_sent(file: &Sums, stream: &Sums) -> ClientError {
+fn mismatch_rejection(file: &Sums, stream: &Sums) -> ClientError {
     let (own, of_day) = (file.totals(), stream.totals());
     let other = own.into_iter().zip(of_day).find(|(own, of_day)| own != of_day);
     let (field, message) = match other {
@@ -162,14 +164,14 @@ fn not_sent(file: &Sums, stream: &Sums) -> ClientError {
     }))
 }
 
-fn explain(file: &Rows<Trade>, found: &Differences) -> Option<Explained> {
+fn explain(file: &Rows<Trade>, found: &Differences) -> Option<RejectionDetails> {
     let Some(first) = found.first.first() else {
         return reordered(file, found.other_order.as_ref()?);
     };
     let place = first.place(file);
     if found.day_has_only_the_beginning {
         let (taken, all) = (file.rows.len() - found.count, file.rows.len());
-        return Some(Explained {
+        return Some(RejectionDetails {
             told: format!("the day has only the first {taken} of the file's {all} trades"),
             place,
             advice:
@@ -188,13 +190,13 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<Explained> {
              with `day amend` while the day is DISPUTED"
         }
     };
-    Some(Explained { told: first.told(), place, advice: advice.to_owned() })
+    Some(RejectionDetails { told: first.told(), place, advice: advice.to_owned() })
 }
 
-fn reordered(file: &Rows<Trade>, order: &[usize]) -> Option<Explained> {
+fn reordered(file: &Rows<Trade>, order: &[usize]) -> Option<RejectionDetails> {
     let at = order.iter().enumerate().position(|(place, row)| place != *row)?;
     let (own, of_day) = (file.rows[at].trade_number, file.rows[order[at]].trade_number);
-    Some(Explained {
+    Some(RejectionDetails {
         told: format!(
             "the file has the day's trades in a different order: it has trade {own} where the \
              registry has trade {of_day}"
@@ -219,7 +221,7 @@ mod tests {
     }
 
     /// Returns the explanation for a file and a day with these trades.
-    fn told(file: &[u64], day: &[(u64, TradeStatus)]) -> Explained {
+    fn told(file: &[u64], day: &[(u64, TradeStatus)]) -> RejectionDetails {
         let file: Vec<Trade> = file.iter().copied().map(trade).collect();
         let mut comparison = Comparison::new(&file, Part::Stream);
         for (number, status) in day {

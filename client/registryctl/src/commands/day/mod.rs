@@ -20,7 +20,7 @@ use clap::{Args, Subcommand};
 
 use crate::args::Global;
 use crate::commands::correction;
-use crate::date::{AskedDay, Day};
+use crate::date::{Day, DaySelector};
 use crate::output::Page;
 
 /// The settlement day, step by step.
@@ -51,7 +51,7 @@ pub(crate) enum DayCommand {
     /// Next: the exchange compares the clearing with its own books using `day confirm`.
     Clear(Date),
     /// Show each bank's receipts and payments for a day (registry, exchange, auditor).
-    Clearing(AskedDate),
+    Clearing(QueryDate),
     /// Confirm a day's clearing, or dispute it (exchange).
     ///
     /// If the file's trades differ from the registry's, nothing is sent, and the first row that
@@ -67,7 +67,7 @@ pub(crate) enum DayCommand {
     /// delivered. `day held` lists the shortages. Next: `day statements`.
     Deliver(deliver::Deliver),
     /// List held trades and their shortages (registry, exchange, auditor).
-    Held(AskedDate),
+    Held(QueryDate),
     /// Retry held trades after a top-up (registry).
     RetryHeld(held::Numbers),
     /// Fail held trades permanently after the top-up window has ended (registry).
@@ -121,7 +121,7 @@ pub(crate) enum DayCommand {
     /// show` and approves it with `control approve`.
     Resume(Date),
     /// Show the state of a day, its trades and its deadline (registry, exchange, auditor).
-    Show(AskedDate),
+    Show(QueryDate),
     /// List the settlement days with their states and trades, newest first.
     ///
     /// The registry, the exchange and auditors see all details. Banks and firms see only dates and
@@ -141,10 +141,10 @@ pub(crate) struct Date {
 
 /// The settlement day of a read. It defaults to the latest day.
 #[derive(Debug, Args)]
-pub(crate) struct AskedDate {
+pub(crate) struct QueryDate {
     /// YYYY-MM-DD, `today`, `yesterday`, or `latest`.
     #[arg(long, default_value = "latest")]
-    date: AskedDay,
+    date: DaySelector,
 }
 
 impl DayCommand {

@@ -16,13 +16,13 @@ pub(crate) enum ObjectionCommand {
     /// Object to an account's statement for a day (registry, firm).
     ///
     /// The day cannot be finalized until the registry has responded with `day objection resolve`.
-    Raise(Letter),
+    Raise(ObjectionArgs),
     /// Resolve an objection, so that the day can be finalized (registry).
-    Resolve(Letter),
+    Resolve(ObjectionArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Letter {
+pub(crate) struct ObjectionArgs {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,

@@ -15,16 +15,16 @@ use crate::words::grouped;
 
 /// Maximum number of accounts that one run reads. A later run shows further accounts once these are
 /// topped up.
-const ACCOUNTS: usize = 1_000;
+const MAX_ACCOUNTS_READ: usize = 1_000;
 /// Maximum number of concurrent reads. Concurrent reads share their quorum rounds.
-const AT_ONCE: usize = 16;
+const MAX_CONCURRENT_READS: usize = 16;
 
 /// The accounts of the parties to held trades.
 pub(super) struct Holders {
     accounts: BTreeMap<u64, Account>,
     /// Whether the caller may read accounts. The exchange may not.
     pub(super) are_seen: bool,
-    /// Whether some accounts were not read because of the `ACCOUNTS` limit.
+    /// Whether some accounts were not read because of the `MAX_ACCOUNTS_READ` limit.
     pub(super) is_cut: bool,
 }
 
@@ -57,8 +57,10 @@ impl Holders {
                 Err(error) => Err(error),
             }
         };
-        let is_cut = parties.len() > ACCOUNTS;
-        let read = stream::iter(parties.into_iter().take(ACCOUNTS)).map(account).buffered(AT_ONCE);
+        let is_cut = parties.len() > MAX_ACCOUNTS_READ;
+        let read = stream::iter(parties.into_iter().take(MAX_ACCOUNTS_READ))
+            .map(account)
+            .buffered(MAX_CONCURRENT_READS);
         let accounts: Vec<Option<Account>> = read.try_collect().await?;
         let are_seen = accounts.iter().all(Option::is_some);
         let accounts = accounts.into_iter().flatten().map(|of| (of.account_id, of)).collect();
@@ -72,7 +74,7 @@ impl Holders {
         let lacks = match record.reason.as_str() {
             "CASH_SHORT" => {
                 let lacks =
-                    self.cash_lacking(trade.buyer_account, trade.buyer_bank, amount(&trade));
+                    self.cash_shortage(trade.buyer_account, trade.buyer_bank, amount(&trade));
                 let lacks = lacks.map_or(Value::Null, |lacks| format_fen(lacks).into());
                 (trade.buyer_account.into(), Value::Null, lacks)
             }
@@ -94,10 +96,10 @@ impl Holders {
         let (mut goods, mut cash) = (BTreeMap::new(), BTreeMap::new());
         for trade in trades(held) {
             let seller = (trade.seller_account, trade.instrument.as_str());
-            let of_seller: &mut Needed = goods.entry(seller).or_default();
+            let of_seller: &mut RequiredTotal = goods.entry(seller).or_default();
             of_seller.add(trade.quantity_tco2e, trade.trade_number);
             let buyer = (trade.buyer_account, trade.buyer_bank);
-            let of_buyer: &mut Needed = cash.entry(buyer).or_default();
+            let of_buyer: &mut RequiredTotal = cash.entry(buyer).or_default();
             of_buyer.add(amount(trade), trade.trade_number);
         }
         let goods = goods.into_iter().filter_map(|((id, instrument), needed)| {
@@ -108,7 +110,7 @@ impl Holders {
             (lacks > 0).then_some(Shortage { account, trades: needed.trades, of })
         });
         let cash = cash.into_iter().filter_map(|((id, bank_id), needed)| {
-            let lacks_fen = self.cash_lacking(id, bank_id, needed.sum)?;
+            let lacks_fen = self.cash_shortage(id, bank_id, needed.sum)?;
             let of = Short::Cash { bank_id, lacks_fen };
             let account = self.accounts.get(&id)?;
             (lacks_fen > 0).then_some(Shortage { account, trades: needed.trades, of })
@@ -122,7 +124,7 @@ impl Holders {
         Some(held.cloned().unwrap_or_default())
     }
 
-    fn cash_lacking(&self, account_id: u64, bank_id: u32, needed_fen: i64) -> Option<i64> {
+    fn cash_shortage(&self, account_id: u64, bank_id: u32, needed_fen: i64) -> Option<i64> {
         let cash = &self.accounts.get(&account_id)?.cash;
         let there = cash.iter().find(|cash| cash.bank_id == bank_id);
         let available = there.and_then(|cash| parse_signed_fen(&cash.available_yuan).ok());
@@ -132,12 +134,12 @@ impl Holders {
 
 /// The total that an account's held trades require, in tonnes or in fen.
 #[derive(Default)]
-struct Needed {
+struct RequiredTotal {
     sum: i64,
     trades: Vec<u64>,
 }
 
-impl Needed {
+impl RequiredTotal {
     fn add(&mut self, more: i64, trade_number: u64) {
         self.sum = self.sum.saturating_add(more);
         self.trades.push(trade_number);

@@ -10,12 +10,12 @@ use registry_client::proto::{
 };
 
 use super::super::control;
-use super::{AskedDate, Date};
+use super::{Date, QueryDate};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::calendar::skipped_days;
 use crate::commands::officer_order::propose_if_needed;
-use crate::date::{AskedDay, Day};
+use crate::date::{Day, DaySelector};
 use crate::lists::item;
 use crate::output::{Page, Record};
 use crate::own;
@@ -35,7 +35,7 @@ pub(crate) struct Open {
 pub(crate) struct Statement {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
-    date: AskedDay,
+    date: DaySelector,
     /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
@@ -106,7 +106,7 @@ impl Holidays {
     }
 }
 
-pub(super) async fn show(global: &Global, asked: &AskedDate) -> Result<Page> {
+pub(super) async fn show(global: &Global, asked: &QueryDate) -> Result<Page> {
     let request = read(global, asked.date.date(global).await?);
     Ok(day::day_page(&global.reads()?.get_day(request).await?))
 }
@@ -115,7 +115,7 @@ pub(super) async fn clear(global: &Global, date: &Date) -> Result<Page> {
     Ok(day::clearing_page(&global.registry()?.clear_day(write(global, date)).await?))
 }
 
-pub(super) async fn clearing(global: &Global, asked: &AskedDate) -> Result<Page> {
+pub(super) async fn clearing(global: &Global, asked: &QueryDate) -> Result<Page> {
     let request = read(global, asked.date.cleared(global).await?);
     Ok(day::clearing_page(&global.reads()?.get_clearing(request).await?))
 }

@@ -9,7 +9,7 @@ use registry_client::{ClientError, RejectedError, SubmitOptions};
 
 use super::compare::{Differences, Part};
 use super::dates::of_another_day;
-use super::look::{self, Explained};
+use super::look::{self, RejectionDetails};
 use crate::args::Global;
 use crate::commands::files::Rows;
 use crate::commands::row::Cut;
@@ -137,10 +137,10 @@ impl Submit {
         first: usize,
         end: usize,
         found: &Differences,
-    ) -> Explained {
+    ) -> RejectionDetails {
         let in_chunk = |row: Option<usize>| row.is_some_and(|row| (first..end).contains(&row));
         match found.first.iter().find(|difference| in_chunk(difference.row)) {
-            Some(difference) => Explained {
+            Some(difference) => RejectionDetails {
                 told: difference.told(),
                 place: difference.place(trades),
                 advice: "the registry has accepted a different file for this day: continue with \
@@ -148,7 +148,7 @@ impl Submit {
                      --first-chunk set to the `chunk_count` of `day show` plus 1"
                     .to_owned(),
             },
-            None => Explained {
+            None => RejectionDetails {
                 told: "the day has these trades, but in different chunks or in a different order"
                     .to_owned(),
                 place: trades.place(first),

@@ -11,7 +11,7 @@ use registry_client::proto::{
 use crate::args::Global;
 use crate::commands::files;
 use crate::commands::{consent, effect};
-use crate::date::{AskedDay, Day};
+use crate::date::{Day, DaySelector};
 use crate::output::{Page, Record};
 use crate::views::{day, stamp};
 
@@ -19,7 +19,7 @@ use crate::views::{day, stamp};
 pub(crate) struct List {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
-    date: AskedDay,
+    date: DaySelector,
     /// Only trades with this status.
     #[arg(long, value_enum)]
     status: Option<Status>,

@@ -34,7 +34,9 @@ async fn certified(rehearsal: &Rehearsal, ending: bool) -> Result<()> {
         let serves = |status: &GetStatusReply| {
             is_renewed(&before, &status.certificates) && has_alarm(status, ALARM) == ending
         };
-        rehearsal.until_said(&node, "renewed certificates in use on both ports", serves).await?;
+        rehearsal
+            .wait_for_status(&node, "renewed certificates in use on both ports", serves)
+            .await?;
     }
     Ok(())
 }

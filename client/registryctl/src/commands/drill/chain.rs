@@ -21,10 +21,10 @@ use crate::exit::{Coded, Place};
 
 pub(super) const CHAIN: &str = "chain.jsonl";
 /// Maximum size of a report file. The report of a one-hour drill is about 13 MB.
-const FILE_BYTES: u64 = 64 << 20;
+const MAX_REPORT_BYTES: u64 = 64 << 20;
 const SUMMARY: &str = "report.json";
 /// The value of `previous_sha256` in the first report.
-const NOTHING: &str = "";
+const NO_PREVIOUS_HASH: &str = "";
 
 /// One line of the chain file.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -54,7 +54,7 @@ pub(super) struct LeftOut {
 }
 
 /// A report that was written.
-pub(super) struct Kept {
+pub(super) struct StoredReport {
     pub(super) line: Line,
     pub(super) failures: Vec<String>,
     pub(super) sha256: String,
@@ -63,7 +63,7 @@ pub(super) struct Kept {
 }
 
 /// The result of verifying an intact chain.
-pub(super) struct Verified {
+pub(super) struct VerifiedChain {
     pub(super) reports: usize,
     /// The number of reports that a node signed. The first release did not sign reports.
     pub(super) signed: usize,
@@ -84,7 +84,7 @@ impl ReportStore {
     }
 
     /// Writes the report and its HTML page, extends the chain and updates the command's summary.
-    pub(super) fn keep(&mut self, report: DrillReport) -> Result<Kept> {
+    pub(super) fn keep(&mut self, report: DrillReport) -> Result<StoredReport> {
         let line = report.line();
         let name = format!("{}-{}-{}", stamp(report.began_at_ms), line.name, line.layout);
         let name = self.free(&name);
@@ -105,15 +105,15 @@ impl ReportStore {
         let mut chain = fs::OpenOptions::new().create(true).append(true).open(&path)?;
         chain.write_all(&chained).with_context(|| format!("writing {}", path.display()))?;
         self.drills.push(line.clone());
-        self.sum_up()?;
+        self.write_summary()?;
         let html = self.folder.join(format!("{name}.html")).display().to_string();
-        Ok(Kept { line, failures: report.failures, sha256: link.sha256, html })
+        Ok(StoredReport { line, failures: report.failures, sha256: link.sha256, html })
     }
 
     /// Records in the summary that a drill was skipped, and why.
     pub(super) fn leave_out(&mut self, of: LeftOut) -> Result<()> {
         self.left_out.push(of);
-        self.sum_up()
+        self.write_summary()
     }
 
     /// Returns the drills that the current command has skipped.
@@ -121,7 +121,7 @@ impl ReportStore {
         &self.left_out
     }
 
-    fn sum_up(&self) -> Result<()> {
+    fn write_summary(&self) -> Result<()> {
         let summary = json!({ "drills": self.drills, "left_out": self.left_out });
         self.write(SUMMARY, &serde_json::to_vec_pretty(&summary)?)
     }
@@ -147,7 +147,7 @@ pub(super) fn verify(
     folder: &Path,
     newest: Option<&str>,
     authority: Option<&PeerAuthority>,
-) -> Result<Verified> {
+) -> Result<VerifiedChain> {
     let verified = follow(folder, authority, |_, _, _| {})?;
     let before = &verified.newest_sha256;
     if let Some(newest) = newest.filter(|newest| !newest.eq_ignore_ascii_case(before)) {
@@ -161,7 +161,7 @@ pub(super) fn follow(
     folder: &Path,
     authority: Option<&PeerAuthority>,
     mut take: impl FnMut(&str, Value, bool),
-) -> Result<Verified> {
+) -> Result<VerifiedChain> {
     let path = folder.join(CHAIN);
     let bytes = match fs::symlink_metadata(&path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
@@ -169,7 +169,7 @@ pub(super) fn follow(
     };
     let text = String::from_utf8(bytes)
         .map_err(|error| broken(format!("{}: the chain is damaged: {error}", path.display())))?;
-    let mut before = NOTHING.to_owned();
+    let mut before = NO_PREVIOUS_HASH.to_owned();
     let (mut reports, mut signed) = (0, 0);
     for (number, line) in text.lines().enumerate() {
         let place = || Place(format!("line {} of {}", number + 1, path.display()));
@@ -182,7 +182,7 @@ pub(super) fn follow(
         reports += 1;
         before = link.sha256;
     }
-    Ok(Verified { reports, signed, newest_sha256: before })
+    Ok(VerifiedChain { reports, signed, newest_sha256: before })
 }
 
 /// Validates one line of the chain against its files. Returns the line and the report.
@@ -232,13 +232,13 @@ fn plain_file(folder: &Path, name: &str) -> Result<Vec<u8>> {
     if !found.is_file() {
         bail!(broken(format!("{name} is not a regular file")));
     }
-    if found.len() > FILE_BYTES {
-        bail!(broken(format!("{name} is longer than {} MiB", FILE_BYTES >> 20)));
+    if found.len() > MAX_REPORT_BYTES {
+        bail!(broken(format!("{name} is longer than {} MiB", MAX_REPORT_BYTES >> 20)));
     }
     let file = fs::File::open(&path).map_err(unreadable)?;
     let mut bytes = Vec::new();
     // The file may have grown since its size was checked.
-    file.take(FILE_BYTES).read_to_end(&mut bytes).map_err(unreadable)?;
+    file.take(MAX_REPORT_BYTES).read_to_end(&mut bytes).map_err(unreadable)?;
     Ok(bytes)
 }
 
@@ -272,7 +272,7 @@ mod tests {
     use crate::commands::drill::drills::Drill;
     use crate::exit;
 
-    fn kept(store: &mut ReportStore) -> Kept {
+    fn kept(store: &mut ReportStore) -> StoredReport {
         let conditions = Conditions::here(1, store.newest());
         store.keep(DrillReport::of(Drill::Switchover, conditions, vec![], vec![])).expect("kept")
     }
@@ -337,7 +337,7 @@ mod tests {
         fs::create_dir(within.join("folder.json")).expect("a folder");
         assert!(naming(&within, "folder.json").contains("no plain file"));
         let long = fs::File::create(within.join("long.json")).expect("a file");
-        long.set_len(FILE_BYTES + 1).expect("a sparse file");
+        long.set_len(MAX_REPORT_BYTES + 1).expect("a sparse file");
         assert!(naming(&within, "long.json").contains("longer than 64 MiB"));
         assert!(naming(&within, "gone.json").contains("cannot be read"));
 

@@ -100,7 +100,7 @@ async fn returned(
     rehearsal.observe(&Situation::OLD_NODES_BACK).await;
     for node in lost {
         let wipe = ["failover", "wipe", "--node", &node.name];
-        rehearsal.typed_at(0, std::slice::from_ref(&node.endpoint), &wipe).await?;
+        rehearsal.run_command_at(0, std::slice::from_ref(&node.endpoint), &wipe).await?;
     }
     rehearsal.down(lost).await?;
 
@@ -109,11 +109,11 @@ async fn returned(
         rehearsal.admit(node).await?;
     }
     let back = ["failover", "return", "--city", city, "--document", "drill: the city is rebuilt"];
-    rehearsal.typed_by_two(&back).await?;
+    rehearsal.run_with_approval(&back).await?;
     let whole = |record: &registry_client::proto::Topology| {
         record.one_city.is_none() && record.in_force.len() == 2
     };
-    rehearsal.until_recorded("both cities in the quorum", whole).await?;
+    rehearsal.wait_for_topology("both cities in the quorum", whole).await?;
     rehearsal.note("a commit is durable in both cities again");
     rehearsal.target.course.replaced(lost, spares);
     rehearsal.switch_over(city).await?;

@@ -13,7 +13,7 @@ use super::target::Node;
 const BEHIND_MS: i64 = 600_000;
 const ALARM: &str = "CLOCK_BEHIND";
 /// Delay between attempts to transfer the leadership to a node.
-const INTERVAL: Duration = Duration::from_millis(200);
+const HAND_OVER_RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Checks that a leader with a slow clock transfers its leadership automatically. A slow clock does
 /// not make any record wrong, but it would delay expiries.
@@ -23,13 +23,13 @@ pub(super) async fn behind(rehearsal: &mut Rehearsal) -> Result<()> {
     let minutes = BEHIND_MS / 60_000;
     rehearsal.note(format!("the clock of {} is put back by {minutes} minutes", node.name));
     rehearsal.target.set_clock(&node, -BEHIND_MS).await?;
-    rehearsal.until_said(&node, ALARM, |status| has_alarm(status, ALARM)).await?;
+    rehearsal.wait_for_status(&node, ALARM, |status| has_alarm(status, ALARM)).await?;
     rehearsal.note(format!("{} says {ALARM}", node.name));
     rehearsal.whole().await?;
     rehearsal.observe(&Situation::CLOCK_BEHIND).await;
 
     let from = Instant::now();
-    let term = made_to_lead(rehearsal, &node).await?;
+    let term = transfer_leadership(rehearsal, &node).await?;
     rehearsal.note(format!("{} is made to lead all the same", node.name));
     let next = rehearsal.next_leader(|next| next.node_id != node.id && next.term > term).await?;
     rehearsal.note(format!("it handed over: {} leads in {}", next.node_name, next.city));
@@ -37,13 +37,13 @@ pub(super) async fn behind(rehearsal: &mut Rehearsal) -> Result<()> {
 
     rehearsal.note(format!("the clock of {} is put right", node.name));
     rehearsal.target.set_clock(&node, 0).await?;
-    rehearsal.until_said(&node, "no alarm", |status| !has_alarm(status, ALARM)).await?;
+    rehearsal.wait_for_status(&node, "no alarm", |status| !has_alarm(status, ALARM)).await?;
     rehearsal.note(format!("{} does not say {ALARM} any more", node.name));
     rehearsal.whole().await
 }
 
 /// Transfers the leadership to `node`, and returns the term in which it leads.
-async fn made_to_lead(rehearsal: &Rehearsal, node: &Node) -> Result<u64> {
+async fn transfer_leadership(rehearsal: &Rehearsal, node: &Node) -> Result<u64> {
     let operator = rehearsal.target.operator()?;
     let deadline = Instant::now() + PATIENCE;
     loop {
@@ -54,6 +54,6 @@ async fn made_to_lead(rehearsal: &Rehearsal, node: &Node) -> Result<u64> {
             Ok(_) => bail!("{} was not elected", node.name),
             Err(error) => return Err(error.into()),
         }
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(HAND_OVER_RETRY_INTERVAL).await;
     }
 }

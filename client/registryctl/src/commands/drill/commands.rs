@@ -15,7 +15,7 @@ use super::target::{Node, Target};
 /// Maximum run time of one command.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(60);
 /// Validity in days of a TLS certificate that is about to expire. `DAYS` is the normal validity.
-const DAYS_OF_ENDING: u32 = 10;
+const SHORT_VALIDITY_DAYS: u32 = 10;
 const DAYS: u32 = 365;
 
 impl Target {
@@ -92,7 +92,7 @@ impl Target {
         if ending {
             self.course.begins(fault.clone());
         }
-        let days = if ending { DAYS_OF_ENDING } else { DAYS };
+        let days = if ending { SHORT_VALIDITY_DAYS } else { DAYS };
         self.at("renew_certificates", node, [("DAYS", days.to_string())]).await?;
         if !ending {
             self.course.is_over(&fault);

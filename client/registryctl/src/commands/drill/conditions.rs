@@ -80,13 +80,13 @@ impl Hardware {
             let mut values = lines.filter(|(name, _)| name.trim() == key);
             values.next().map(|(_, value)| value.trim().to_owned()).unwrap_or_default()
         };
-        let memory = field(&told_in("/proc/meminfo"), "MemTotal");
+        let memory = field(&read_proc_file("/proc/meminfo"), "MemTotal");
         let memory_kib: u64 = memory.trim_end_matches(" kB").parse().unwrap_or_default();
         Self {
-            processor: field(&told_in("/proc/cpuinfo"), "model name"),
+            processor: field(&read_proc_file("/proc/cpuinfo"), "model name"),
             processors: std::thread::available_parallelism().map_or(1, usize::from),
             memory_mib: memory_kib / 1_024,
-            kernel: told_in("/proc/sys/kernel/osrelease").trim().to_owned(),
+            kernel: read_proc_file("/proc/sys/kernel/osrelease").trim().to_owned(),
         }
     }
 }
@@ -158,7 +158,7 @@ impl Load {
 
 /// Returns the kernel's load averages over 1, 5 and 15 minutes.
 pub(super) fn load_average() -> String {
-    let told = told_in("/proc/loadavg");
+    let told = read_proc_file("/proc/loadavg");
     told.split_whitespace().take(3).collect::<Vec<&str>>().join(" ")
 }
 
@@ -168,7 +168,7 @@ pub(super) fn date_and_time(unix_ms: i64) -> String {
     time.ok().and_then(|time| time.format(&Rfc3339).ok()).unwrap_or_default()
 }
 
-fn told_in(path: &str) -> String {
+fn read_proc_file(path: &str) -> String {
     std::fs::read_to_string(path).unwrap_or_default()
 }
 

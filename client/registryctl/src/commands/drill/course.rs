@@ -8,10 +8,10 @@ use super::target::Node;
 
 /// The changes made to a target so far. All clones of the target share this state.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Course(Arc<Mutex<Known>>);
+pub(super) struct TargetChanges(Arc<Mutex<ChangeState>>);
 
 #[derive(Debug, Default)]
-struct Known {
+struct ChangeState {
     faults: Vec<Fault>,
     /// The ids of replaced nodes. `seated` has the ids of the spare nodes that became voters.
     gone: BTreeSet<u64>,
@@ -35,8 +35,8 @@ pub(super) enum Fault {
     PreferredCity(String),
 }
 
-impl Course {
-    fn known(&self) -> MutexGuard<'_, Known> {
+impl TargetChanges {
+    fn known(&self) -> MutexGuard<'_, ChangeState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

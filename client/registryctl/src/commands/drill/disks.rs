@@ -15,13 +15,13 @@ use super::watch::leader;
 
 /// Maximum time to wait for a node with a full disk to exit. The log file is preallocated, so the
 /// node may keep running long after its disk is full.
-const ENDS_WITHIN: Duration = Duration::from_secs(10);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 /// A node that does not respond for this long is considered to have exited.
-const SILENT: Duration = Duration::from_secs(2);
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the disk stays full. It exceeds the restart delay of the node's systemd unit.
-const FULL_FOR: Duration = Duration::from_secs(12);
+const FREE_DISK_DELAY: Duration = Duration::from_secs(12);
 /// Delay between polls of the nodes, and between attempts to make a node a voter.
-const INTERVAL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Fills a follower's disk and frees it again. The node's service unit must restart the node
 /// without an operator's help.
@@ -45,9 +45,9 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
         rehearsal.kill(std::slice::from_ref(&node)).await?;
     }
     let ended_at = rehearsal.leader().await?.last_log_index;
-    rehearsal.until_alarm("MEMBER_UNREACHABLE", true).await?;
+    rehearsal.wait_for_alarm("MEMBER_UNREACHABLE", true).await?;
     rehearsal.observe(&Situation::NODES_LOST).await;
-    tokio::time::sleep(FULL_FOR).await;
+    tokio::time::sleep(FREE_DISK_DELAY).await;
     // The node may respond briefly after each restart, until its first write fails.
     let has = rehearsal.watch.said(&node).map_or(0, |status| status.last_log_index);
     ensure!(has <= ended_at, "{} goes on writing: its disk is not full", node.name);
@@ -56,7 +56,7 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.target.free_disk(&node).await?;
     rehearsal.whole().await?;
     rehearsal.note(format!("{} is back by itself", node.name));
-    rehearsal.until_alarm("MEMBER_UNREACHABLE", false).await?;
+    rehearsal.wait_for_alarm("MEMBER_UNREACHABLE", false).await?;
     rehearsal.measured("disk-full", from).await?;
     if moves {
         rehearsal.note(format!("{} is moved back to its disk", node.name));
@@ -66,17 +66,17 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     Ok(())
 }
 
-/// Returns whether the node exits within `ENDS_WITHIN`.
+/// Returns whether the node exits within `EXIT_TIMEOUT`.
 async fn ends(rehearsal: &Rehearsal, node: &Node) -> bool {
     let (began, mut answered) = (Instant::now(), Instant::now());
-    while began.elapsed() < ENDS_WITHIN {
+    while began.elapsed() < EXIT_TIMEOUT {
         if rehearsal.watch.said(node).is_some() {
             answered = Instant::now();
         }
-        if answered.elapsed() >= SILENT {
+        if answered.elapsed() >= SILENCE_TIMEOUT {
             return true;
         }
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     false
 }
@@ -92,16 +92,16 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
     let copied = rehearsal.leader().await?.last_log_index;
     rehearsal.start(std::slice::from_ref(&node)).await?;
     rehearsal.whole().await?;
-    known_to_others(rehearsal, &node, copied).await?;
+    wait_for_watermark(rehearsal, &node, copied).await?;
 
     let from = Instant::now();
     rehearsal.kill(std::slice::from_ref(&node)).await?;
     rehearsal.note(format!("the older copy is put in the place of the disk of {}", node.name));
     rehearsal.target.put_back_disk(&node).await?;
     rehearsal.start(std::slice::from_ref(&node)).await?;
-    rehearsal.until_said(&node, "fenced", |status| status.lacks_log_index > 0).await?;
+    rehearsal.wait_for_status(&node, "fenced", |status| status.lacks_log_index > 0).await?;
     rehearsal.note(format!("{} is fenced: it lacks what it had acknowledged", node.name));
-    rehearsal.until_alarm("MEMBER_FENCED", true).await?;
+    rehearsal.wait_for_alarm("MEMBER_FENCED", true).await?;
     rehearsal.measured("disk-put-back", from).await?;
     rehearsal.observe(&Situation::NODE_FENCED).await;
 
@@ -115,10 +115,10 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
         let in_force = || record.in_force.iter().flat_map(|set| &set.node_ids);
         in_force().any(|id| *id == spare.id) && in_force().all(|id| *id != node.id)
     };
-    rehearsal.until_recorded("the new voter to be in force", votes).await?;
+    rehearsal.wait_for_topology("the new voter to be in force", votes).await?;
     let (gone, came) = (std::slice::from_ref(&node), std::slice::from_ref(&spare));
     rehearsal.target.course.replaced(gone, came);
-    rehearsal.until_alarm("MEMBER_FENCED", false).await?;
+    rehearsal.wait_for_alarm("MEMBER_FENCED", false).await?;
     rehearsal.whole().await?;
     rehearsal.measured("replacement", from).await
 }
@@ -138,7 +138,7 @@ async fn replaceable(rehearsal: &Rehearsal) -> Result<(Node, Node)> {
 
 /// Waits until every other member knows that `node` has acknowledged entries after `copied`. The
 /// members use this watermark to detect that the node has restarted with a shorter log.
-async fn known_to_others(rehearsal: &Rehearsal, node: &Node, copied: u64) -> Result<()> {
+async fn wait_for_watermark(rehearsal: &Rehearsal, node: &Node, copied: u64) -> Result<()> {
     let operator = rehearsal.target.operator()?;
     let deadline = Instant::now() + PATIENCE;
     for other in rehearsal.target.members().filter(|other| other.id != node.id) {
@@ -148,7 +148,7 @@ async fn known_to_others(rehearsal: &Rehearsal, node: &Node, copied: u64) -> Res
                 break;
             }
             ensure!(Instant::now() < deadline, "{} has no word of {}", other.name, node.name);
-            tokio::time::sleep(INTERVAL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
     Ok(())
@@ -171,6 +171,6 @@ async fn seated(rehearsal: &mut Rehearsal, node: &Node, spare: &Node) -> Result<
                 if format!("{error:#}").contains("NOT_CAUGHT_UP") && Instant::now() < deadline => {}
             seated => return seated.map(drop),
         }
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

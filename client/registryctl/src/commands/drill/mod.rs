@@ -55,7 +55,7 @@ const LAYOUTS: [&str; 2] = ["dual-city", "witnessed"];
 pub(crate) struct DrillCommand {
     /// Drill to run.
     #[arg(value_parser = what())]
-    drill: What,
+    drill: DrillChoice,
     /// Layout of the local cluster. Default: dual-city, or both for `all`.
     ///
     /// A local cluster needs the `demo` program in the same directory as registryctl.
@@ -98,13 +98,13 @@ pub(crate) struct DrillCommand {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum What {
+enum DrillChoice {
     One(Drill),
     All,
     Verify,
 }
 
-fn what() -> impl TypedValueParser<Value = What> {
+fn what() -> impl TypedValueParser<Value = DrillChoice> {
     let value = |name: &'static str, purpose| PossibleValue::new(name).help(purpose);
     let drills = Drill::ALL.map(|drill| value(drill.name(), drill.purpose()));
     let more = [
@@ -114,9 +114,9 @@ fn what() -> impl TypedValueParser<Value = What> {
     PossibleValuesParser::new(drills.into_iter().chain(more)).map(|name| {
         let drill = Drill::ALL.into_iter().find(|drill| drill.name() == name);
         match drill {
-            Some(drill) => What::One(drill),
-            None if name == "all" => What::All,
-            None => What::Verify,
+            Some(drill) => DrillChoice::One(drill),
+            None if name == "all" => DrillChoice::All,
+            None => DrillChoice::Verify,
         }
     })
 }
@@ -146,9 +146,9 @@ enum Outcome {
 impl DrillCommand {
     pub(crate) async fn run(&self) -> Result<Page> {
         let drills = match self.drill {
-            What::Verify => return self.verify(),
-            What::One(drill) => vec![drill],
-            What::All => Drill::ALL.to_vec(),
+            DrillChoice::Verify => return self.verify(),
+            DrillChoice::One(drill) => vec![drill],
+            DrillChoice::All => Drill::ALL.to_vec(),
         };
         let alerts = AlertOptions::new(self.alert_rules.as_deref(), self.promtool.clone())?;
         let places = self.places()?;
@@ -165,7 +165,7 @@ impl DrillCommand {
                     let outcome = self.rehearse(*drill, place, store.newest(), &alerts).await;
                     match outcome {
                         Outcome::Rehearsed(report) => kept.push(store.keep(*report)?),
-                        Outcome::LeftOut(why) if self.drill == What::All => {
+                        Outcome::LeftOut(why) if self.drill == DrillChoice::All => {
                             store.leave_out(left_out(*drill, place, why))?;
                         }
                         Outcome::LeftOut(why) => bail!(not_here(*drill, &why)),
@@ -196,7 +196,7 @@ impl DrillCommand {
     fn places(&self) -> Result<Vec<Place>> {
         if let Some(path) = &self.target {
             let target = Target::read(path)?;
-            if let What::One(drill) = self.drill
+            if let DrillChoice::One(drill) = self.drill
                 && let Some(why) = target.cannot(drill)
             {
                 bail!(not_here(drill, &why));
@@ -207,7 +207,7 @@ impl DrillCommand {
         let chosen = match self.layout.as_deref() {
             Some("both") => LAYOUTS.to_vec(),
             Some(layout) => vec![layout],
-            None if self.drill == What::All => LAYOUTS.to_vec(),
+            None if self.drill == DrillChoice::All => LAYOUTS.to_vec(),
             None => vec![LAYOUTS[0]],
         };
         Ok(chosen.into_iter().map(|layout| Place::Local { layout: layout.to_owned() }).collect())
@@ -388,7 +388,7 @@ fn run_id() -> String {
     format!("drill-{}", since.as_millis())
 }
 
-fn page(kept: &[chain::Kept], left_out: &[LeftOut], reports: &Path) -> Page {
+fn page(kept: &[chain::StoredReport], left_out: &[LeftOut], reports: &Path) -> Page {
     let failed: Vec<&str> =
         kept.iter().filter(|kept| !kept.line.passed).map(|kept| kept.line.name).collect();
     let headline = match (failed.len(), kept.len()) {

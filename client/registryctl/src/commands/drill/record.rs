@@ -8,7 +8,7 @@ use registry_client::proto::Topology;
 use registry_client::{NodeStatus, comparable};
 
 use super::target::{Node, Target};
-use crate::commands::cluster::no_answer;
+use crate::commands::cluster::error_if_all_unreachable;
 use crate::exit::Coded;
 
 const HINT: &str = "correct the file to match `cluster record`, or restore the cluster to the state that the \
@@ -17,7 +17,7 @@ const HINT: &str = "correct the file to match `cluster record`, or restore the c
 /// Queries the target's nodes and fails if they differ from the file. It changes nothing.
 pub(super) async fn compare(target: &Target) -> Result<()> {
     let nodes = target.watcher()?.statuses(0).await;
-    if let Some(error) = no_answer(&nodes) {
+    if let Some(error) = error_if_all_unreachable(&nodes) {
         return Err(error);
     }
     let differences = differences(target, &nodes);

@@ -24,9 +24,9 @@ pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 /// before the drill has restored the service.
 const PROBE_PATIENCE: Duration = Duration::from_secs(120);
 /// Timeout for a `registryctl` command that the drill runs as an operator.
-const COMMAND_PATIENCE: Duration = Duration::from_secs(900);
+const OPERATOR_COMMAND_TIMEOUT: Duration = Duration::from_secs(900);
 /// Timeout for a client that is restricted to the nodes of one city.
-const BOUND_PATIENCE: Duration = Duration::from_secs(2);
+const SINGLE_CITY_CALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of writes that each probe must complete to show that the service is available.
 const SOME_WRITES: usize = 20;
 
@@ -122,7 +122,7 @@ impl Rehearsal {
             };
             members.iter().all(fit).then_some(())
         };
-        self.watch.looked_anew().await?;
+        self.watch.wait_for_fresh_poll().await?;
         self.watch.until("every node to be up and to have caught up", PATIENCE, whole).await?;
         self.some_writes().await
     }
@@ -198,7 +198,7 @@ impl Rehearsal {
         self.watch.until("the record of the cluster", PATIENCE, newest).await
     }
 
-    pub(super) async fn until_recorded(
+    pub(super) async fn wait_for_topology(
         &self,
         what: &str,
         wanted: impl Fn(&Topology) -> bool,
@@ -218,7 +218,7 @@ impl Rehearsal {
     }
 
     /// Waits until the node's own status satisfies `wanted`.
-    pub(super) async fn until_said(
+    pub(super) async fn wait_for_status(
         &self,
         node: &Node,
         what: &str,
@@ -233,7 +233,7 @@ impl Rehearsal {
 
     /// Waits until the leader's alarm `code` is active or, if `there` is false, cleared. Records
     /// this as a step.
-    pub(super) async fn until_alarm(&mut self, code: &str, there: bool) -> Result<()> {
+    pub(super) async fn wait_for_alarm(&mut self, code: &str, there: bool) -> Result<()> {
         let told = |statuses: &[NodeStatus]| {
             let leader = leader(statuses)?;
             (has_alarm(&leader, code) == there).then_some(leader.node_name)
@@ -303,33 +303,33 @@ impl Rehearsal {
     /// Runs a `registryctl` command as the first operator.
     pub(super) async fn typed(&mut self, arguments: &[&str]) -> Result<Value> {
         let endpoints: Vec<String> = self.target.members().map(|node| node.endpoint).collect();
-        self.typed_at(0, &endpoints, arguments).await
+        self.run_command_at(0, &endpoints, arguments).await
     }
 
     /// Runs a maker-checker command: the first operator proposes it, and the second approves it.
-    pub(super) async fn typed_by_two(&mut self, arguments: &[&str]) -> Result<()> {
+    pub(super) async fn run_with_approval(&mut self, arguments: &[&str]) -> Result<()> {
         let proposed = self.typed(arguments).await?;
         let id = proposed["proposal_id"].to_string();
         let sha256 = proposed["content_sha256"].as_str().unwrap_or_default().to_owned();
         let endpoints: Vec<String> = self.target.members().map(|node| node.endpoint).collect();
         let approve = ["control", "approve", "--proposal", &id, "--sha256", &sha256];
-        self.typed_at(1, &endpoints, &approve).await?;
+        self.run_command_at(1, &endpoints, &approve).await?;
         Ok(())
     }
 
     /// Runs a `registryctl` command as the given operator against the given endpoints.
-    pub(super) async fn typed_at(
+    pub(super) async fn run_command_at(
         &mut self,
         operator: usize,
         endpoints: &[String],
         arguments: &[&str],
     ) -> Result<Value> {
         let target = self.target.clone();
-        self.typed_on(&target, operator, endpoints, arguments).await
+        self.run_command_on(&target, operator, endpoints, arguments).await
     }
 
     /// Runs a `registryctl` command as an operator of `target`, which may be a different cluster.
-    pub(super) async fn typed_on(
+    pub(super) async fn run_command_on(
         &mut self,
         target: &Target,
         operator: usize,
@@ -345,7 +345,7 @@ impl Rehearsal {
         // The user's own context may point to a different cluster.
         child.env("REGISTRYCTL_CONFIG", "/dev/null");
         child.stdin(Stdio::null()).kill_on_drop(true);
-        let ended = tokio::time::timeout(COMMAND_PATIENCE, child.output()).await;
+        let ended = tokio::time::timeout(OPERATOR_COMMAND_TIMEOUT, child.output()).await;
         let command = arguments.join(" ");
         let ended = ended.with_context(|| format!("`{command}` did not end in time"))??;
         if !ended.status.success() {
@@ -363,7 +363,7 @@ impl Rehearsal {
 
 fn bound(target: &Target, city: &str) -> Result<RegistryClient> {
     let endpoints = target.members_in(city).into_iter().map(|node| node.endpoint).collect();
-    Ok(bound_to(target.officer()?, endpoints, BOUND_PATIENCE)?)
+    Ok(bound_to(target.officer()?, endpoints, SINGLE_CITY_CALL_TIMEOUT)?)
 }
 
 pub(super) fn has_alarm(status: &GetStatusReply, code: &str) -> bool {

@@ -14,7 +14,7 @@ use super::watch::{Watch, leader};
 
 /// Timeout for bootstrapping the restored cluster, in which all other nodes fetch the entire state
 /// from the first node.
-const FOUNDING_TIMEOUT: Duration = Duration::from_secs(600);
+const BOOTSTRAP_TIMEOUT: Duration = Duration::from_secs(600);
 
 pub(super) async fn from_backup(rehearsal: &mut Rehearsal) -> Result<()> {
     let restored = rehearsal.target.restored()?;
@@ -95,9 +95,9 @@ async fn restore(
         all.then_some(())
     };
     watch.until("the restored registry's nodes to answer", PATIENCE, up).await?;
-    let timeout = FOUNDING_TIMEOUT.as_secs().to_string();
+    let timeout = BOOTSTRAP_TIMEOUT.as_secs().to_string();
     let found = ["--timeout", &timeout, "cluster", "bootstrap"];
-    rehearsal.typed_on(restored, 0, std::slice::from_ref(&first.endpoint), &found).await?;
+    rehearsal.run_command_on(restored, 0, std::slice::from_ref(&first.endpoint), &found).await?;
     let leads = watch.until("a leader of the restored registry", PATIENCE, leader).await?;
     rehearsal.note(format!("{} leads the restored registry", leads.node_name));
     let registry = impatient(restored.officer()?, endpoints(restored), PATIENCE)?;

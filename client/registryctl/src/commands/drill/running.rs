@@ -15,7 +15,7 @@ use super::watch::{Statuses, state};
 
 pub(super) const FILE: &str = "running.json";
 /// The number of polls between two writes of the file.
-const LOOKS_PER_WRITE: u64 = 4;
+const POLLS_PER_WRITE: u64 = 4;
 /// The number of time buckets retained per probe, which covers the last ten minutes.
 const BUCKETS: usize = 6_000;
 
@@ -25,17 +25,17 @@ pub(super) struct Running {
     task: JoinHandle<()>,
 }
 
-struct Onlooker {
+struct ProgressWriter {
     name: &'static str,
     began: Instant,
     steps: watch::Receiver<Vec<Step>>,
     statuses: watch::Receiver<Statuses>,
     nodes: Vec<NodeLine>,
-    probes: Vec<Counted>,
+    probes: Vec<ProbeCounter>,
 }
 
 /// A probe's acknowledged writes.
-struct Counted {
+struct ProbeCounter {
     city: String,
     now: watch::Receiver<usize>,
     before: usize,
@@ -47,9 +47,9 @@ impl Running {
     pub(super) fn start(drill: Drill, rehearsal: &Rehearsal, reports: &Path) -> Self {
         let nodes = rehearsal.target.nodes.iter().map(NodeLine::of);
         let probes = rehearsal.probes.iter().zip(rehearsal.target.cities()).map(|(probe, city)| {
-            Counted { city, now: probe.acknowledged(), before: 0, answered: Vec::new() }
+            ProbeCounter { city, now: probe.acknowledged(), before: 0, answered: Vec::new() }
         });
-        let onlooker = Onlooker {
+        let onlooker = ProgressWriter {
             name: drill.name(),
             began: rehearsal.began,
             steps: rehearsal.steps.subscribe(),
@@ -69,7 +69,7 @@ impl Drop for Running {
     }
 }
 
-impl Onlooker {
+impl ProgressWriter {
     async fn write(mut self, path: PathBuf) {
         let mut every = tokio::time::interval(Duration::from_millis(BUCKET_MS));
         let new = path.with_extension("new");
@@ -77,7 +77,7 @@ impl Onlooker {
             every.tick().await;
             let at_ms = since(self.began, Instant::now());
             self.look(at_ms);
-            if looks % LOOKS_PER_WRITE != 0 {
+            if looks % POLLS_PER_WRITE != 0 {
                 continue;
             }
             // Errors are ignored, because the drill must not depend on its observers.
@@ -106,7 +106,7 @@ impl Onlooker {
     }
 
     fn json(&self, at_ms: u64) -> Value {
-        let probe = |of: &Counted| json!({ "city": of.city, "answered": of.answered });
+        let probe = |of: &ProbeCounter| json!({ "city": of.city, "answered": of.answered });
         json!({
             "name": self.name,
             "written_at_ms": now_ms(),

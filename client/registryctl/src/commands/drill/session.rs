@@ -25,9 +25,9 @@ pub(super) const BUCKET_MS: u64 = 100;
 /// Minimum length of a gap between writes for it to be listed in the report.
 const NOTABLE_GAP: Duration = Duration::from_millis(250);
 /// Maximum number of failed requests per probe whose errors are listed in the report.
-const TOLD_FAILURES: usize = 10;
+const MAX_LISTED_FAILURES: usize = 10;
 /// Delay between queries for the state digests.
-const INTERVAL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Session {
@@ -138,7 +138,7 @@ impl Session {
         reports: &Path,
         alerts: &AlertOptions,
     ) -> Result<Self> {
-        let before = Before {
+        let before = InitialReadings {
             began_at_ms: now_ms(),
             load_average: load_average(),
             last_log_index: last_log_index(&target).await?,
@@ -160,7 +160,7 @@ impl Session {
         if let (Ok(recorder), true) = (&mut rehearsal.recorder, failures.is_empty()) {
             recorder.observe_end(&rehearsal.target).await;
         }
-        rehearsal.watch.looked_anew().await?;
+        rehearsal.watch.wait_for_fresh_poll().await?;
         match rehearsal.record().await {
             Ok(after) => failures.extend(settings::changes(&settings_before, &after)),
             Err(error) => failures.push(format!("{error:#}")),
@@ -175,7 +175,7 @@ impl Session {
 
     async fn ended(
         rehearsal: Rehearsal,
-        before: Before,
+        before: InitialReadings,
         lasted: Duration,
         mut failures: Vec<String>,
         reports: &Path,
@@ -217,7 +217,8 @@ impl Session {
                 )),
             }
             let told = log.failures();
-            failures.extend(told.iter().take(TOLD_FAILURES).map(|why| format!("{city}: {why}")));
+            failures
+                .extend(told.iter().take(MAX_LISTED_FAILURES).map(|why| format!("{city}: {why}")));
             lines.push(line);
         }
         let digests = match digests(&target).await {
@@ -262,7 +263,7 @@ impl Session {
 }
 
 /// The values recorded at the start of the drill.
-struct Before {
+struct InitialReadings {
     began_at_ms: i64,
     load_average: String,
     last_log_index: u64,
@@ -406,7 +407,7 @@ async fn digests(target: &Target) -> Result<Vec<NodeDigest>> {
             "{} do not remember their state at log index {log_index}",
             missing.join(", ")
         );
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

@@ -12,7 +12,7 @@ use crate::exit::Usage;
 use crate::language::say;
 
 /// A drill that has not updated its progress file for this long is considered killed.
-const SILENT_MS: i64 = 5_000;
+const PROGRESS_TIMEOUT_MS: i64 = 5_000;
 /// The fields of a report that the list of reports shows.
 const LISTED: [&str; 8] =
     ["name", "layout", "target", "runs", "began_at_ms", "passed", "measures", "rpo_entries"];
@@ -57,7 +57,7 @@ pub(crate) fn one(folder: &Path, wanted: &str) -> Result<Value> {
 pub(crate) fn running(folder: &Path) -> Value {
     let session = std::fs::read(folder.join(running::FILE)).ok();
     let session = session.and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok());
-    let is_alive = |of: &Value| of["written_at_ms"].as_i64() > Some(now_ms() - SILENT_MS);
+    let is_alive = |of: &Value| of["written_at_ms"].as_i64() > Some(now_ms() - PROGRESS_TIMEOUT_MS);
     let chain_bytes = std::fs::metadata(folder.join(chain::CHAIN)).map_or(0, |of| of.len());
     json!({ "session": session.filter(is_alive), "chain_bytes": chain_bytes })
 }

@@ -22,7 +22,7 @@ const KEY: &str = "signature";
 /// The target name of temporary local clusters, whose CA is deleted after the drill.
 pub(super) const LOCAL: &str = "local";
 /// Timeout for one node to sign.
-const PATIENCE: Duration = Duration::from_secs(5);
+const SIGNING_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A node's signature of a report. All fields except the last two are derived from `document`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,7 +53,7 @@ impl Signature {
         let path = target.peer_authority();
         let pem = std::fs::read_to_string(&path);
         let pem = pem.with_context(|| format!("reading {}", path.display()))?;
-        let operator = target.watcher()?.with_timeout(PATIENCE);
+        let operator = target.watcher()?.with_timeout(SIGNING_TIMEOUT);
         let mut refused = Vec::new();
         for node in target.members() {
             match operator.attest(&node.endpoint, sha256, log_index).await {

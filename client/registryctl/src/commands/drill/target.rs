@@ -12,7 +12,7 @@ use registry_client::{Cluster, Identity, OperatorClient};
 use serde::Deserialize;
 
 use super::LAYOUTS;
-use super::course::Course;
+use super::course::TargetChanges;
 use super::drills::Drill;
 use crate::exit::Usage;
 
@@ -22,7 +22,7 @@ const ACCOUNTS: usize = 3;
 /// The commands that every target file must define. `docs/operation/drills.md` specifies them.
 const COMMANDS: [&str; 5] = ["kill", "stop", "start", "isolate", "heal"];
 /// The optional commands, which only some drills need.
-const MORE_COMMANDS: [&str; 8] = [
+const OPTIONAL_COMMANDS: [&str; 8] = [
     "restore",
     "set_clock",
     "renew_certificates",
@@ -63,7 +63,7 @@ pub(crate) struct Target {
     #[serde(skip)]
     pub(super) folder: PathBuf,
     #[serde(skip)]
-    pub(super) course: Course,
+    pub(super) course: TargetChanges,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -119,9 +119,9 @@ impl Target {
             bail!(Usage("nodes: all nodes are in one city; drills need two cities".to_owned()));
         }
         let is_known =
-            |key: &&String| COMMANDS.iter().chain(&MORE_COMMANDS).any(|of| key.as_str() == *of);
+            |key: &&String| COMMANDS.iter().chain(&OPTIONAL_COMMANDS).any(|of| key.as_str() == *of);
         if let Some(key) = self.commands.keys().find(|key| !is_known(key)) {
-            let known = [&COMMANDS[..], &MORE_COMMANDS].concat().join(", ");
+            let known = [&COMMANDS[..], &OPTIONAL_COMMANDS].concat().join(", ");
             bail!(Usage(format!("commands: {key:?} is not one of {known}")));
         }
         if let Some(key) = COMMANDS.iter().find(|key| !self.commands.contains_key(**key)) {

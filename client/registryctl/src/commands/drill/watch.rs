@@ -11,8 +11,8 @@ use tokio::task::JoinHandle;
 
 use super::target::{Node, Target};
 
-const INTERVAL: Duration = Duration::from_millis(50);
-const NOBODY_LOOKS: &str = "nobody looks at the nodes any more";
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const POLLING_STOPPED: &str = "nobody looks at the nodes any more";
 
 /// The statuses of all nodes, in the order of the target file.
 pub(super) type Statuses = Arc<Vec<NodeStatus>>;
@@ -48,12 +48,12 @@ impl Watch {
 
     /// Waits for a poll that started after this call, so that a node that has just been stopped is
     /// not mistaken for a running node.
-    pub(super) async fn looked_anew(&self) -> Result<()> {
+    pub(super) async fn wait_for_fresh_poll(&self) -> Result<()> {
         let mut latest = self.latest.clone();
         latest.mark_unchanged();
         // The first poll to complete may have started before this call.
         for _ in 0..2 {
-            latest.changed().await.context(NOBODY_LOOKS)?;
+            latest.changed().await.context(POLLING_STOPPED)?;
         }
         Ok(())
     }
@@ -87,7 +87,7 @@ impl Watch {
             let Ok(changed) = changed else {
                 bail!("waited {} s for {what}", timeout.as_secs());
             };
-            changed.context(NOBODY_LOOKS)?;
+            changed.context(POLLING_STOPPED)?;
         }
     }
 
@@ -119,7 +119,7 @@ async fn look(
             }
         }
         tell.send_replace(Arc::new(statuses));
-        tokio::time::sleep_until((at + INTERVAL).into()).await;
+        tokio::time::sleep_until((at + POLL_INTERVAL).into()).await;
     }
     changes
 }

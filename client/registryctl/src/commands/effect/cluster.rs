@@ -6,11 +6,11 @@ use registry_client::ClientError;
 use registry_client::preflight::Planned;
 use registry_client::proto::Topology;
 
-use super::{Effects, Look};
+use super::{EffectLookup, Effects};
 use crate::commands::failover::looked;
 use crate::commands::health::Health;
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     /// Returns the cluster topology and the ids of the responding nodes.
     async fn cluster(&self) -> Result<(Topology, BTreeSet<u64>), ClientError> {
         let nodes = self.operator.statuses_of_all(0).await;

@@ -5,11 +5,11 @@ use registry_client::proto::{
 };
 use registry_client::{ClientError, ReadClient};
 
-use super::{Effects, Look, named};
+use super::{EffectLookup, Effects, named};
 use crate::args::Global;
 use crate::views::word;
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     async fn day(&self, date: &str) -> Result<Day, ClientError> {
         let consistency = self.global.consistency();
         let request = GetDayRequest { date: date.to_owned(), consistency };

@@ -7,9 +7,9 @@ use registry_client::proto::{
 };
 
 use super::goods::holding;
-use super::{Effects, Look, named};
+use super::{EffectLookup, Effects, named};
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     pub(super) async fn freeze(&self, order: &FreezeOrder) -> Effects {
         let effect = match order.target.as_ref().and_then(|target| target.target.as_ref()) {
             None => return Ok(Vec::new()),

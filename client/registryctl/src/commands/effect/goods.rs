@@ -11,11 +11,11 @@ use registry_client::proto::{
     ListInstrumentsRequest, NonTradeTransfer, Obligation, Posting, RecallOrder,
 };
 
-use super::{Effects, Look, named};
+use super::{EffectLookup, Effects, named};
 use crate::args::Global;
 use crate::date::narrow;
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     pub(super) async fn issuance(&self, order: &Issuance) -> Effects {
         let Issuance { account_id, instrument, quantity_tco2e: quantity, .. } = order;
         let receiver = named(&self.account(*account_id).await?);

@@ -4,11 +4,11 @@ use registry_client::proto::{
     Account, AccountClosure, AccountLimits, AccountRestriction, RestrictionLifting,
 };
 
-use super::{Effects, Look, named};
+use super::{EffectLookup, Effects, named};
 use crate::views::holder::restricted;
 use crate::words::grouped;
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     pub(super) async fn restriction(&self, order: &AccountRestriction) -> Effects {
         let who = named(&self.account(order.account_id).await?);
         let what = restricted(order.scope());

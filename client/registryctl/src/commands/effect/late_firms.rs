@@ -7,12 +7,12 @@ use registry_client::proto::{
     SurrenderState,
 };
 
-use super::{Effects, Look};
+use super::{EffectLookup, Effects};
 use crate::words::moment;
 
 const PAGE_SIZE: u32 = 1_000;
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     /// Counts the firms that are not late now and had applied for too little by `deadline`. The
     /// count ignores the grace after a correction or a decline, so it can only be too high.
     pub(super) async fn late_firms(&self, year: u32, deadline: &str, today: &str) -> Effects {

@@ -5,7 +5,7 @@ use registry_client::proto::{
     CarryOverState, ListCarryOverApplicationsRequest,
 };
 
-use super::{Effects, Look, named};
+use super::{EffectLookup, Effects, named};
 use crate::words::grouped;
 
 /// Lists the figures that only the document supports: imported holdings and individual deadlines.
@@ -28,7 +28,7 @@ pub(super) fn limits(order: &CarryOverLimits) -> Vec<String> {
     effects
 }
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     pub(super) async fn processing(&self, order: &CarryOverProcessing) -> Effects {
         let mut wanted = order.application_ids.clone();
         wanted.sort_unstable();

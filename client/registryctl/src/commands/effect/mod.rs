@@ -39,7 +39,7 @@ pub(super) use surrender::{helped, surrendered};
 type Effects = Result<Vec<String>, ClientError>;
 
 /// Looks up the effects of a command, with the caller's own permissions.
-struct Look<'a> {
+struct EffectLookup<'a> {
     global: &'a Global,
     reads: ReadClient,
     operator: OperatorClient,
@@ -49,7 +49,7 @@ struct Look<'a> {
 /// self-explanatory, or if the caller may not read the affected records.
 pub(super) async fn with_effects(page: Page, global: &Global, command: &Command) -> Page {
     let (Ok(reads), Ok(operator)) = (global.reads(), global.operator()) else { return page };
-    let effects = match Box::pin(Look { global, reads, operator }.effects(command)).await {
+    let effects = match Box::pin(EffectLookup { global, reads, operator }.effects(command)).await {
         Ok(effects) => effects,
         Err(ClientError::Denied { .. }) => Vec::new(),
         Err(ClientError::Rejected(refused)) => {
@@ -80,7 +80,7 @@ pub(super) async fn present_name(global: &Global, command: &Command) -> Option<S
     Some(global.reads().ok()?.get_account(request).await.ok()?.account?.name)
 }
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     async fn effects(&self, command: &Command) -> Effects {
         match command {
             Command::Issuance(order) => self.issuance(order).await,

@@ -4,21 +4,21 @@ use registry_client::ClientError;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{FirmOrder, ListReposRequest, RepoTerms};
 
-use super::{Effects, Look, cancelled, helped, named};
+use super::{EffectLookup, Effects, cancelled, helped, named};
 use crate::words::grouped;
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     pub(super) async fn order(&self, of: &FirmOrder) -> Effects {
         let (global, account_id) = (self.global, of.account_id);
         match &of.order {
             None => Ok(Vec::new()),
             Some(Order::Cancellation(of)) => {
                 let effects = cancelled(global, account_id, &of.instrument, of.quantity_tco2e);
-                effects.await.map_err(of_the_call)
+                effects.await.map_err(into_client_error)
             }
             Some(Order::Help(of)) => {
                 let id = of.surrender_id;
-                Ok(match helped(global, account_id, id).await.map_err(of_the_call)? {
+                Ok(match helped(global, account_id, id).await.map_err(into_client_error)? {
                     Some((effects, _)) => effects,
                     None => refused(&format!("no request {id} waits for this account's help")),
                 })
@@ -68,6 +68,6 @@ fn refused(why: &str) -> Vec<String> {
     vec![format!("as things stand this would be refused: {why}")]
 }
 
-fn of_the_call(error: anyhow::Error) -> ClientError {
+fn into_client_error(error: anyhow::Error) -> ClientError {
     error.downcast().unwrap_or_else(|other| ClientError::Setup(other.to_string()))
 }

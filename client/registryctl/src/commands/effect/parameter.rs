@@ -6,10 +6,10 @@ use registry_client::proto::{
     ListParametersReply, ListParametersRequest, Parameter, ParameterChange, ParameterName,
 };
 
-use super::{Effects, Look};
+use super::{EffectLookup, Effects};
 use crate::views::parameter::{meaning, measured, scope};
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     pub(super) async fn parameter_change(&self, change: &ParameterChange) -> Effects {
         let date = match change.name() {
             // A node returns the closed days of the year that contains the date.

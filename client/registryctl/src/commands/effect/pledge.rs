@@ -3,7 +3,7 @@
 use registry_client::ClientError;
 use registry_client::proto::{VerifyPledgeReply, VerifyPledgeRequest};
 
-use super::{Effects, Look};
+use super::{EffectLookup, Effects};
 use crate::args::Global;
 
 /// The details of a pledge, formatted for use in sentences.
@@ -30,7 +30,7 @@ impl Pledged {
     }
 }
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     async fn pledged(&self, pledge_id: u64) -> Result<Pledged, ClientError> {
         let consistency = self.global.consistency();
         let request = VerifyPledgeRequest { pledge_id, consistency };

@@ -8,10 +8,10 @@ use registry_client::proto::{
 };
 
 use super::goods::{holding, still_owed};
-use super::{Effects, Look, named};
+use super::{EffectLookup, Effects, named};
 use crate::args::Global;
 
-impl Look<'_> {
+impl EffectLookup<'_> {
     pub(super) async fn entrusted(&self, order: &EntrustedSurrender) -> Effects {
         let EntrustedSurrender { province, account_id, year, .. } = *order;
         let consistency = self.global.consistency();

@@ -8,7 +8,7 @@ use registry_client::proto::RecoveryPlan;
 use registry_client::recovery::Proof;
 use serde_json::{Value, json};
 
-use super::recover::After;
+use super::recover::RecoveryOutcome;
 use crate::exit::Usage;
 
 /// Returns the term, leader and index of an archive's last entry. Fails unless the archive belongs
@@ -30,7 +30,7 @@ pub(super) fn archived(folder: &Path, plan: &RecoveryPlan) -> Result<Option<(u64
 }
 
 /// Returns the number of acknowledged entries that were lost, or "unknown" if that is not proven.
-pub(super) fn rpo_entries(proof: &Proof, after: &After) -> Value {
+pub(super) fn rpo_entries(proof: &Proof, after: &RecoveryOutcome) -> Value {
     match proof.is_proven {
         true => after.missing_entries.into(),
         false => "unknown".into(),

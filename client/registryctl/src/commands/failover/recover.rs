@@ -22,9 +22,9 @@ use crate::output::{self, Page, Record};
 const APPROVAL_TIMEOUT: Duration = Duration::from_secs(600);
 /// Timeout for the survivors to resume service.
 const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
-const INTERVAL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Time to wait for messages that the lost city sent before it failed.
-const ARRIVING: Duration = Duration::from_millis(500);
+const IN_FLIGHT_DELAY: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(crate) struct Recover {
@@ -113,7 +113,7 @@ impl Recover {
                 None => {}
             }
             if consent::is_asked(global) {
-                consent::ask(&[vec![given_up(&plan)], risks].concat(), &self.lost)?;
+                consent::ask(&[vec![abandonment_warning(&plan)], risks].concat(), &self.lost)?;
             }
             match self.begin(global, &operator, &survey, &plan, sealed.as_ref()).await {
                 Ok(approved_at) => break (survey, plan, proof, page, approved_at - began),
@@ -122,7 +122,7 @@ impl Recover {
                 Err(error) if is_refused(&error) => refused = Some((plan, error)),
                 Err(error) => return Err(error),
             }
-            tokio::time::sleep(ARRIVING).await;
+            tokio::time::sleep(IN_FLIGHT_DELAY).await;
         };
         let others = survey.waiting(&plan).filter(|of| of.node_id != plan.chosen_node_id);
         for survivor in others {
@@ -235,7 +235,7 @@ impl Recover {
             if !missing {
                 return Ok(());
             }
-            tokio::time::sleep(INTERVAL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         bail!("no second operator approved the plan in ten minutes; this run changed nothing")
     }
@@ -262,7 +262,10 @@ impl Approve {
             )));
         }
         if consent::is_asked(global) {
-            consent::ask(&[vec![given_up(&plan)], risks(&plan, &survey)].concat(), &self.lost)?;
+            consent::ask(
+                &[vec![abandonment_warning(&plan)], risks(&plan, &survey)].concat(),
+                &self.lost,
+            )?;
         }
         if let Some(alone) = approve(&operator, &survey, &plan).await? {
             bail!(Usage(format!(
@@ -366,7 +369,7 @@ fn endpoint(survey: &Survey, node_id: u64) -> Result<&str> {
 }
 
 /// The state of the survivors after they have resumed service.
-pub(super) struct After {
+pub(super) struct RecoveryOutcome {
     pub(super) city: String,
     pub(super) leader_node_id: u64,
     pub(super) log_index: u64,
@@ -383,15 +386,15 @@ pub(super) async fn serving(
     operator: &OperatorClient,
     survey: &Survey,
     plan: &RecoveryPlan,
-) -> Result<After> {
+) -> Result<RecoveryOutcome> {
     let deadline = Instant::now() + SERVING_TIMEOUT;
     let mut at_log_index = 0;
     while Instant::now() < deadline {
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         match looked(operator, survey, plan, at_log_index).await? {
-            Looked::Serving(after) => return Ok(*after),
-            Looked::At(log_index) => at_log_index = log_index,
-            Looked::NotYet => {}
+            SurvivorPoll::Serving(after) => return Ok(*after),
+            SurvivorPoll::At(log_index) => at_log_index = log_index,
+            SurvivorPoll::NotYet => {}
         }
     }
     bail!(
@@ -401,8 +404,8 @@ pub(super) async fn serving(
 }
 
 /// The result of one poll of the survivors.
-enum Looked {
-    Serving(Box<After>),
+enum SurvivorPoll {
+    Serving(Box<RecoveryOutcome>),
     /// The survivors serve. Their digests must be compared at this log index in the next poll.
     At(u64),
     NotYet,
@@ -413,7 +416,7 @@ async fn looked(
     survey: &Survey,
     plan: &RecoveryPlan,
     at_log_index: u64,
-) -> Result<Looked> {
+) -> Result<SurvivorPoll> {
     let going_on = plan.survivors.iter().filter_map(|of| survey.endpoint_of(of.node_id));
     let count = going_on.clone().count();
     let held = plan.last_log_index();
@@ -421,7 +424,7 @@ async fn looked(
     for at in going_on.clone() {
         match operator.status(at, at_log_index).await {
             Ok(status) => statuses.push(status),
-            Err(ClientError::Unavailable { .. }) => return Ok(Looked::NotYet),
+            Err(ClientError::Unavailable { .. }) => return Ok(SurvivorPoll::NotYet),
             Err(other) => return Err(other.into()),
         }
     }
@@ -432,7 +435,7 @@ async fn looked(
         recorded && status.leader_id == leader_id && leader_id > 0
     };
     if statuses.is_empty() || !statuses.iter().all(serves) {
-        return Ok(Looked::NotYet);
+        return Ok(SurvivorPoll::NotYet);
     }
     let digests: Vec<(String, String)> = statuses
         .iter()
@@ -441,7 +444,7 @@ async fn looked(
         .collect();
     let applied_by_all = statuses.iter().map(|of| of.applied_log_index).min().unwrap_or(0);
     if at_log_index == 0 || digests.len() < count {
-        return Ok(Looked::At(applied_by_all));
+        return Ok(SurvivorPoll::At(applied_by_all));
     }
     let mut reports = Vec::new();
     for at in going_on {
@@ -449,11 +452,11 @@ async fn looked(
     }
     if reports.len() < count {
         // A survivor has already discarded its digest at this index.
-        return Ok(Looked::At(0));
+        return Ok(SurvivorPoll::At(0));
     }
     let log_index = statuses.iter().map(|of| of.last_log_index).max().unwrap_or(0);
     let leader = statuses.iter().find(|of| of.node_id == leader_id);
-    Ok(Looked::Serving(Box::new(After {
+    Ok(SurvivorPoll::Serving(Box::new(RecoveryOutcome {
         reports,
         city: leader.unwrap_or(&statuses[0]).city.clone(),
         leader_node_id: leader_id,
@@ -487,7 +490,7 @@ fn survivor(of: &Survivor) -> Record {
         .with("committed_log_index", of.committed_log_index)
 }
 
-fn given_up(plan: &RecoveryPlan) -> String {
+fn abandonment_warning(plan: &RecoveryPlan) -> String {
     let lost = &plan.lost_city;
     let survivors: Vec<&str> = plan.survivors.iter().map(|of| of.node_name.as_str()).collect();
     let survivors = survivors.join(", ");

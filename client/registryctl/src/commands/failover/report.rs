@@ -14,7 +14,7 @@ use registry_client::{hex, unhex};
 use serde_json::{Value, json};
 
 use super::proof::{self, may_be_lost, rpo_entries};
-use super::recover::{After, serving};
+use super::recover::{RecoveryOutcome, serving};
 use crate::args::Global;
 use crate::commands::files::output_file::{self, Audience};
 use crate::exit::Usage;
@@ -70,7 +70,7 @@ impl Report {
 pub(super) fn write(
     path: &Path,
     plan: &registry_client::proto::RecoveryPlan,
-    (after, proof): (&After, &Proof),
+    (after, proof): (&RecoveryOutcome, &Proof),
     took_ms: Option<u64>,
 ) -> Result<()> {
     let survivors: Vec<Value> = plan

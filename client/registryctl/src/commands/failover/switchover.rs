@@ -15,8 +15,8 @@ use crate::output::{Page, Record};
 
 const HINT: &str = "see `registryctl runbook switchover`";
 /// Maximum time to wait for a transient condition to clear, such as an election or a lagging node.
-const PATIENCE: Duration = Duration::from_secs(10);
-const INTERVAL: Duration = Duration::from_millis(500);
+const TRANSIENT_FAILURE_TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(crate) struct Switchover {
@@ -75,26 +75,30 @@ impl Switchover {
             let mut failed = checks.iter().filter(|check| !check.passed).peekable();
             failed.peek().is_some() && failed.all(Check::may_pass_soon)
         };
-        while_passing(async || looked(operator, Planned::Lead(&self.to)).await, may_pass).await
+        retry_while_transient(async || looked(operator, Planned::Lead(&self.to)).await, may_pass)
+            .await
     }
 
     async fn handed_over(&self, operator: &OperatorClient) -> Result<HandOverReply, ClientError> {
         let may_pass = |moved: &Result<HandOverReply, ClientError>| {
             moved.as_ref().is_err_and(|error| error.is_rejected_with("NOT_HANDED_OVER"))
         };
-        while_passing(async || operator.hand_over(&self.to, 0).await, may_pass).await
+        retry_while_transient(async || operator.hand_over(&self.to, 0).await, may_pass).await
     }
 }
 
-/// Repeats `look` while `may_pass` considers its result transient, for at most `PATIENCE`.
-async fn while_passing<T>(mut look: impl AsyncFnMut() -> T, may_pass: impl Fn(&T) -> bool) -> T {
-    let deadline = Instant::now() + PATIENCE;
+/// Repeats `look` while `may_pass` considers its result transient, for at most `TRANSIENT_FAILURE_TIMEOUT`.
+async fn retry_while_transient<T>(
+    mut look: impl AsyncFnMut() -> T,
+    may_pass: impl Fn(&T) -> bool,
+) -> T {
+    let deadline = Instant::now() + TRANSIENT_FAILURE_TIMEOUT;
     loop {
         let found = look().await;
         if !may_pass(&found) || Instant::now() >= deadline {
             return found;
         }
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -144,7 +148,7 @@ mod tests {
             looks += 1;
             looks
         };
-        assert_eq!(while_passing(&mut look, |found| *found < 3).await, 3);
-        assert_eq!(while_passing(&mut look, |_| false).await, 4);
+        assert_eq!(retry_while_transient(&mut look, |found| *found < 3).await, 3);
+        assert_eq!(retry_while_transient(&mut look, |_| false).await, 4);
     }
 }

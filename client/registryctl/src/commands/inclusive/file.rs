@@ -14,7 +14,7 @@ const COLUMNS: &[Column] = &[
 
 /// One row of the file: a person and their reduction in grams, which may be 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Saved {
+pub(super) struct ReductionRow {
     /// The line number in the file, starting at 1.
     pub(super) line: u64,
     pub(super) owner: OwnerId,
@@ -22,11 +22,11 @@ pub(super) struct Saved {
 }
 
 /// Reads all rows below the header, in order.
-pub(super) fn read(input: impl Read) -> Result<Table<Saved>, Fault> {
+pub(super) fn read(input: impl Read) -> Result<Table<ReductionRow>, Fault> {
     registry_tables::read(input, COLUMNS, saved)
 }
 
-fn saved(row: &Row<'_>) -> Result<Saved, Fault> {
+fn saved(row: &Row<'_>) -> Result<ReductionRow, Fault> {
     let owner = owner(row.text("owner_id")).map_err(|_| {
         row.refuse("owner_id", "write the person's 32 hexadecimal digits, as the platform has them")
     })?;
@@ -34,13 +34,13 @@ fn saved(row: &Row<'_>) -> Result<Saved, Fault> {
     let grams = grams.ok_or_else(|| {
         row.refuse("quantity_grams", "write a whole number of grams, 0 or more, such as 1250")
     })?;
-    Ok(Saved { line: row.line(), owner, grams })
+    Ok(ReductionRow { line: row.line(), owner, grams })
 }
 
 /// Derives a name for the file from its rows. Files with the same rows get the same name.
-pub(super) fn name(lines: &[Saved]) -> String {
+pub(super) fn name(lines: &[ReductionRow]) -> String {
     let mut hasher = Sha256::new();
-    for Saved { owner, grams, .. } in lines {
+    for ReductionRow { owner, grams, .. } in lines {
         hasher.update(owner);
         hasher.update(grams.to_be_bytes());
     }
@@ -48,7 +48,7 @@ pub(super) fn name(lines: &[Saved]) -> String {
 }
 
 /// Returns the first row that repeats a person, and the line on which that person first appears.
-pub(super) fn twice(lines: &[Saved]) -> Option<(Saved, u64)> {
+pub(super) fn twice(lines: &[ReductionRow]) -> Option<(ReductionRow, u64)> {
     let mut seen = HashMap::with_capacity(lines.len());
     lines.iter().find_map(|saved| Some((*saved, seen.insert(saved.owner, saved.line)?)))
 }

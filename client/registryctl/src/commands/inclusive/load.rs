@@ -11,7 +11,7 @@ use registry_client::{
     ClientError, INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, hex, is_valid_request_id,
 };
 
-use super::file::{self, Saved};
+use super::file::{self, ReductionRow};
 use super::opening::{self, Opened, Opening};
 use super::stopped::{REUSED, Step, Stopped};
 use crate::args::Global;
@@ -65,7 +65,7 @@ impl Load {
             check_once(&file)?;
         }
         if self.dry_run {
-            return Ok(understood(&file));
+            return Ok(dry_run_page(&file));
         }
         let platform = global.platform()?;
         let started = Instant::now();
@@ -115,7 +115,7 @@ impl Load {
         &self,
         platform: &PlatformClient,
         run: &str,
-        lines: &[Saved],
+        lines: &[ReductionRow],
     ) -> Result<Option<u64>, ClientError> {
         let flags = self.flags(run, None);
         interrupt::set_resume_advice(format!("submit the file again with {flags}"));
@@ -137,7 +137,7 @@ impl Load {
         &self,
         platform: &PlatformClient,
         run: &str,
-        file: &Rows<Saved>,
+        file: &Rows<ReductionRow>,
     ) -> Result<Opened> {
         let Rows { rows: lines, file, .. } = file;
         let bar = progress::bar("accounts");
@@ -168,7 +168,7 @@ impl Load {
         platform: &PlatformClient,
         run: &str,
         first: u64,
-        file: &Rows<Saved>,
+        file: &Rows<ReductionRow>,
         step: Step,
     ) -> Result<()> {
         let Rows { rows: lines, file, .. } = file;
@@ -207,7 +207,7 @@ impl Load {
     fn stopped<'a>(
         &self,
         file: &'a str,
-        lines: &'a [Saved],
+        lines: &'a [ReductionRow],
         done: usize,
         step: Step,
     ) -> Stopped<'a> {
@@ -229,7 +229,7 @@ impl Load {
 
 /// Rejects a file that lists a person twice. The registry would reject it too, but only after it
 /// had opened other accounts of the file.
-fn check_once(file: &Rows<Saved>) -> Result<()> {
+fn check_once(file: &Rows<ReductionRow>) -> Result<()> {
     let Some((saved, above)) = file::twice(&file.rows) else { return Ok(()) };
     let message = format!("the person already appears in line {above}");
     let place = format!("line {} of {}, person {}", saved.line, file.file, hex(&saved.owner));
@@ -242,7 +242,7 @@ fn check_once(file: &Rows<Saved>) -> Result<()> {
 }
 
 /// Returns the dry-run page, which shows how the file was parsed.
-fn understood(file: &Rows<Saved>) -> Page {
+fn dry_run_page(file: &Rows<ReductionRow>) -> Page {
     let grams: i128 = file.rows.iter().map(|saved| i128::from(saved.grams)).sum();
     let credited = file.rows.iter().filter(|saved| saved.grams > 0).count();
     let totals = Record::default()
@@ -281,14 +281,14 @@ mod tests {
         assert_eq!(load("").flags("a", None), "--run a");
         let flags = load("--from-line 8194").flags("b", Some(3));
         assert_eq!(flags, "--run b --first-batch 3 --from-line 8194");
-        let lines = [Saved { line: 8_194, owner: [7; 16], grams: 5 }];
+        let lines = [ReductionRow { line: 8_194, owner: [7; 16], grams: 5 }];
         let stopped = load("--from-line 8194").stopped("p.csv", &lines, 0, Step::Credit);
         assert_eq!(stopped.from_line, 8_194);
     }
 
     #[test]
     fn a_person_twice_is_found_before_anything_is_sent() {
-        let saved = |line, person| Saved { line, owner: [person; 16], grams: 5 };
+        let saved = |line, person| ReductionRow { line, owner: [person; 16], grams: 5 };
         let file = |rows| Rows::below_a_header(rows, "p.csv");
         assert!(check_once(&file(vec![saved(2, 1), saved(3, 2)])).is_ok());
         let error = check_once(&file(vec![saved(2, 1), saved(3, 2), saved(4, 1)]));

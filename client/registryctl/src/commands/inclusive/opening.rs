@@ -16,7 +16,7 @@ use registry_client::{
 };
 use sha2::{Digest as _, Sha256};
 
-use super::file::Saved;
+use super::file::ReductionRow;
 use super::stopped::EXISTS;
 
 /// Maximum number of concurrent account lookups.
@@ -46,7 +46,7 @@ impl Opening<'_> {
     /// account.
     pub(super) async fn run(
         &self,
-        lines: &[Saved],
+        lines: &[ReductionRow],
         on_progress: impl Fn(usize),
     ) -> Result<Opened, ClientError> {
         let owners: Vec<OwnerId> = lines.iter().map(|saved| saved.owner).collect();
@@ -85,7 +85,7 @@ impl Opening<'_> {
     /// Opens accounts for the persons in `part` that have none, and returns their number.
     async fn open_rest(
         &self,
-        part: &[Saved],
+        part: &[ReductionRow],
         burned: &mut Burned,
         goes_on: bool,
     ) -> Result<usize, ClientError> {
@@ -124,7 +124,10 @@ impl Opening<'_> {
         self.client.open_inclusive_accounts(request).await.map(|_| owners.len())
     }
 
-    async fn accounts(&self, part: &[Saved]) -> Result<Vec<Option<InclusiveAccount>>, ClientError> {
+    async fn accounts(
+        &self,
+        part: &[ReductionRow],
+    ) -> Result<Vec<Option<InclusiveAccount>>, ClientError> {
         let accounts = part.iter().map(|saved| {
             let request = GetInclusiveAccountRequest {
                 platform: self.platform.to_owned(),
@@ -177,7 +180,7 @@ impl Burned {
 /// Returns the persons without an account. Fails at the first person whom this file would credit
 /// although they were credited before.
 fn lacking(
-    part: &[Saved],
+    part: &[ReductionRow],
     accounts: &[Option<InclusiveAccount>],
     was_credited: impl Fn(&InclusiveAccount) -> bool,
 ) -> Result<Vec<OwnerId>, ClientError> {
@@ -211,9 +214,11 @@ pub(super) fn exists(field: String, message: String) -> ClientError {
 mod tests {
     use super::*;
 
-    fn part(grams: [i64; 3]) -> Vec<Saved> {
+    fn part(grams: [i64; 3]) -> Vec<ReductionRow> {
         let lines = (2..).zip(1..).zip(grams);
-        lines.map(|((line, owner), grams)| Saved { line, owner: [owner; 16], grams }).collect()
+        lines
+            .map(|((line, owner), grams)| ReductionRow { line, owner: [owner; 16], grams })
+            .collect()
     }
 
     fn account(balance_grams: i64) -> Option<InclusiveAccount> {

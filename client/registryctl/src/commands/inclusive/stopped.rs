@@ -3,7 +3,7 @@
 use anyhow::Error;
 use registry_client::{ClientError, INCLUSIVE_LINES_PER_REQUEST, hex};
 
-use super::file::Saved;
+use super::file::ReductionRow;
 use crate::exit::{Advice, Place};
 
 /// The reason code for a request id that was already used with different content.
@@ -26,7 +26,7 @@ pub(super) struct Stopped<'a> {
     /// The value of `--from-line`. The lines above it were skipped, and must be skipped on a retry.
     pub(super) from_line: u64,
     /// The lines in the order in which they were sent.
-    pub(super) lines: &'a [Saved],
+    pub(super) lines: &'a [ReductionRow],
     /// The number of lines that were accepted.
     pub(super) done: usize,
     pub(super) step: Step,
@@ -73,7 +73,7 @@ impl Stopped<'_> {
     }
 
     /// The lines of the request that was refused.
-    fn request(&self) -> &[Saved] {
+    fn request(&self) -> &[ReductionRow] {
         let end = self.lines.len().min(self.done + INCLUSIVE_LINES_PER_REQUEST);
         self.lines.get(self.done..end).unwrap_or_default()
     }
@@ -148,18 +148,18 @@ mod tests {
     use super::*;
     use crate::exit;
 
-    fn lines(count: u64) -> Vec<Saved> {
-        (0..count).map(|at| Saved { line: at + 2, owner: [7; 16], grams: 5 }).collect()
+    fn lines(count: u64) -> Vec<ReductionRow> {
+        (0..count).map(|at| ReductionRow { line: at + 2, owner: [7; 16], grams: 5 }).collect()
     }
 
-    fn explained(lines: &[Saved], done: usize, error: ClientError) -> Error {
+    fn explained(lines: &[ReductionRow], done: usize, error: ClientError) -> Error {
         explained_in(Step::Credit, 1, lines, done, error)
     }
 
     fn explained_in(
         step: Step,
         from_line: u64,
-        lines: &[Saved],
+        lines: &[ReductionRow],
         done: usize,
         error: ClientError,
     ) -> Error {
@@ -167,7 +167,7 @@ mod tests {
         stopped.explain(error, "give --first-batch 3".to_owned())
     }
 
-    fn told(lines: &[Saved], done: usize, error: ClientError) -> (String, u8) {
+    fn told(lines: &[ReductionRow], done: usize, error: ClientError) -> (String, u8) {
         let error = explained(lines, done, error);
         (error.downcast_ref::<Place>().expect("a place").to_string(), exit::code(&error))
     }
@@ -226,8 +226,9 @@ mod tests {
             assert!(place.0.contains("with --from-line 8194 and under another --run"), "{place}");
         }
         // Lines credited by this command move the resume line further down.
-        let many: Vec<Saved> =
-            (0..10_000).map(|at| Saved { line: at + 8_194, owner: [7; 16], grams: 5 }).collect();
+        let many: Vec<ReductionRow> = (0..10_000)
+            .map(|at| ReductionRow { line: at + 8_194, owner: [7; 16], grams: 5 })
+            .collect();
         let error = explained_in(Step::Credit, 8_194, &many, 8_192, rejected("lines[2]"));
         let place = error.downcast_ref::<Place>().expect("a place");
         assert!(place.0.contains("with --from-line 16386 "), "{place}");
@@ -260,7 +261,8 @@ mod tests {
         let file = format!("本日减排,\n\nowner_id,quantity_grams\n{}\n", rows.join("\n"));
         for file in [file.clone(), file.replace('\n', "\r\n"), file.replace('\n', "\r")] {
             let saved = super::super::file::read(file.as_bytes()).expect("persons").rows;
-            let credits: Vec<Saved> = saved.into_iter().filter(|saved| saved.grams > 0).collect();
+            let credits: Vec<ReductionRow> =
+                saved.into_iter().filter(|saved| saved.grams > 0).collect();
             let (place, _) = told(&credits, 8_192, rejected("lines[0].owner_id"));
             // Two of the 8,195 rows below line 3 have 0 grams, so the 8,193rd credit is the last.
             assert!(place.starts_with("line 8198 of p.csv"), "{place}");

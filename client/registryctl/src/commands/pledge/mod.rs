@@ -32,11 +32,11 @@ pub(crate) enum PledgeCommand {
     /// Accept a firm's offer of a pledge (bank).
     ///
     /// The pledge takes effect once registry officers have activated it with `pledge activate`.
-    Accept(Seen),
+    Accept(PledgeVersion),
     /// Decline a pledge that is not active yet (bank, registry).
-    Decline(Seen),
+    Decline(PledgeVersion),
     /// Withdraw a pledge that is not active yet, freeing the allowances (firm).
-    TakeBack(Seen),
+    TakeBack(PledgeVersion),
     /// Propose to activate a pledge that both parties agreed on (registry).
     ///
     /// Once it is active, both cities recognise it.
@@ -57,11 +57,11 @@ pub(crate) enum PledgeCommand {
     /// decline-substitution`.
     Substitute(Box<party::Substitute>),
     /// Accept substitute collateral, and release the previous collateral (bank).
-    AcceptSubstitution(Seen),
+    AcceptSubstitution(PledgeVersion),
     /// Decline substitute collateral; the pledge is unchanged (bank, registry).
-    DeclineSubstitution(Seen),
+    DeclineSubstitution(PledgeVersion),
     /// Withdraw your offer of substitute collateral (firm).
-    TakeBackSubstitution(Seen),
+    TakeBackSubstitution(PledgeVersion),
     /// Declare that a loan is in default, with the evidence (bank).
     ///
     /// This is possible only after the cure period of a margin call, or of the loan's maturity, has
@@ -129,7 +129,7 @@ pub(crate) enum PledgeCommand {
 /// A pledge, and the version of it that the caller has reviewed.
 #[derive(Debug, Args)]
 #[command(disable_version_flag = true)]
-pub(crate) struct Seen {
+pub(crate) struct PledgeVersion {
     /// Number of the pledge, as `pledge list` shows it.
     #[arg(long)]
     pledge: u64,
@@ -139,7 +139,7 @@ pub(crate) struct Seen {
     version: u32,
 }
 
-impl Seen {
+impl PledgeVersion {
     fn request(&self, global: &Global) -> PledgeRequest {
         let request_id = global.write_id();
         PledgeRequest { request_id, pledge_id: self.pledge, version: self.version }

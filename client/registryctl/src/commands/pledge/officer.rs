@@ -5,7 +5,7 @@ use clap::Args;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{CourtRelease, PledgeActivation, PledgeEnforcement};
 
-use super::Seen;
+use super::PledgeVersion;
 use crate::args::Global;
 use crate::commands::control;
 use crate::output::Page;
@@ -13,7 +13,7 @@ use crate::output::Page;
 #[derive(Debug, Args)]
 pub(crate) struct Activate {
     #[command(flatten)]
-    seen: Seen,
+    seen: PledgeVersion,
     /// Reference in the registration of movable-property financing (动产融资统一登记).
     ///
     /// At most 200 letters or 66 Chinese characters.
@@ -24,7 +24,7 @@ pub(crate) struct Activate {
 #[derive(Debug, Args)]
 pub(crate) struct WithDocument {
     #[command(flatten)]
-    seen: Seen,
+    seen: PledgeVersion,
     /// Reference of the agreement, the judgment or the court's order, kept for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
@@ -45,14 +45,14 @@ impl Activate {
 
 impl WithDocument {
     pub(super) async fn propose_enforcement(&self, global: &Global) -> Result<Page> {
-        let Seen { pledge: pledge_id, version } = self.seen;
+        let PledgeVersion { pledge: pledge_id, version } = self.seen;
         let document = self.document.clone();
         let enforcement = PledgeEnforcement { pledge_id, version, document };
         control::propose(global, Command::PledgeEnforcement(enforcement)).await
     }
 
     pub(super) async fn propose_release(&self, global: &Global) -> Result<Page> {
-        let Seen { pledge: pledge_id, version } = self.seen;
+        let PledgeVersion { pledge: pledge_id, version } = self.seen;
         let document = self.document.clone();
         let release = CourtRelease { pledge_id, version, document };
         control::propose(global, Command::CourtRelease(release)).await

@@ -12,7 +12,7 @@ use registry_client::proto::{
 };
 use sha2::{Digest as _, Sha256};
 
-use super::{Seen, stepped};
+use super::{PledgeVersion, stepped};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::account::From;
@@ -104,7 +104,7 @@ pub(crate) struct Propose {
 #[derive(Debug, Args)]
 pub(crate) struct Add {
     #[command(flatten)]
-    seen: Seen,
+    seen: PledgeVersion,
     /// Position from which the allowances are taken.
     #[arg(long, value_enum)]
     from: From,
@@ -118,7 +118,7 @@ pub(crate) struct Add {
 #[derive(Debug, Args)]
 pub(crate) struct Release {
     #[command(flatten)]
-    seen: Seen,
+    seen: PledgeVersion,
     /// Whole tonnes to release. Default: all.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     quantity: i64,
@@ -127,7 +127,7 @@ pub(crate) struct Release {
 #[derive(Debug, Args)]
 pub(crate) struct Substitute {
     #[command(flatten)]
-    seen: Seen,
+    seen: PledgeVersion,
     #[command(flatten)]
     tonnes: Tonnes,
     #[command(flatten)]
@@ -139,7 +139,7 @@ pub(crate) struct Substitute {
 #[derive(Debug, Args)]
 pub(crate) struct Pay {
     #[command(flatten)]
-    seen: Seen,
+    seen: PledgeVersion,
     /// Amount in yuan with at most two decimals, up to the outstanding claim.
     #[arg(long, allow_hyphen_values = true)]
     amount: String,
@@ -150,7 +150,7 @@ pub(crate) struct Pay {
 #[derive(Debug, Args)]
 pub(crate) struct Default {
     #[command(flatten)]
-    seen: Seen,
+    seen: PledgeVersion,
     /// Amount that is owed, in yuan with at most two decimals.
     #[arg(long, allow_hyphen_values = true)]
     claim: String,

@@ -20,7 +20,7 @@ use crate::views::{next, pledge, stamp};
 /// The number of a pledge, given as a positional argument or with `--pledge`.
 #[derive(Clone, Copy, Debug, Args)]
 #[group(required = true, multiple = false)]
-pub(super) struct Asked {
+pub(super) struct PledgeNumber {
     /// The pledge's number.
     #[arg(value_name = "PLEDGE")]
     number: Option<u64>,
@@ -29,7 +29,7 @@ pub(super) struct Asked {
     pledge: Option<u64>,
 }
 
-impl Asked {
+impl PledgeNumber {
     /// Returns the pledge's number. The argument group guarantees that one of the two forms is
     /// present.
     pub(super) fn id(self) -> u64 {
@@ -40,7 +40,7 @@ impl Asked {
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
     #[command(flatten)]
-    pub(super) pledge: Asked,
+    pub(super) pledge: PledgeNumber,
     /// Query each node in --endpoints directly, for example those of the other city, and show each
     /// response.
     #[arg(long)]

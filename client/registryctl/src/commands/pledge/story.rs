@@ -7,7 +7,7 @@ use registry_client::proto::event_filter::About;
 use registry_client::proto::{Event, EventFilter, ListEventsRequest};
 use registry_client::{ClientError, ReadClient};
 
-use super::reads::{Asked, Verify};
+use super::reads::{PledgeNumber, Verify};
 use crate::args::Global;
 use crate::later;
 use crate::output::{Page, Record};
@@ -15,12 +15,12 @@ use crate::views::{pledge_story, stamp};
 use crate::words::BEIJING_TIME;
 
 /// The number of subsequent events that are searched for the approval of a maker-checker event.
-const BEHIND: u32 = 50;
+const APPROVAL_SEARCH_EVENTS: u32 = 50;
 
 #[derive(Debug, Args)]
 pub(crate) struct Story {
     #[command(flatten)]
-    pledge: Asked,
+    pledge: PledgeNumber,
 }
 
 impl Story {
@@ -73,7 +73,7 @@ async fn maker(
     }
     let request = ListEventsRequest {
         after_event: event.event,
-        page_size: BEHIND,
+        page_size: APPROVAL_SEARCH_EVENTS,
         consistency,
         ..Default::default()
     };

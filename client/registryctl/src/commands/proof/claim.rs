@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 use crate::output::{Page, Record};
 use crate::views::pledge;
 
-const NOT_OF_NOW: &str =
+const NOT_CURRENT_NOTICE: &str =
     "It does not prove that this is still so: request a new certificate for the current state.";
 
 /// The content of a proof certificate, for display in the terminal and on the printed page.
@@ -136,7 +136,7 @@ fn of_pledge(what: &What) -> Option<Claim> {
         "It proves that the nodes named in the policy have signed a history in which the pledge \
          had this state at this time, and that every earlier release of collateral is reflected \
          in it.",
-        NOT_OF_NOW,
+        NOT_CURRENT_NOTICE,
         "It does not prove that the loan contract or the price is sound, or the identity of the \
          persons who sent the requests.",
         pledge::NOTICE,

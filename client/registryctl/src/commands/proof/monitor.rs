@@ -34,7 +34,7 @@ pub(crate) struct Monitor {
 }
 
 /// A log checkpoint that the registry has signed, and the site from which it was read.
-struct Seen<'a> {
+struct FetchedCheckpoint<'a> {
     place: &'a str,
     signed: SignedCheckpoint,
     /// The earliest timestamp among the signatures, in Unix seconds.
@@ -52,7 +52,7 @@ async fn fetch<'a>(
     place: &'a str,
     policy: &Policy,
     alarms: &mut Vec<Alarm>,
-) -> Result<Option<Seen<'a>>, Coded> {
+) -> Result<Option<FetchedCheckpoint<'a>>, Coded> {
     let signed = match source::file(place, CHECKPOINT).await {
         Ok(Some(bytes)) => text::decoded(&bytes).parse::<SignedCheckpoint>().map_err(|_| {
             format!("{place} serves something other than a checkpoint, such as a maintenance page")
@@ -64,7 +64,12 @@ async fn fetch<'a>(
     let unmet = match policy.check(&signed) {
         Ok(cosigned) => {
             let at_s = cosigned.iter().map(|it| it.at_s).min().and_then(|at| at.try_into().ok());
-            return Ok(Some(Seen { place, signed, at_s: at_s.unwrap_or(0), is_accepted: true }));
+            return Ok(Some(FetchedCheckpoint {
+                place,
+                signed,
+                at_s: at_s.unwrap_or(0),
+                is_accepted: true,
+            }));
         }
         Err(unmet) => unmet,
     };
@@ -91,7 +96,7 @@ async fn fetch<'a>(
     alarms.push(Alarm { hint: hint.to_owned(), ..outage(text) });
     // Under a policy that needs no node, only the log's key may have signed, which proves nothing.
     let needs_nodes = !is_met_by(&is_external);
-    Ok(needs_nodes.then_some(Seen { place, signed, at_s: 0, is_accepted: false }))
+    Ok(needs_nodes.then_some(FetchedCheckpoint { place, signed, at_s: 0, is_accepted: false }))
 }
 
 impl Monitor {
@@ -109,7 +114,7 @@ impl Monitor {
             }
         }
         // A broken site must not prevent the comparison of the other sites.
-        let mut left: Vec<&Seen<'_>> = seen.iter().collect();
+        let mut left: Vec<&FetchedCheckpoint<'_>> = seen.iter().collect();
         left.sort_by_key(|it| (it.signed.checkpoint.size, it.at_s));
         while let Some(latest) = left.pop() {
             match self.compare(latest, &left, alarms.is_empty() && failure.is_none()).await {
@@ -125,7 +130,7 @@ impl Monitor {
         failure.map_or(Ok(()), Err)?;
         seen.retain(|it| it.is_accepted);
         let now_s = OffsetDateTime::now_utc().unix_timestamp();
-        let is_old = |it: &&Seen<'_>| {
+        let is_old = |it: &&FetchedCheckpoint<'_>| {
             let age_s = u64::try_from(now_s.saturating_sub(it.at_s)).unwrap_or(0);
             self.max_age.is_some_and(|most| age_s > most.as_secs())
         };
@@ -133,7 +138,7 @@ impl Monitor {
             let (place, when) = (it.place, moment(it.at_s.saturating_mul(1_000)));
             outage(format!("the checkpoint of {place} was signed at {when}"))
         }));
-        let row = |it: &Seen<'_>| {
+        let row = |it: &FetchedCheckpoint<'_>| {
             Record::default()
                 .with("place", it.place)
                 .with("event_count", it.signed.checkpoint.size)
@@ -165,7 +170,12 @@ impl Monitor {
     ///
     /// `is_all` is false if a site could not be read. A log that is smaller than the stored
     /// checkpoint may then merely be lagging, and is not reported as a rollback.
-    async fn compare(&self, latest: &Seen<'_>, all: &[&Seen<'_>], is_all: bool) -> Result<()> {
+    async fn compare(
+        &self,
+        latest: &FetchedCheckpoint<'_>,
+        all: &[&FetchedCheckpoint<'_>],
+        is_all: bool,
+    ) -> Result<()> {
         let (source, now) = (Source::Published(latest.place), &latest.signed.checkpoint);
         let kept = self.kept()?;
         if let Some(kept) = kept.as_ref().filter(|kept| kept.checkpoint.origin != now.origin) {
@@ -179,7 +189,7 @@ impl Monitor {
         // Checkpoints of the same size come first: a missing tile must not hide their conflict.
         others.sort_by_key(|it| it.checkpoint.size != now.size);
         for earlier in others {
-            if !source.goes_on(&earlier.checkpoint, now).await? {
+            if !source.is_consistent(&earlier.checkpoint, now).await? {
                 replace(&self.evidence(), format!("{earlier}\n{}", latest.signed).as_bytes())?;
                 bail!(two_histories(&self.evidence()));
             }

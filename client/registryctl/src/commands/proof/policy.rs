@@ -142,7 +142,7 @@ impl Set {
     async fn run(&self, global: &Global) -> Result<Page> {
         let (read, policy) = text::policy(&self.file)?;
         if !self.force {
-            check_met(&read, &answering(global).await?)?;
+            check_satisfiable(&read, &answering(global).await?)?;
         }
         let policy_sha256 = sha256(&policy);
         // Skip pipes: they cannot be read twice, and nobody would run `sha256sum` on them.
@@ -172,7 +172,7 @@ impl Hash {
 }
 
 /// Rejects a policy that the nodes cannot satisfy, because it would block all proof certificates.
-fn check_met(policy: &Policy, nodes: &[GetStatusReply]) -> Result<(), Usage> {
+fn check_satisfiable(policy: &Policy, nodes: &[GetStatusReply]) -> Result<(), Usage> {
     let has_log_key = |node: &&GetStatusReply| {
         policy.log_keys().iter().any(|key| key.public().to_string() == node.log_key)
     };

@@ -145,7 +145,7 @@ impl Publish {
         });
         // Write the checkpoint last, so that a reader always finds all its tiles.
         replace(&self.path(CHECKPOINT), signed.to_string().as_bytes())?;
-        self.remove_narrow_tiles(before, now.size);
+        self.remove_partial_tiles(before, now.size);
         let record = Record::default()
             .with("origin", now.origin)
             .with("event_count", now.size)
@@ -187,7 +187,7 @@ impl Publish {
                 "{folder} contains the log {other}: keep it, and choose another --out"
             )));
         }
-        match source.goes_on(before, now).await? {
+        match source.is_consistent(before, now).await? {
             true => Ok(Some(published)),
             false => bail!(broken(format!(
                 "the registry's {} events do not extend the {} events that were published",
@@ -247,7 +247,7 @@ impl Publish {
     }
 
     /// Removes the partial versions of the tiles that have become full.
-    fn remove_narrow_tiles(&self, before: u64, size: u64) {
+    fn remove_partial_tiles(&self, before: u64, size: u64) {
         for level in 0..LEVELS {
             let tile =
                 Tile { level, index: Tile::hashes_at(level, before) / WIDTH, width: TILE_WIDTH };

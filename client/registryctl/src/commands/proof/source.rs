@@ -114,7 +114,11 @@ impl Source<'_> {
 
     /// Returns whether the tree of `later` extends the tree of `earlier`. Damaged tiles cause an
     /// error, and are never mistaken for a different history.
-    pub(super) async fn goes_on(&self, earlier: &Checkpoint, later: &Checkpoint) -> Result<bool> {
+    pub(super) async fn is_consistent(
+        &self,
+        earlier: &Checkpoint,
+        later: &Checkpoint,
+    ) -> Result<bool> {
         if earlier.size >= later.size || earlier.origin != later.origin {
             return Ok(earlier == later);
         }

@@ -14,14 +14,14 @@ use crate::exit::Usage;
 
 /// Maximum number of bytes to read. A typical certificate has 2 KiB, and a certificate of the
 /// largest event, a policy, has 25 KiB.
-const MOST_BYTES: u64 = 1 << 20;
+const MAX_INPUT_BYTES: u64 = 1 << 20;
 
 /// Reads a text file in UTF-8, in the encoding that its byte order mark names, or in GB18030. Bytes
 /// beyond the limit are ignored.
 pub(super) fn read(path: &Path) -> Result<String> {
     let mut bytes = Vec::new();
     File::open(path)
-        .and_then(|file| file.take(MOST_BYTES).read_to_end(&mut bytes))
+        .and_then(|file| file.take(MAX_INPUT_BYTES).read_to_end(&mut bytes))
         .with_context(|| format!("cannot read {}", path.display()))?;
     Ok(decoded(&bytes))
 }
@@ -42,7 +42,7 @@ fn lines(text: &str) -> Vec<(usize, String)> {
 
 /// Returns the text after the leading dash of a signature line, even if an encoding or a keyboard
 /// has altered the dash.
-fn behind_dash(line: &str) -> Option<&str> {
+fn after_signature_dash(line: &str) -> Option<&str> {
     let rest = line.trim_start_matches(['—', '–', '―', '－', '-', '?', '\u{fffd}']);
     rest.strip_prefix(' ').map(str::trim_start)
 }
@@ -65,7 +65,7 @@ fn unwrapped(lines: Vec<(usize, String)>) -> Vec<(usize, String)> {
                 *last += &line;
             }
             _ => {
-                let signature = behind_dash(&line).map(|rest| ["—", rest].join(" "));
+                let signature = after_signature_dash(&line).map(|rest| ["—", rest].join(" "));
                 whole.push((number, signature.unwrap_or(line)));
             }
         }

@@ -18,10 +18,10 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 /// Maximum size of a response. A tile has 8 KiB.
-const MOST_BYTES: usize = 256 << 10;
-const ANSWER_WITHIN: Duration = Duration::from_secs(15);
+const MAX_INPUT_BYTES: usize = 256 << 10;
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The usual paths of the system's CA bundle, used unless `SSL_CERT_FILE` is set.
-const AUTHORITIES: [&str; 3] =
+const CA_BUNDLE_PATHS: [&str; 3] =
     ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
 
 pub(super) fn is_address(text: &str) -> bool {
@@ -36,7 +36,7 @@ pub(super) async fn ask(
     posted: Option<String>,
 ) -> Result<(StatusCode, Bytes)> {
     let address = format!("{}/{path}", base.trim_end_matches('/'));
-    let answer = tokio::time::timeout(ANSWER_WITHIN, Box::pin(exchange(&address, posted))).await;
+    let answer = tokio::time::timeout(RESPONSE_TIMEOUT, Box::pin(exchange(&address, posted))).await;
     let answer = answer.unwrap_or_else(|_| Err(anyhow!("the request timed out")));
     answer.with_context(|| format!("cannot read {address}"))
 }
@@ -63,12 +63,13 @@ async fn exchange(address: &str, posted: Option<String>) -> Result<(StatusCode, 
         .header(CACHE_CONTROL, "no-cache")
         .body(Full::new(Bytes::from(posted.unwrap_or_default())))?;
     let (head, body) = sender.send_request(request).await?.into_parts();
-    let body = Limited::new(body, MOST_BYTES).collect().await.map_err(|why| anyhow!(why))?;
+    let body = Limited::new(body, MAX_INPUT_BYTES).collect().await.map_err(|why| anyhow!(why))?;
     Ok((head.status, body.to_bytes()))
 }
 
 fn connector() -> Result<TlsConnector> {
-    let usual = || AUTHORITIES.iter().map(Path::new).find(|path| path.exists()).map(Path::to_owned);
+    let usual =
+        || CA_BUNDLE_PATHS.iter().map(Path::new).find(|path| path.exists()).map(Path::to_owned);
     let file = std::env::var_os("SSL_CERT_FILE").map(PathBuf::from).or_else(usual);
     let file = file.context("the system's CA certificates were not found: set SSL_CERT_FILE")?;
     let mut roots = RootCertStore::empty();

@@ -1,7 +1,7 @@
 //! What persons who act alone may commit of an account in a day.
 
 use registry_ledger::{
-    Allowance, Command, Fen, FreePosition, ParameterName, Quantity, Reason, Scope, calendar,
+    Command, DailyTotals, Fen, FreePosition, ParameterName, Quantity, Reason, Scope, calendar,
 };
 
 use super::{
@@ -19,7 +19,7 @@ fn limited(tonnes: i64, fen: i64) -> World {
     after([set_limits(SELLER, Some(allowance(tonnes, fen)))])
 }
 
-fn used(world: &World) -> Allowance {
+fn used(world: &World) -> DailyTotals {
     world.ledger.holder(SELLER).map(|it| it.used_on(world.ledger.today())).unwrap_or_default()
 }
 

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use registry_ledger::journal::Event;
-use registry_ledger::{Fen, Ledger, Movement, Quantity, SigningRole, StatementFigures, ToCertify};
+use registry_ledger::{
+    CertificateSubject, Fen, Ledger, Movement, Quantity, SigningRole, StatementFigures,
+};
 
 use super::policies::hand_over;
 use super::signatures::{send, signed};
@@ -40,7 +42,7 @@ fn lived_through() -> [World; 2] {
         )],
         cash: vec![(ICBC, Movement { closing: Fen(7), added: Fen(7), ..Movement::default() })],
     });
-    let statement = certify(ToCertify::Statement { account: SELLER, figures });
+    let statement = certify(CertificateSubject::Statement { account: SELLER, figures });
     let all = [of_year(2020), of_cancellation(SELLER, 1), of_surrender(SELLER, 1), statement];
     [first, complied().after(all)]
 }

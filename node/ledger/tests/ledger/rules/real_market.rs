@@ -3,7 +3,7 @@
 
 use registry_ledger::{
     Command, DayState, Fen, HeldReason, OBJECTIONS_LIMIT, ParameterName as Name, PledgeId,
-    PledgeOffer, PledgeState, Price, REAL_MARKET, Reason, Request, Scope, Scoped, TradeStatus,
+    PledgeOffer, PledgeState, Price, RULES_V9, Reason, Request, Scope, Scoped, TradeStatus,
 };
 
 use super::{activate, activation, from_every_position, records};
@@ -78,7 +78,7 @@ fn every_command_and_parameter_of_the_ninth_version_is_refused_before_it() {
         fees::pay_out(ICBC, true, 1),
     ];
     let first = compliance::world().after([open_day(today())]);
-    let rows = Name::ALL.iter().filter(|name| name.since() == REAL_MARKET).map(|name| {
+    let rows = Name::ALL.iter().filter(|name| name.since() == RULES_V9).map(|name| {
         let by_year = name.scoped() == Scoped::AlwaysByYear;
         let scope = if by_year { Scope::Year(year(2025)) } else { Scope::All };
         let value = first.ledger.parameter(*name, scope, today()).to_string();
@@ -258,11 +258,11 @@ fn a_call_that_a_disputed_close_ended_stays_ended_and_a_new_one_gives_its_time_a
 #[test]
 fn a_log_over_the_ninth_activation_gives_one_state_wherever_a_node_begins() {
     let mut world = under_new_rules(compliance::world()).after([open_day(today())]);
-    let proposal = super::proposed(&mut world, &activation(REAL_MARKET));
+    let proposal = super::proposed(&mut world, &activation(RULES_V9));
     let commands = [
         submit(1, &[listed(1, 5, 4_301)]),
         auctions::announce(auctions::notice()),
-        Command::Approve(approval(proposal, activation(REAL_MARKET))),
+        Command::Approve(approval(proposal, activation(RULES_V9))),
         auctions::announce(auctions::notice()),
         submit(2, &[auctions::bid(2), listed(3, 0, 4_302)]),
         committed::take_out(GOODS.0),
