@@ -16,6 +16,7 @@ mod exceptions;
 mod finding;
 mod first_hour;
 mod freezes;
+mod guides;
 mod inclusive;
 mod look_first;
 mod numbered;
@@ -34,6 +35,7 @@ mod sample_days;
 mod served;
 mod settle_stream;
 mod strict;
+mod tutorial;
 
 use registry_chaos_tests::cluster::Cluster;
 use registry_client::ClientError;

@@ -1,0 +1,28 @@
+//! The commands of each participant's guide in `docs/guides` work as written on a fresh demo.
+
+use crate::tutorial;
+
+#[tokio::test]
+async fn the_firm_guide_runs_as_written() -> anyhow::Result<()> {
+    tutorial::run("guide-firm", include_str!("../../../docs/guides/firm.md")).await
+}
+
+#[tokio::test]
+async fn the_bank_guide_runs_as_written() -> anyhow::Result<()> {
+    tutorial::run("guide-bank", include_str!("../../../docs/guides/bank.md")).await
+}
+
+#[tokio::test]
+async fn the_exchange_guide_runs_as_written() -> anyhow::Result<()> {
+    tutorial::run("guide-exchange", include_str!("../../../docs/guides/exchange.md")).await
+}
+
+#[tokio::test]
+async fn the_province_guide_runs_as_written() -> anyhow::Result<()> {
+    tutorial::run("guide-province", include_str!("../../../docs/guides/province.md")).await
+}
+
+#[tokio::test]
+async fn the_officer_guide_runs_as_written() -> anyhow::Result<()> {
+    tutorial::run("guide-officer", include_str!("../../../docs/guides/officer.md")).await
+}
