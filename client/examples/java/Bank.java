@@ -14,11 +14,11 @@ import registry.v1.PledgeOuterClass.WatchPledgesRequest;
 import registry.v1.PledgeServiceGrpc;
 
 /**
- * A bank verifies pledges, and follows what happens to those that it holds.
+ * Example of a bank that verifies pledges and follows the events of its own pledges.
  *
  * <pre>
  * java Bank NODES PKI BANK verify PLEDGE...
- * java Bank NODES PKI BANK follow FILE      // FILE keeps the place in the feed
+ * java Bank NODES PKI BANK follow FILE      // FILE stores the position in the feed
  * </pre>
  */
 final class Bank {
@@ -43,8 +43,8 @@ final class Bank {
   }
 
   /**
-   * What a bank may rely on. While the cities cannot agree on an answer, each node can still say
-   * what it knew.
+   * Describes a pledge's status. Without a quorum, falls back to a stale read, and says that the
+   * result must not be relied on.
    */
   private String verify(long pledge) {
     for (Consistency consistency :
@@ -76,18 +76,18 @@ final class Bank {
                 reply.getPledge().getQuantityTco2E(),
                 reply.getPledge().getInstrument(),
                 reply.getRecognised() ? "recognised" : "not recognised");
-    // It may have been released since: no reason to lend, nor to give up the claim.
+    // The pledge may have changed since a stale read, so the bank must not act on that result.
     return reply.getStamp().getStale()
         ? what + " when the node last heard of it; ask again before you rely on it"
         : what;
   }
 
   /**
-   * Prints every event once, whatever breaks. Only what came just before the program was stopped
-   * may come again once it is started: an event's number tells.
+   * Prints each event once, even if connections break. After a restart, the last events may be
+   * printed again. Their numbers identify them as duplicates.
    *
-   * <p>POSITION_AHEAD ends it: the registry was restored to a state before the saved position. A
-   * person must then reconcile the lost events and correct the file.
+   * <p>POSITION_AHEAD ends the feed: the registry was restored to a state before the saved
+   * position. A person must then reconcile the lost events and correct the file.
    */
   private void follow(int bank, Path place) throws IOException {
     AtomicLong after =
@@ -105,7 +105,7 @@ final class Bank {
             String what = event.getWhatCase().name().toLowerCase(Locale.ROOT);
             System.out.println(event.getEvent() + " " + what);
           }
-          // Without events it is a sign of life: nothing has happened up to here.
+          // A message without events is a heartbeat, and can also advance the position.
           after.set(message.getThroughEvent());
           try {
             RequestIds.keep(place, after.toString());

@@ -28,20 +28,20 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Calls to a cluster of nodes: follows the leader, and asks until there is an answer.
- * docs/integration/calling.md has the rules behind it. One caller's connection, to one node at a time, not
- * to be shared by threads.
+ * A client for the cluster that follows the leader and retries temporary failures.
+ * docs/integration/calling.md explains the rules. An instance is one caller's connection to one
+ * node at a time, and is not thread-safe.
  */
 final class Cluster implements AutoCloseable {
-  /** All nodes together have so long for an answer. */
+  /** Timeout of a call, including its retries. */
   static final Duration CALL = Duration.ofSeconds(30);
 
   static final Duration FOR_EVER = Duration.ofDays(36_500);
 
-  /** One node has so long. */
+  /** Timeout of one attempt at one node. */
   private static final Duration TRY = Duration.ofSeconds(5);
 
-  /** A stream that says nothing for so long is dead. */
+  /** A stream that is silent for this long is treated as broken. */
   private static final Duration SILENCE = Duration.ofSeconds(15);
 
   private final ScheduledExecutorService timer =
@@ -68,7 +68,7 @@ final class Cluster implements AutoCloseable {
     connect(nodes.get(0));
   }
 
-  /** Why there is no answer: a node's reason, or what broke on the way. */
+  /** A failed call, with the node's reason code or else the gRPC status code. */
   static final class Refused extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private static final Set<Status.Code> TEMPORARY =
@@ -80,7 +80,7 @@ final class Cluster implements AutoCloseable {
 
     final String reason;
 
-    /** Another try may help. Until one is answered, a write may be carried out or not. */
+    /** Whether a retry may succeed. Until then, the outcome of a write is unknown. */
     final boolean isTemporary;
 
     private final boolean isMalformed;
@@ -117,7 +117,7 @@ final class Cluster implements AutoCloseable {
     }
   }
 
-  /** A write may or may not be applied. Only a retry with the same request id can tell. */
+  /** A write may or may not be applied. To find out, retry with the same request id. */
   static final class OutcomeUnknown extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -131,7 +131,7 @@ final class Cluster implements AutoCloseable {
     }
   }
 
-  /** The answer. A write is the same write at every try: its request id says so. */
+  /** Returns the response. Every attempt sends the same request id, if any. */
   <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Duration within) {
     Patience patience = new Patience(within);
     while (true) {
@@ -146,9 +146,11 @@ final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Carries out a write once, however often it is asked for. {@code what} is a word of the
-   * caller's for it, never used for another one; {@code request} gets its id. Throws
-   * {@link Refused} if no attempt was applied, and otherwise {@link OutcomeUnknown}.
+   * Applies a write at most once, even across restarts of the program.
+   *
+   * <p>{@code what} is the caller's key for this write. It must be unique and have no spaces.
+   * {@code request} builds the request from its id. Throws {@link Refused} if this content was
+   * rejected, and {@link OutcomeUnknown} if an attempt may have been applied.
    */
   <Q, A> A write(
       RequestIds ids, String what, MethodDescriptor<Q, A> method, Function<String, Q> request)
@@ -167,8 +169,8 @@ final class Cluster implements AutoCloseable {
         // before a restart of this program, may be waiting in a node's log.
         throw new OutcomeUnknown(id, refused.getMessage());
       }
-      // The log said no, and would say it again under this id. One that belongs to another
-      // request may stand for something that was carried out: it stays.
+      // The ledger stores the rejection, so a corrected request needs a new id. After
+      // REQUEST_ID_REUSED, keep the id: its first request may have been applied.
       if (isDecided && !refused.reason.equals("REQUEST_ID_REUSED")) {
         ids.forget(what);
       }
@@ -179,9 +181,9 @@ final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Hands over messages until the node ends the stream. One that breaks or falls silent is
-   * opened anew, maybe elsewhere: {@code request} is called again and has to ask for what
-   * follows the last message.
+   * Passes each message to {@code take} until the node ends the stream. A broken or silent stream
+   * is reopened, possibly at another node. {@code request} is then called again, and must return a
+   * request that resumes after the last message.
    */
   <Q, A> void stream(
       MethodDescriptor<Q, A> method, Supplier<Q> request, Duration within, Consumer<A> take) {
@@ -201,7 +203,7 @@ final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Whether there is another message; the call is cancelled when it takes too long. */
+  /** Waits for a message, and returns false at the stream's end. Cancels a silent stream. */
   private boolean comes(Iterator<?> messages, ClientCall<?, ?> call) {
     var silence =
         timer.schedule(
@@ -215,7 +217,10 @@ final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Goes to the leader if the node named it, else to the next node. */
+  /**
+   * Connects to the leader if the error names it, and otherwise to the next node. Throws the error
+   * if it is permanent or the deadline has passed.
+   */
   private void turn(Refused refused, Patience patience) {
     if (!refused.isTemporary || !patience.await()) {
       throw refused;
@@ -235,7 +240,7 @@ final class Cluster implements AutoCloseable {
 
   private void connect(String address) {
     node = address;
-    // Every node's certificate has this name, whatever its address.
+    // Every node's TLS certificate has this name, regardless of the node's address.
     channel =
         Grpc.newChannelBuilder(address, credentials).overrideAuthority("carbon-registry").build();
   }
@@ -246,7 +251,7 @@ final class Cluster implements AutoCloseable {
     timer.shutdownNow();
   }
 
-  /** How long to go on, with pauses that grow. */
+  /** A deadline for retries, with exponential backoff. */
   private static final class Patience {
     private final long until;
     private long pauseMs = 20;
@@ -255,7 +260,7 @@ final class Cluster implements AutoCloseable {
       until = System.nanoTime() + within.toNanos();
     }
 
-    /** Whether there is time for another try, once it is time for it. */
+    /** Sleeps before a retry. Returns false if the deadline leaves no time for it. */
     boolean await() {
       if (System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMs) - until > 0) {
         return false;

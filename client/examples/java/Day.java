@@ -15,13 +15,13 @@ import java.util.TreeMap;
 import registry.v1.Settlement.Trade;
 import registry.v1.Settlement.TradeKind;
 
-/** A day's trades, and the hashes of docs/formats.md over them. */
+/** A day's trades, with the hashes that docs/formats.md defines. */
 record Day(String date, List<Trade> trades) {
   private static final int TRADE_BYTES = 65;
 
   static List<Trade> read(Path file) throws IOException {
     List<String> lines = Files.readAllLines(file);
-    // Excel writes a mark in front.
+    // Excel starts the file with a byte order mark.
     List<String> columns = List.of(lines.get(0).replace("\uFEFF", "").split(","));
     return lines.stream()
         .skip(1)
@@ -58,7 +58,7 @@ record Day(String date, List<Trade> trades) {
         .build();
   }
 
-  /** Exactly, or not at all: money is never a double. */
+  /** Returns the exact amount in fen, or throws. A double could not represent every amount. */
   static long amountFen(Trade trade) {
     return Math.multiplyExact(priceFen(trade), trade.getQuantityTco2E());
   }
@@ -88,7 +88,7 @@ record Day(String date, List<Trade> trades) {
   }
 
   byte[] clearingSha256() {
-    // The keys' bytes have the order that is asked for.
+    // The keys are big-endian, so sorting their bytes gives the required order.
     TreeMap<byte[], long[]> banks = new TreeMap<>(Arrays::compareUnsigned);
     TreeMap<byte[], long[]> tonnes = new TreeMap<>(Arrays::compareUnsigned);
     TreeMap<byte[], long[]> money = new TreeMap<>(Arrays::compareUnsigned);

@@ -17,16 +17,17 @@ import registry.v1.Settlement.TradeResult;
 import registry.v1.SettlementServiceGrpc;
 
 /**
- * An exchange settles a day, whatever is lost on the way.
+ * Example of an exchange that settles a day, even if requests or responses are lost.
  *
  * <pre>java Exchange NODES PKI DATE TRADES IDS</pre>
  *
- * TRADES is a file as {@code registryctl day submit} takes it, IDS one that this program makes.
- * If it is stopped, start it again with the same arguments: nothing is done twice. Opening and
- * clearing are the registry's part, and done here with an officer's certificate.
+ * TRADES is a CSV file with the English columns of {@code registryctl day submit}. The program
+ * stores its request ids in the file IDS. If the program is stopped, start it again with the same
+ * arguments, and no step is applied twice. Opening and clearing the day are the registry's tasks,
+ * so the example performs them with an officer's TLS certificate.
  */
 final class Exchange {
-  /** Trades in one message, which has at most 1 MiB. */
+  /** Trades per chunk. A request may have at most 1 MiB. */
   private static final int CHUNK = 4096;
 
   public static void main(String[] args) throws IOException {
@@ -60,8 +61,8 @@ final class Exchange {
               .setChunkNumber(number)
               .addAllTrades(trades.subList(first, Math.min(first + CHUNK, trades.size())))
               .build();
-      // One at a time: of several on their way, one that got there before the chunk in front
-      // of it would be refused for good.
+      // Send one chunk at a time. With several chunks in flight, a chunk could overtake its
+      // predecessor and be rejected with CHUNK_GAP.
       exchange.write(
           ids,
           date + "/chunk-" + number,
@@ -110,7 +111,7 @@ final class Exchange {
     deliver(exchange, date);
   }
 
-  /** Has no request id: the day itself knows how far it is. */
+  /** Delivers the day. No request id is needed, because the ledger tracks the progress. */
   private static void deliver(Cluster exchange, String date) {
     AtomicLong after = new AtomicLong();
     AtomicLong delivered = new AtomicLong();

@@ -12,8 +12,8 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Ids of writes, on the disk before they are used: a program that starts again asks for the
- * same writes, not for others like them.
+ * Persists each request id before it is used, so that a restarted program retries its writes
+ * instead of booking them again.
  */
 final class RequestIds {
   private final Path path;
@@ -50,7 +50,7 @@ final class RequestIds {
             .collect(Collectors.joining()));
   }
 
-  /** Writes a file that is whole, the old or the new one, whenever the power fails. */
+  /** Replaces a file atomically. A power failure leaves the old or the new content. */
   static void keep(Path path, String text) throws IOException {
     Path file = path.toAbsolutePath();
     Path written = file.resolveSibling(file.getFileName() + ".new");

@@ -1,7 +1,7 @@
-"""A bank verifies pledges, and follows what happens to those that it holds.
+"""Example of a bank that verifies pledges and follows the events of its own pledges.
 
 python bank.py NODES PKI BANK verify PLEDGE...
-python bank.py NODES PKI BANK follow FILE      # FILE keeps the place in the feed
+python bank.py NODES PKI BANK follow FILE      # FILE stores the position in the feed
 """
 
 import logging
@@ -24,8 +24,8 @@ from registry.v1.pledge_pb2_grpc import PledgeServiceStub
 
 
 def verify(cluster: Cluster, pledge: int) -> str:
-    """What a bank may rely on. While the cities cannot agree on an answer, each node can
-    still say what it knew."""
+    """Describes a pledge's status. Without a quorum, falls back to a stale read, and
+    says that the result must not be relied on."""
     for consistency in (CONSISTENCY_LINEARIZABLE, CONSISTENCY_STALE_OK):
         try:
             return told(ask(cluster, pledge, consistency))
@@ -47,17 +47,17 @@ def told(reply: VerifyPledgeReply) -> str:
     recognised = "recognised" if reply.recognised else "not recognised"
     what = f"{pledge.quantity_tco2e} t of {pledge.instrument}, {recognised}"
     if reply.stamp.stale:
-        # It may have been released since: no reason to lend, nor to give up the claim.
+        # The pledge may have changed since, so the bank must not act on this result.
         return f"{what} when the node last heard of it; ask again before you rely on it"
     return what
 
 
 def follow(cluster: Cluster, bank: int, place: Path) -> None:
-    """Prints every event once, whatever breaks. Only what came just before the program
-    was stopped may come again once it is started: an event's number tells.
+    """Prints each event once, even if connections break. After a restart, the last
+    events may be printed again. Their numbers identify them as duplicates.
 
-    POSITION_AHEAD ends it: the registry was restored to a state before the saved position.
-    A person must then reconcile the lost events and correct the file.
+    POSITION_AHEAD ends the feed: the registry was restored to a state before the saved
+    position. A person must then reconcile the lost events and correct the file.
     """
     after = int(place.read_text()) if place.exists() else 0
     messages = cluster.stream(
@@ -68,7 +68,7 @@ def follow(cluster: Cluster, bank: int, place: Path) -> None:
     for message in messages:
         for event in message.events:
             print(event.event, event.WhichOneof("what"), flush=True)
-        # Without events it is a sign of life: nothing has happened up to here.
+        # A message without events is a heartbeat, and can also advance the position.
         after = message.through_event
         keep(place, str(after))
 

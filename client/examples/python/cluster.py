@@ -1,6 +1,6 @@
-"""Calls to a cluster of nodes: follows the leader, and asks until there is an answer.
+"""A client for the cluster that follows the leader and retries temporary failures.
 
-docs/integration/calling.md has the rules behind it. Not to be shared by threads.
+docs/integration/calling.md explains the rules. The classes are not thread-safe.
 """
 
 import logging
@@ -17,25 +17,25 @@ import grpc
 from google.rpc.error_details_pb2 import ErrorInfo
 from grpc_status import rpc_status
 
-TRY_S = 5.0  # One node has so long for an answer.
-CALL_S = 30.0  # All of them together.
-SILENCE_S = 15.0  # A stream that says nothing for so long is dead.
+TRY_S = 5.0  # Timeout of one attempt at one node.
+CALL_S = 30.0  # Timeout of a call, including its retries.
+SILENCE_S = 15.0  # A stream that is silent for this long is treated as broken.
 
 Answer = TypeVar("Answer")
 log = logging.getLogger("cluster")
 
 
 class Refused(Exception):
-    """Why there is no answer: a node's reason, or what broke on the way."""
+    """A failed call, with the node's reason code or else the gRPC status code."""
 
     def __init__(self, error: Any) -> None:
         status, info = rpc_status.from_call(error), ErrorInfo()
         for detail in status.details if status else ():
-            detail.Unpack(info)  # Leaves it alone if the detail is something else.
+            detail.Unpack(info)  # Does nothing if the detail is not an ErrorInfo.
         self.reason = info.reason or error.code().name
         self.metadata = dict(info.metadata)
         self.is_malformed = error.code() == grpc.StatusCode.INVALID_ARGUMENT
-        # Another try may help. Until one is answered, a write may be carried out or not.
+        # A retry may succeed. Until then, the outcome of a write is unknown.
         self.is_temporary = info.reason == "OVERLOADED" or error.code() in (
             grpc.StatusCode.UNAVAILABLE,
             grpc.StatusCode.DEADLINE_EXCEEDED,
@@ -46,7 +46,7 @@ class Refused(Exception):
 
 
 class OutcomeUnknown(Exception):
-    """A write may or may not be applied. Only a retry with the same request id can tell."""
+    """A write may or may not be applied. To find out, retry with the same request id."""
 
     def __init__(self, request_id: str, cause: str) -> None:
         self.request_id = request_id
@@ -82,7 +82,7 @@ class Cluster:
         request: Any,
         within_s: float = CALL_S,
     ) -> Answer:
-        """The answer. A write is the same write at every try: its request id says so."""
+        """Returns the response. Every attempt sends the same request id, if any."""
         patience = Patience(within_s)
         while True:
             try:
@@ -97,10 +97,11 @@ class Cluster:
         method: Callable[[grpc.Channel], Callable[..., Answer]],
         request: Any,
     ) -> Answer:
-        """Carries out a write once, however often it is asked for. `what` is a word of the
-        caller's for it, never used for another one.
+        """Applies a write at most once, even across restarts of the program.
 
-        Raises `Refused` if no attempt was applied, and otherwise `OutcomeUnknown`.
+        `what` is the caller's key for this write. It must be unique and have no spaces.
+        Raises `Refused` if this content was rejected, and `OutcomeUnknown` if an attempt
+        may have been applied.
         """
         request.request_id = ids.of(what)
         try:
@@ -114,8 +115,8 @@ class Cluster:
                 # `outcome: not_applied` describes the last attempt only. An earlier attempt,
                 # also one before a restart of this program, may be waiting in a node's log.
                 raise OutcomeUnknown(request.request_id, str(refused)) from refused
-            # The log said no, and would say it again under this id. One that belongs to
-            # another request may stand for something that was carried out: it stays.
+            # The ledger stores the rejection, so a corrected request needs a new id. After
+            # REQUEST_ID_REUSED, keep the id: its first request may have been applied.
             if is_decided and refused.reason != "REQUEST_ID_REUSED":
                 ids.forget(what)
             raise
@@ -126,10 +127,10 @@ class Cluster:
         request: Callable[[], Any],
         within_s: float = CALL_S,
     ) -> Iterator[Any]:
-        """Messages until the node ends the stream.
+        """Yields messages until the node ends the stream.
 
-        One that breaks or falls silent is opened anew, maybe elsewhere: `request` is
-        called again and has to ask for what follows the last message.
+        A broken or silent stream is reopened, possibly at another node. `request` is then
+        called again, and must return a request that resumes after the last message.
         """
         patience = Patience(within_s)
         while True:
@@ -142,7 +143,10 @@ class Cluster:
                 self._turn(Refused(error), patience)
 
     def _turn(self, refused: Refused, patience: "Patience") -> None:
-        """Goes to the leader if the node named it, else to the next node."""
+        """Connects to the leader if the error names it, and otherwise to the next node.
+
+        Raises the error if it is permanent or the deadline has passed.
+        """
         if not refused.is_temporary or not patience.wait():
             raise refused
         node = self._nodes[(self._nodes.index(self._node) + 1) % len(self._nodes)]
@@ -156,20 +160,20 @@ class Cluster:
 
     def _connect(self, node: str) -> None:
         self._node = node
-        # Every node's certificate has this name, whatever its address.
+        # Every node's TLS certificate has this name, regardless of the node's address.
         options = [("grpc.ssl_target_name_override", "carbon-registry")]
         self._channel = grpc.secure_channel(node, self._credentials, options)
 
 
 class Patience:
-    """How long to go on, with pauses that grow."""
+    """A deadline for retries, with exponential backoff."""
 
     def __init__(self, within_s: float) -> None:
         self._until = time.monotonic() + within_s
         self._pause_s = 0.02
 
     def wait(self) -> bool:
-        """Whether there is time for another try, once it is time for it."""
+        """Sleeps before a retry. Returns False if the deadline leaves no time for it."""
         if time.monotonic() + self._pause_s > self._until:
             return False
         time.sleep(self._pause_s)
@@ -178,7 +182,7 @@ class Patience:
 
 
 def unless_silent(messages: Any) -> Iterator[Any]:
-    """A stream's messages; it is cancelled when none comes for too long."""
+    """Yields a stream's messages, and cancels it after SILENCE_S without a message."""
     while True:
         silence = Timer(SILENCE_S, messages.cancel)
         silence.start()
@@ -192,8 +196,8 @@ def unless_silent(messages: Any) -> Iterator[Any]:
 
 
 class RequestIds:
-    """Ids of writes, on the disk before they are used: a program that starts again asks
-    for the same writes, not for others like them."""
+    """Persists each request id before it is used, so that a restarted program retries
+    its writes instead of booking them again."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -214,7 +218,7 @@ class RequestIds:
 
 
 def keep(path: Path, text: str) -> None:
-    """Writes a file that is whole, the old or the new one, whenever the power fails."""
+    """Replaces a file atomically. A power failure leaves the old or the new content."""
     new = path.with_name(f"{path.name}.new")
     with new.open("w") as file:
         file.write(text)

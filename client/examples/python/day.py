@@ -1,4 +1,4 @@
-"""A day's trades, and the hashes of docs/formats.md over them."""
+"""Reads a day's trades, and computes the hashes that docs/formats.md defines."""
 
 import csv
 from datetime import UTC, datetime, timedelta
@@ -56,7 +56,7 @@ def clearing_sha256(date: str, trades: list[wire.Trade]) -> bytes:
     hashed = sha256(b"registry.v1.clearing\0" + number(date))
     for lines in (banks, tonnes, money):
         hashed.update(pack(">I", len(lines)))
-        # The keys' bytes have the order that is asked for.
+        # The keys are big-endian, so sorting their bytes gives the required order.
         for key, line in sorted(lines.items()):
             hashed.update(key + pack(f">{len(line)}q", *line))
     return hashed.digest()
@@ -71,7 +71,7 @@ def amount_fen(trade: wire.Trade) -> int:
 
 
 def fen(yuan: str) -> int:
-    """Exactly: money is never a float."""
+    """Converts yuan to fen exactly. A float could not represent every amount."""
     amount = Decimal(yuan).scaleb(2)
     if amount != int(amount):
         raise ValueError(f"{yuan} yuan are no whole fen")

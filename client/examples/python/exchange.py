@@ -1,10 +1,11 @@
-"""An exchange settles a day, whatever is lost on the way.
+"""Example of an exchange that settles a day, even if requests or responses are lost.
 
 python exchange.py NODES PKI DATE TRADES IDS
 
-TRADES is a file as `registryctl day submit` takes it, IDS one that this program makes. If
-it is stopped, start it again with the same arguments: nothing is done twice. Opening and
-clearing are the registry's part, and done here with an officer's certificate.
+TRADES is a CSV file with the English columns of `registryctl day submit`. The program
+stores its request ids in the file IDS. If the program is stopped, start it again with
+the same arguments, and no step is applied twice. Opening and clearing the day are the
+registry's tasks, so the example performs them with an officer's TLS certificate.
 """
 
 import logging
@@ -19,7 +20,7 @@ from day import amount_fen, clearing_sha256, read, trades_sha256
 from registry.v1 import settlement_pb2 as wire
 from registry.v1.settlement_pb2_grpc import SettlementServiceStub as Settlement
 
-CHUNK = 4096  # Trades in one message, which has at most 1 MiB.
+CHUNK = 4096  # Trades per chunk. A request may have at most 1 MiB.
 DELIVERED = (wire.TRADE_STATUS_DELIVERED, wire.TRADE_STATUS_RESERVE_COVERED)
 
 
@@ -77,8 +78,8 @@ def settle(
 
 
 def submit_one(node: grpc.Channel) -> Callable[..., wire.SubmitTradesReply]:
-    """SubmitTrades for one chunk. Of several on their way, one that got there before the
-    chunk in front of it would be refused for good."""
+    """Wraps SubmitTrades to send one chunk per call. With several chunks in flight, a
+    chunk could overtake its predecessor and be rejected with CHUNK_GAP."""
 
     def submit(
         request: wire.SubmitTradesRequest, timeout: float
@@ -90,7 +91,7 @@ def submit_one(node: grpc.Channel) -> Callable[..., wire.SubmitTradesReply]:
 
 
 def deliver(exchange: Cluster, date: str) -> None:
-    """Has no request id: the day itself knows how far it is."""
+    """Delivers the day. No request id is needed, as the ledger tracks the progress."""
     after = delivered = 0
     replies = exchange.stream(
         lambda node: Settlement(node).DeliverDay,
