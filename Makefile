@@ -1,5 +1,5 @@
-# The demo, the tests and the lints use the quick build. Everything that measures or installs uses
-# the release build. docs/internals/building.md explains both.
+# The demo, the tests and the lints use the quick build. Targets that measure time or install
+# packages use the release build. docs/internals/building.md explains both builds.
 export REGISTRY_CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/twin-city-registry
 export CARGO_TARGET_DIR ?= $(REGISTRY_CACHE)/target
 BIN := $(CARGO_TARGET_DIR)/release
@@ -14,27 +14,27 @@ SHELL := /bin/bash
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
 
-setup: ## Installs what the release build needs (C++ compiler, libclang), and compiles RocksDB
+setup: ## Installs the release build's dependencies (C++ compiler, libclang), and compiles RocksDB
 	@.ci/setup
 
-setup-quick: ## Installs what the quick build needs (C++ compiler, libclang, prebuilt RocksDB)
+setup-quick: ## Installs the quick build's dependencies (C++ compiler, libclang, prebuilt RocksDB)
 	@.ci/setup quick
 
-build: setup ## Builds every program for release
+build: setup ## Builds every program with the release build
 	@$(CARGO) build --locked --release --workspace --bins
 
 DEMO_PROGRAMS := --locked --workspace --bin registry-node --bin link-emulator --bin registryctl --bin demo
-demo: $(if $(RELEASE),setup,setup-quick) ## Settles the record day of 2021-12-16 on six nodes in two cities (ARGS=--keep adds a year of prices and leaves them running; RELEASE=1)
+demo: $(if $(RELEASE),setup,setup-quick) ## Settles the record trading day of 2021-12-16 on six nodes in two cities (ARGS=--keep adds a year of prices and leaves the nodes running; RELEASE=1 uses the release build)
 	@$(if $(RELEASE),$(CARGO) build --release,$(QUICK) cargo build) $(DEMO_PROGRAMS)
 	@$(if $(AT),.ci/at-time "$(AT)") $(if $(RELEASE),$(BIN),$(QUICK_BIN))/demo $(ARGS)
 
-demo-stop: ## Stops what "make demo ARGS=--keep" left running
+demo-stop: ## Stops the cluster that "make demo ARGS=--keep" left running
 	@$(firstword $(wildcard $(QUICK_BIN)/demo) $(BIN)/demo) stop
 
-drill: build ## Rehearses every event on a six-node and a witnessed cluster: target/drill/report.json
+drill: build ## Runs every drill on a six-node cluster and a witnessed cluster, and writes target/drill/report.json
 	@promtool=$$(.ci/setup-promtool) && $(BIN)/registryctl drill all --reports target/drill --promtool "$$promtool" $(ARGS)
 
-test: setup-quick ## Runs the tests in Rust, or those chosen as for "cargo test" (ARGS="--test market pledge"; AT="2026-12-31 23:58 +0800" sets the clock)
+test: setup-quick ## Runs the Rust tests (ARGS="--test market pledge" selects tests as for "cargo test"; AT="2026-12-31 23:58 +0800" sets the clock)
 	@$(QUICK) AT="$(AT)" .ci/test $(ARGS)
 
 RELEASE_TESTS := --test drill --test processes --test simulation --test model --test transcripts
@@ -47,7 +47,7 @@ planted-controls: setup-quick ## Disables each financial control, and shows the 
 test-rules: setup-quick ## Runs only the ledger's tests, for a quick result while a rule is being changed (ARGS=surrender)
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
 
-# Builds both programs of a released commit, and runs an ignored test of the transcripts with them.
+# Builds the node and registryctl of commit $(1), and runs the ignored transcript test $(2) with them.
 with_release = .ci/released "$(1)" registryctl registryctl >/dev/null && node=$$(.ci/released "$(1)") && \
 	RELEASED_PROGRAMS=$${node%/*} $(MAKE) --no-print-directory test ARGS="--test transcripts -- --ignored --exact $(2)"
 
@@ -57,52 +57,52 @@ transcript: setup ## Records the transcript of a release with that release's pro
 test-released-changes: setup ## Checks that c16668c9 had released exactly the changes that the replay of 2ef6cba allows
 	@$(call with_release,c16668c9,c16668c9_has_exactly_the_released_changes)
 
-test-proofs: setup-quick ## Has Go's packages for transparency logs verify the example, and follow and cosign real nodes
+test-proofs: setup-quick ## Uses Go's transparency log packages to verify the example proof, and to follow and cosign the log of real nodes
 	@.ci/setup-go
 	@cd chaos-tests/outsider && export GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOCACHE=$(REGISTRY_CACHE)/go && \
 		! /usr/bin/gofmt -l . | grep . && /usr/bin/go vet && /usr/bin/go test && /usr/bin/go build -buildvcs=false -o $(QUICK_BIN)/outsider
 	@OUTSIDER=$(QUICK_BIN)/outsider $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored"
 
-test-console: build ## Tests the console in Chromium on six nodes; pictures of every page: target/console/pictures
+test-console: build ## Tests the console in Chromium on six nodes, and writes screenshots to target/console/pictures
 	@.ci/setup-console
 	@cd $(CONSOLE) && REGISTRY_PROGRAMS=$(BIN) node --test --test-reporter=spec $(ARGS) tests/all.js
 
-console-vendor: ## Bundles the libraries of the console's pages anew, as its lock file names them
+console-vendor: ## Rebuilds the console's library bundle from its lock file
 	@.ci/setup-console
 	@node $(CONSOLE)/vendor/make.js
 
-examples: build ## Checks the examples in Python and Java, and runs them on nodes whose answers get lost (ARGS="-k bank")
+examples: build ## Checks the Python and Java examples, and runs them against nodes whose responses are sometimes lost (ARGS="-k bank")
 	@.ci/setup-examples
 	@REGISTRY_PROGRAMS=$(BIN) client/examples/tests/run $(ARGS)
 
-chaos: build ## Whole clusters under faults, simulated and with real nodes: target/chaos/report.json (SEEDS=200 MINUTES=5)
+chaos: build ## Tests simulated and real clusters under faults, and writes target/chaos/report.json (SEEDS=200 MINUTES=5)
 	@$(BIN)/simulate --seeds=$(or $(SEEDS),200)
 	@$(BIN)/nemesis --minutes=$(or $(MINUTES),5)
 
-simulate: build ## Simulates clusters, a seed each (ARGS="--seed N --trace" shows one)
+simulate: build ## Simulates one cluster per seed (ARGS="--seed N --trace" prints the trace of one seed)
 	@$(BIN)/simulate $(ARGS)
 
-traces: setup ## Fails when simulated clusters do anything else than at another commit (BASE=<commit> SEEDS=200)
+traces: setup ## Fails if the simulation's traces differ from those of another commit (BASE=<commit> SEEDS=200)
 	@before=$$(.ci/released "$(BASE)" registry-reliability simulate) && $(MAKE) --no-print-directory build && \
 		.ci/traces "$$before" $(BIN)/simulate $(or $(SEEDS),200)
 
-planted: setup ## Puts bugs into the nodes, one at a time, and shows that the simulation finds each
+planted: setup ## Injects deliberate bugs, one at a time, and checks that the simulation finds each bug
 	@$(CARGO) build --locked --release --workspace --features registry-reliability/planted --bin planted
 	@$(BIN)/planted $(ARGS)
 
-planted-nodes: setup ## Puts the bugs of signing into real nodes, and shows that the nemesis finds each
+planted-nodes: setup ## Injects the checkpoint signing bugs into real nodes, and checks that the nemesis finds each bug
 	@$(CARGO) build --locked --release --workspace --features registry-reliability/planted --bin planted --bin registry-node
 	@mv $(BIN)/registry-node $(BIN)/planted-node
 	@$(BIN)/planted --nodes $(BIN)/planted-node $(ARGS)
 
-upgrade: setup ## Upgrades a cluster under load from a released commit to this one (BASE=<commit>, MINUTES=1)
+upgrade: setup ## Upgrades a cluster under load from a released commit to the current code (BASE=<commit> MINUTES=1)
 	@released=$$(.ci/released "$(BASE)") && $(MAKE) --no-print-directory build && \
 		$(BIN)/nemesis --upgrade-from "$$released" --report target/upgrade --minutes=$(or $(MINUTES),1) $(ARGS)
 
-fuzz: setup ## Tries all that reads bytes of others, and the rules, with searched inputs (SECONDS_EACH=30 TARGETS="csv texts")
+fuzz: setup ## Fuzzes the parsers of untrusted input and the ledger's rules (SECONDS_EACH=30 TARGETS="csv texts")
 	@. $(REGISTRY_CACHE)/build.env && SECONDS_EACH="$(SECONDS_EACH)" INPUT="$(INPUT)" chaos-tests/fuzz/run $(TARGETS)
 
-nightly: ## What takes hours and finds what the tests do not: fuzzing, planted bugs, many seeds, faults, an upgrade, speed
+nightly: ## Runs the checks that take hours: fuzzing, planted bugs, many seeds, faults, an upgrade, installations and benchmarks
 	@$(MAKE) --no-print-directory fuzz SECONDS_EACH=600
 	@$(MAKE) --no-print-directory planted planted-controls planted-nodes
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
@@ -112,43 +112,43 @@ nightly: ## What takes hours and finds what the tests do not: fuzzing, planted b
 	@$(MAKE) --no-print-directory test-kubernetes
 	@BUDGETS=1 WALL_MINUTES=30 $(MAKE) --no-print-directory test-console
 
-bench: build ## Measures settlement speed: target/bench/report.json and load.svg
+bench: build ## Measures settlement speed, and writes report.json and load.svg to target/bench
 	@$(BIN)/bench $(ARGS)
 
-bench-national: build ## Settles a day of 5.2 million trades among 3.8 million accounts (some minutes, 20 GB of disk)
+bench-national: build ## Settles a day of 5.2 million trades among 3.8 million accounts (needs a few minutes, 12 GB of memory and 20 GB of disk)
 	@$(BIN)/bench --cases national-day $(ARGS)
 
-bench-persons: build ## Opens and credits the accounts of 2 million persons of an inclusive platform
+bench-persons: build ## Opens and credits the accounts of 2 million individuals on an inclusive platform
 	@$(BIN)/bench --cases persons $(ARGS)
 
-bench-snapshot: build ## Measures sending a snapshot between the cities, with and without load, and catching up
+bench-snapshot: build ## Measures a snapshot transfer between the cities, with and without load, and the time to catch up
 	@$(BIN)/bench --cases snapshot $(ARGS)
 
-bench-parts: setup ## Measures the rules, the records, the chunk reader and the log alone (cargo bench)
+bench-parts: setup ## Runs microbenchmarks of the rules, the records, the chunk decoder and the log (cargo bench)
 	@$(CARGO) bench --locked -p registry-ledger -p registry-node --bench ledger --bench node $(ARGS)
 
-bench-guard: setup ## Fails when a trade costs the nodes 7 % more processor time than a released program's (BASE=<commit>)
+bench-guard: setup ## Fails if a trade costs the nodes over 7 % more CPU time than in a released commit (BASE=<commit>)
 	@released=$$(.ci/released "$(or $(BASE),2ef6cba)") && $(MAKE) --no-print-directory build && \
 		$(BIN)/bench --beside "$$released" $(ARGS)
 
-compare: build ## Settles the same trades in PostgreSQL, etcd and TigerBeetle, as far as they are installed: docs/internals/performance.md
+compare: build ## Settles the same trades in PostgreSQL, etcd and TigerBeetle, if they are installed (see docs/internals/performance.md)
 	@$(BIN)/compare $(ARGS)
 
 alerts: ## Tests the alert rules for Prometheus
 	@promtool=$$(.ci/setup-promtool) && $$promtool check rules deploy/prometheus/registry.rules.yml && \
 	  $$promtool test rules deploy/prometheus/registry.test.yml
 
-dist: ## Makes what a release consists of: packages, archive, checksums (target/dist)
+dist: ## Builds a release's packages, archive and checksums in target/dist
 	@.ci/dist
 
-test-dist: build ## Installs the packages, and runs image and compose file, in a clean Debian (as root)
+test-dist: build ## Installs the packages in a clean Debian system, and runs the image and the compose file (as root)
 	@deploy/packages/test $(or $(PROGRAMS),$(BIN))
 	@tools=$$(.ci/setup-containers) && deploy/containers/test $(or $(PROGRAMS),$(BIN)) $$tools
 
 test-kubernetes: build ## Follows docs/operation/containers.md on a real Kubernetes control plane (as root)
 	@tools=$$(.ci/setup-containers --control-plane) && deploy/containers/test-kubernetes $(or $(PROGRAMS),$(BIN)) $$tools
 
-test-install: setup ## Installs the programs by "cargo install --git" alone (ARGS=registryctl)
+test-install: setup ## Checks that "cargo install --git" installs the programs without a clone (ARGS=registryctl)
 	@. $(REGISTRY_CACHE)/build.env && .ci/test-install $(or $(ARGS),registryctl registry-node)
 
 test-installation: SCENARIOS ?= all
@@ -158,7 +158,7 @@ test-installation: setup ## Installs the packages on six hosts and follows the r
 		node=$$(.ci/released "$(BASE)") && set -- --previous "$${node%/*}" --previous-commit "$(BASE)" &&) \
 		$(MAKE) --no-print-directory build && deploy/installation/run $(BIN) $(SCENARIOS) "$$@"
 
-lint: setup-quick ## Lints and documentation, warnings are errors
+lint: setup-quick ## Runs the linters and builds the API documentation; any warning is an error
 	@.ci/same-features
 	@deploy/containers/lint
 	@.ci/setup-console
@@ -176,5 +176,5 @@ deny: ## Checks licences, sources and bans of all dependencies
 	@.ci/setup-deny
 	@$(REGISTRY_CACHE)/tools/deny/bin/cargo-deny --all-features check --hide-inclusion-graph bans licenses sources
 
-clean: ## Removes what the demo and the bench wrote, and the drills' cluster; their reports stay
+clean: ## Removes target/demo, target/bench and the drills' cluster, but keeps the drills' reports
 	@rm -rf target/demo target/bench target/drill/cluster
