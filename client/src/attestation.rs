@@ -9,7 +9,7 @@ use registry_proto::registry::cluster_service_client::ClusterServiceClient;
 use registry_proto::registry::{AttestRequest, SignedDocument};
 
 use crate::error::ClientError;
-use crate::operator::OperatorClient;
+use crate::roles::operator::OperatorClient;
 
 impl OperatorClient {
     /// Requests one node's signed attestation of a document's SHA-256 and of its own state at a log

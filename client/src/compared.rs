@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use registry_proto::registry::GetStatusReply;
 
-use crate::operator::NodeStatus;
+use crate::roles::operator::NodeStatus;
 
 /// Returns whether the cluster moved to a later recovery epoch without this node, so that its state
 /// has diverged.

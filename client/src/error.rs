@@ -9,7 +9,7 @@ use registry_core::dial::Hangs;
 use registry_core::error::NOT_KNOWN_HERE;
 pub use registry_core::error::{ClientError, RejectedError};
 
-use crate::tls_fault;
+use crate::transport::tls_fault;
 
 /// Domain of the `ErrorInfo` that every node attaches.
 const ERROR_DOMAIN: &str = "carbon-registry";

@@ -52,93 +52,38 @@
 
 pub mod attestation;
 pub mod backup;
-mod bank;
 pub mod bridge;
-mod calls;
 mod compared;
-mod compliance;
-mod connect;
-mod deliver;
 mod error;
-mod events;
-mod exchange;
-#[cfg(test)]
-mod fake_node;
-mod firm;
-#[cfg(test)]
-mod hang_tests;
-mod hedge;
-mod holder;
 mod identity;
-mod instructions;
 pub mod journal;
-mod leader;
-#[cfg(test)]
-mod leader_tests;
-mod market;
 #[cfg(test)]
 mod meant_tests;
-mod officer_order;
-mod operator;
 pub mod pki;
-mod platform;
 pub mod preflight;
 pub mod probe;
 pub mod proof;
-mod province;
-mod reads;
+mod query;
 pub mod recovery;
 pub mod recovery_report;
-mod registry;
-mod repo;
-mod retry;
+mod roles;
 pub mod sample;
 pub mod sealed_override;
-mod settle;
-#[cfg(test)]
-mod settle_tests;
-mod shared_stream;
-mod signer;
-#[cfg(test)]
-mod silent;
-mod statement;
-#[cfg(test)]
-mod stream_tests;
-mod submit;
-mod ticket;
-mod tls_fault;
-#[cfg(test)]
-mod tls_tests;
-mod two_officers;
+mod settlement;
+mod transport;
 pub mod upgrade;
-mod verify;
-mod watch;
-#[cfg(test)]
-mod watch_tests;
 pub mod workflow;
-mod write_tracker;
 
 pub use registry_core::{amount, formats, signed};
 pub use registry_proto::registry as proto;
 
-pub use bank::BankClient;
 pub use compared::{common_log_index, comparable, is_fenced, is_superseded};
-pub use connect::{Cluster, Connector, SERVER_NAME};
-pub use deliver::DeliveryReport;
 pub use error::{ClientError, RejectedError};
-pub use events::EventPages;
-pub use exchange::ExchangeClient;
-pub use firm::FirmClient;
-pub use holder::Holder;
 pub use identity::Identity;
-pub use instructions::PaymentInstructions;
-pub use market::{BridgeClient, ClearingClient};
-pub use officer_order::{needs_second_officer, without_request_id};
-pub use operator::{NodeStatus, OperatorClient};
-pub use platform::{INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, credit_request};
-pub use province::ProvinceClient;
-pub use reads::ReadClient;
-pub use registry::RegistryClient;
+pub use identity::holder::Holder;
+pub use query::events::EventPages;
+pub use query::statement::PeriodStatement;
+pub use query::watch::WatchReport;
 pub use registry_core::compliance::verify_compliance;
 pub use registry_core::dial::{BoxedDuplex, Dialler, Duplex};
 #[doc(hidden)]
@@ -149,14 +94,26 @@ pub use registry_core::ids::{
     MAX_REQUEST_ID_BYTES, hex, is_valid_request_id, new_request_id, random_bytes,
     seed_random_bytes, unhex,
 };
-pub use repo::RepoClient;
-pub use statement::PeriodStatement;
-pub use submit::{SubmitOptions, SubmitReport};
+pub use roles::bank::BankClient;
+pub use roles::ccer_bridge::BridgeClient;
+pub use roles::clearing_house::ClearingClient;
+pub use roles::exchange::ExchangeClient;
+pub use roles::firm::FirmClient;
+pub use roles::officer_order::{needs_second_officer, without_request_id};
+pub use roles::operator::{NodeStatus, OperatorClient};
+pub use roles::platform::{INCLUSIVE_LINES_PER_REQUEST, OwnerId, PlatformClient, credit_request};
+pub use roles::province::ProvinceClient;
+pub use roles::reads::ReadClient;
+pub use roles::registry::RegistryClient;
+pub use roles::repo::RepoClient;
+pub use roles::two_officers::{MAX_SHARED_ID_BYTES, TwoOfficers};
+pub use settlement::deliver::DeliveryReport;
+pub use settlement::instructions::PaymentInstructions;
+pub use settlement::submit::{SubmitOptions, SubmitReport};
+pub use transport::connect::{Cluster, Connector, SERVER_NAME};
 #[doc(hidden)]
-pub use tls_fault::ENDED as CERTIFICATE_ENDED;
-pub use two_officers::{MAX_SHARED_ID_BYTES, TwoOfficers};
-pub use watch::WatchReport;
-pub use write_tracker::{WriteSummary, WriteTracker};
+pub use transport::tls_fault::ENDED as CERTIFICATE_ENDED;
+pub use transport::write_tracker::{WriteSummary, WriteTracker};
 
 /// Checks that the example program in the getting-started guide compiles.
 #[cfg(doctest)]

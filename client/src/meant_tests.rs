@@ -7,7 +7,7 @@ use registry_proto::registry::{Consistency, Day, DayReply, SettleTradeRequest, T
 use tokio::time::{Duration, timeout};
 
 use crate::backup::{BackupClient, FollowOptions, follow};
-use crate::fake_node::{FakeNode, Script, status};
+use crate::transport::fake_node::{FakeNode, Script, status};
 use crate::{ClientError, Connector, ExchangeClient, OperatorClient, ReadClient, SubmitOptions};
 use tonic::Code;
 

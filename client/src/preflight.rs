@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use registry_proto::registry::{GetStatusReply, NodeRecord, Topology, VoterSet};
 
 use crate::compared::{comparable, is_fenced, is_superseded};
-use crate::operator::NodeStatus;
+use crate::roles::operator::NodeStatus;
 
 pub use stop::{Stopping, VotersLeft, check_stop};
 

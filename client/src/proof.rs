@@ -20,10 +20,10 @@ pub use registry_proof::*;
 use registry_proto::registry as proto;
 use registry_proto::registry::proof_service_client::ProofServiceClient;
 
-use crate::calls::{read_calls, role_client, write_calls};
-use crate::connect::Connector;
 use crate::error::ClientError;
-use crate::reads::ReadClient;
+use crate::roles::reads::ReadClient;
+use crate::transport::calls::{read_calls, role_client, write_calls};
+use crate::transport::connect::Connector;
 
 /// Client for proofs, usable with any identity. `docs/reference/access.md` lists the calls that
 /// each role may make.

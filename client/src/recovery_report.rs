@@ -6,7 +6,7 @@ pub use registry_core::recovery_report::*;
 use registry_proto::registry::{InspectRequest, SignedDocument};
 
 use crate::error::ClientError;
-use crate::operator::OperatorClient;
+use crate::roles::operator::OperatorClient;
 
 impl OperatorClient {
     /// Fetches one survivor's signed report on the recovery that started its epoch, including its

@@ -6,7 +6,7 @@ pub use registry_core::sealed_override::*;
 use registry_proto::registry::{InspectRequest, SignedDocument};
 
 use crate::error::ClientError;
-use crate::operator::OperatorClient;
+use crate::roles::operator::OperatorClient;
 
 impl OperatorClient {
     /// Fetches one node's signed statement of an override. Returns `None` if the node's ledger does

@@ -5,8 +5,8 @@
 
 use registry_proto::registry::{GetStatusReply, NodeRecord, Topology, VoterSet};
 
-use crate::operator::NodeStatus;
 use crate::preflight::Check;
+use crate::roles::operator::NodeStatus;
 
 /// Runs all activation checks and returns them in display order. Members named in `without` need
 /// not respond: they are down, and stop if they return with an older release.

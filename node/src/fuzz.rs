@@ -16,9 +16,10 @@ use crate::raft::commands::Commands;
 use crate::raft::recovery::plan::decode_plan;
 use crate::raft::snapshots::receive::{self, Arrival};
 use crate::security::Principal;
-use crate::services::status;
-use crate::storage::epoch::RecoveryEpochRecord;
-use crate::storage::{SnapshotStore, decode_entry, pages};
+use crate::services::rpc::status;
+use crate::storage::ledger::pages;
+use crate::storage::recovery::epoch::RecoveryEpochRecord;
+use crate::storage::{SnapshotStore, decode_entry};
 
 /// Decodes a client's request as the node does before proposing it.
 ///

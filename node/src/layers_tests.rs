@@ -67,8 +67,9 @@ fn every_module_knows_only_what_stands_below_it() {
         let own = height(&module).unwrap_or_else(|| panic!("{module} has no place in LAYERS"));
         for other in imported(&fs::read_to_string(&file).expect("a source")) {
             seen += 1;
-            if height(other).is_some_and(|other| other > own) {
-                wrong.push(format!("{} imports {other}, which stands above", place.display()));
+            // Any other name belongs to `lib.rs`, which is above every layer.
+            if other != "planted" && height(other).is_none_or(|other| other > own) {
+                wrong.push(format!("{} imports {other:?} from a higher layer", place.display()));
             }
         }
     }

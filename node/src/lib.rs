@@ -52,7 +52,7 @@ pub use restore::{NotMade, RestoreOrder, RestoreRefused, RestoreReport, restore}
 use security::Certificates;
 use security::tls::TlsError;
 use services::quota::Quotas;
-use services::requests::Requests;
+use services::rpc::requests::Requests;
 pub use storage::{
     DiskCopy, DiskFault, SimulatedDisk, SimulatedDisks, commands_in, simulate_disks,
 };

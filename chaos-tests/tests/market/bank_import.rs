@@ -17,7 +17,7 @@ use super::real_market::{CHECKER, OFFICER, Scene, column};
 const BANK: u32 = 103;
 const HEADER: &str = "交易日期,交易流水号,贷方发生额,借方发生额,余额,附言\n";
 const CAMT: &str = include_str!(
-    "../../../client/registryctl/src/commands/bank_import/testdata/camt.053.001.08.xml"
+    "../../../client/registryctl/src/commands/cash/bank_import/testdata/camt.053.001.08.xml"
 );
 
 /// How an import ended: its exit code, its standard output and its error.

@@ -2,46 +2,46 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::actors::{by_role, principal};
-use super::auctions::Auctions;
-use super::awaited::{Awaited, RequiredEvents, approval_of};
 use super::books::{Books, Holder};
-use super::bytes::{DecodeError, Reader, Wire};
-use super::checkpoint::Checkpoint;
+use super::cash::dues::Dues;
+use super::cash::fees::Fees;
+use super::cash::payments::Payments;
 use super::cluster::{
     ACCOUNT_LIFECYCLE, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS,
     FURTHER_CONTROLS, FURTHER_CORRECTIONS, OUTFLOWS_GATED, PROOFS, RULES_V9,
 };
-use super::code::{Date, HolderKind, ParameterName, beijing_days};
+use super::compliance::cut_offs::CutOffs;
 use super::compliance::{self, Compliance, in_force};
 use super::controls::Controls;
-use super::cut_offs::CutOffs;
-use super::day::{Day, State};
-use super::day_trades::hashed;
-use super::defaults::JustHeld;
-use super::dues::Dues;
-use super::event::{Event, EventKind};
-use super::fees::Fees;
+use super::controls::actors::{by_role, principal};
+use super::controls::awaited::{Awaited, RequiredEvents, approval_of};
+use super::controls::outflows::leg_shortage;
+use super::controls::proposals::Proposals;
 use super::finding::{CheckResult, Finding, Violation, same};
-use super::freezes::Freezes;
-use super::holders::{Holders, check_consent};
+use super::freeze::Freezes;
+use super::holder::{Holders, check_consent};
 use super::inclusive::Persons;
-use super::kept::kept;
+use super::journal::bytes::{DecodeError, Reader, Wire};
+use super::journal::checkpoint::Checkpoint;
+use super::journal::code::{Date, HolderKind, ParameterName, beijing_days};
+use super::journal::event::{Event, EventKind};
+use super::journal::terms::{FreezeTarget, PledgeParties};
+use super::journal::trade::{TradeLine, TradeRange};
+use super::journal::tree::{Tree, leaf_hash};
 use super::lists::Lists;
-use super::locks::Locks;
-use super::outflows::leg_shortage;
+use super::lock::Locks;
 use super::parameters::Parameters;
-use super::past_days::PastDays;
-use super::payments::Payments;
-use super::pledges::Pledges;
+use super::pledge::Pledges;
 use super::postings;
-use super::proofs::{Cancellations, Policies, Signatures};
-use super::proposals::Proposals;
-use super::repos::Repos;
-use super::terms::{FreezeTarget, PledgeParties};
-use super::trade::{TradeLine, TradeRange};
-use super::trade_limits;
-use super::tree::{Tree, leaf_hash};
+use super::proof::{Cancellations, Policies, Signatures};
+use super::repo::Repos;
+use super::settlement::auctions::Auctions;
+use super::settlement::day::{Day, State};
+use super::settlement::day_trades::hashed;
+use super::settlement::defaults::JustHeld;
+use super::settlement::past_days::PastDays;
+use super::settlement::trade_limits;
+use super::state::stored_books::kept;
 use registry_core::formats::TradeTotals;
 use registry_core::ids::hex;
 

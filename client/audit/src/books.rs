@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::code::{
+use super::finding::{CheckResult, Violation, same};
+use super::journal::code::{
     CashPart, CashPot, Date, GoodsPot, HolderKind, Instrument, PositionPart, Shortage, TradeStatus,
 };
-use super::finding::{CheckResult, Violation, same};
-use super::kept::kept;
-use super::posting::Posting;
-use super::trade::TradeLine;
+use super::journal::posting::Posting;
+use super::journal::trade::TradeLine;
+use super::state::stored_books::kept;
 
 /// All balances. A method that would leave a balance with the wrong sign returns an error that
 /// names the balance.

@@ -1,10 +1,10 @@
 //! Tracks the cluster's state from events: the city that is out of the quorum, the recovery epoch
 //! and the rules version in force.
 
-use super::code::ClusterChange;
-use super::event::{Event, EventKind};
 use super::finding::{CheckResult, Violation, same};
-use super::kept::kept;
+use super::journal::code::ClusterChange;
+use super::journal::event::{Event, EventKind};
+use super::state::stored_books::kept;
 
 /// Returns whether this kind of cluster change needs a checker's approval.
 pub(crate) fn needs_approval(change: ClusterChange) -> bool {

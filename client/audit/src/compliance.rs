@@ -3,8 +3,10 @@
 
 mod allocation;
 mod carry_over;
+pub(crate) mod cut_offs;
 mod entrusted;
 mod excess;
+pub(crate) mod goods;
 mod help;
 mod in_force;
 mod late_delivery;
@@ -28,12 +30,12 @@ use self::surrender::Application;
 pub(crate) use self::surrender::set_aside;
 use super::books::Books;
 use super::cluster::RULES_V9;
-use super::code::{AllocationKind, Date, HolderKind, Instrument, Sector, TransferCause};
-use super::event::{Event, EventKind};
+use super::compliance::goods::in_account;
 use super::finding::{CheckResult, Violation, same};
-use super::goods::in_account;
-use super::kept::kept;
-use super::posting::Posting;
+use super::journal::code::{AllocationKind, Date, HolderKind, Instrument, Sector, TransferCause};
+use super::journal::event::{Event, EventKind};
+use super::journal::posting::Posting;
+use super::state::stored_books::kept;
 
 /// The compliance state derived from the events so far.
 #[derive(Clone, Debug, Default)]

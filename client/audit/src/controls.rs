@@ -1,6 +1,8 @@
 //! Audits the financial controls added in version 12 of the rules: the requirements of `strict`,
 //! and corrections.
 
+pub(crate) mod actors;
+pub(crate) mod awaited;
 mod balances;
 mod ceilings;
 mod documents;
@@ -8,7 +10,9 @@ mod identities;
 mod immediate_trades;
 mod locked_proceeds;
 mod margins;
+pub(crate) mod outflows;
 mod procedure;
+pub(crate) mod proposals;
 mod reversals;
 mod security;
 mod trade_reversals;
@@ -24,12 +28,12 @@ pub(crate) use self::security::{CreditTerms, Security};
 pub(crate) use self::trade_reversals::ReversedTrade;
 use self::trade_reversals::TradeReversals;
 use crate::auditor::Auditor;
-use crate::awaited::Awaited;
 use crate::cluster::FURTHER_CONTROLS;
-use crate::code::{HolderKind, Instrument, beijing_days};
-use crate::event::{Event, EventKind};
+use crate::controls::awaited::Awaited;
 use crate::finding::CheckResult;
-use crate::kept::kept;
+use crate::journal::code::{HolderKind, Instrument, beijing_days};
+use crate::journal::event::{Event, EventKind};
+use crate::state::stored_books::kept;
 
 /// The state of the financial controls, derived from the events.
 #[derive(Clone, Debug, Default)]

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::checkpoint::Checkpoint;
+use super::journal::checkpoint::Checkpoint;
 use registry_core::error::ClientError;
 
 /// The first violation that an audit found.

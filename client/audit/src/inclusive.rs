@@ -4,10 +4,10 @@
 use registry_proto::registry as wire;
 use sha2::{Digest as _, Sha256};
 
-use super::code::VoucherState;
-use super::event::{Event, EventKind};
 use super::finding::{CheckResult, Violation, same, same_hash};
-use super::kept::kept;
+use super::journal::code::VoucherState;
+use super::journal::event::{Event, EventKind};
+use super::state::stored_books::kept;
 use registry_core::amount::format_fen;
 
 /// The exchange rate of vouchers: 1 kg is worth 2 yuan.

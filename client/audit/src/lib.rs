@@ -15,88 +15,61 @@
 
 #![warn(missing_docs)]
 
-mod actors;
-mod auctions;
 mod auditor;
-mod awaited;
 mod books;
-mod bytes;
-mod checkpoint;
+mod cash;
 mod cluster;
-mod code;
-mod compare;
 mod compliance;
 mod controls;
-mod cut_offs;
-mod day;
-mod day_trades;
-mod defaults;
-mod dues;
-mod encumbrances;
-mod event;
 pub mod exceptions;
-mod export;
-mod export_file;
-mod feed;
-mod fees;
 mod finding;
-mod freezes;
-mod goods;
-mod holders;
+mod freeze;
+mod holder;
 mod inclusive;
-mod kept;
+mod journal;
 mod lists;
 mod live;
-mod locks;
-mod originals;
-mod outflows;
-mod pages;
+mod lock;
 mod parameters;
-mod past_days;
-mod payments;
-mod pledges;
-mod posting;
+mod pledge;
 mod postings;
-mod proofs;
-mod proposals;
+mod proof;
 mod refusals;
-mod registry;
-mod repos;
+mod repo;
+mod settlement;
 mod state;
-mod terms;
-mod trade;
-mod trade_limits;
-mod tree;
 
 #[cfg(test)]
 mod tests;
 
 pub use auditor::{AuditCounts, Auditor};
-pub use bytes::{DecodeError, Reader, Wire};
-pub use checkpoint::Checkpoint;
-pub use code::{
+pub use journal::bytes::{DecodeError, Reader, Wire};
+pub use journal::checkpoint::Checkpoint;
+pub use journal::code::{
     AllocationKind, AuctionSide, Authority, CashPart, CashPot, ClusterChange, Date, FreePart,
     GoodsPot, HolderKind, InstructionKind, Instrument, OffsetRefusal, ParameterName, PledgeState,
     PositionPart, RepoState, RestrictionScope, Sector, Shortage, SigningRole, TradeStatus,
     TradeWay, TransferCause, VoucherState,
 };
-pub use event::{Event, EventKind};
+pub use journal::event::{Event, EventKind};
 // Aliases under which existing programs use these types.
-#[doc(no_inline)]
-pub use code::{RepoState as RepoMark, TradeStatus as TradeMark, VoucherState as VoucherMark};
-#[doc(no_inline)]
-pub use event::EventKind as What;
-pub use export::{ExportReport, export};
-pub use export_file::{FileReport, Statement, audit_file};
 pub use finding::{AuditError, Finding, kind_name};
-pub use live::{NodeReport, audit_node, audit_node_from};
-pub use posting::Posting;
-pub use registry::{Answer, Registry};
-pub use repos::RepoTerms;
-pub use state::{AuditState, StateError};
-pub use terms::{
+#[doc(no_inline)]
+pub use journal::code::{
+    RepoState as RepoMark, TradeStatus as TradeMark, VoucherState as VoucherMark,
+};
+#[doc(no_inline)]
+pub use journal::event::EventKind as What;
+pub use journal::export::{ExportReport, export};
+pub use journal::export_file::{FileReport, Statement, audit_file};
+pub use journal::posting::Posting;
+pub use journal::terms::{
     AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties, Movement,
     OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures,
 };
-pub use trade::{TradeLine, TradeRange};
-pub use tree::{Tree, leaf_hash};
+pub use journal::trade::{TradeLine, TradeRange};
+pub use journal::tree::{Tree, leaf_hash};
+pub use live::registry::{Answer, Registry};
+pub use live::{NodeReport, audit_node, audit_node_from};
+pub use repo::RepoTerms;
+pub use state::{AuditState, StateError};

@@ -18,12 +18,12 @@ use registry_proto::registry::{
 };
 
 use crate::auditor::Auditor;
-use crate::bytes::{DecodeError, Reader, Wire};
-use crate::code::{Date, ParameterName};
 use crate::compliance::Compliance;
-use crate::event::{Event, EventKind};
 use crate::finding::{CheckResult, Violation, same, same_page};
-use crate::kept::kept;
+use crate::journal::bytes::{DecodeError, Reader, Wire};
+use crate::journal::code::{Date, ParameterName};
+use crate::journal::event::{Event, EventKind};
+use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lists {

@@ -8,24 +8,29 @@ use registry_proto::registry::{
 };
 use std::sync::Arc;
 
-use super::feed::Feed;
-use super::pages::FetchedEvent;
+use super::live::feed::Feed;
+use super::live::pages::FetchedEvent;
 use registry_core::error::ClientError;
 
 use crate::auditor::{AuditCounts, Auditor};
-use crate::checkpoint::Checkpoint;
 use crate::cluster::FINANCIAL_CONTROLS;
-use crate::compare::Comparison;
-use crate::event::Event;
 use crate::finding::{AuditError, CheckResult, Finding, Violation, same, same_hash};
 use crate::inclusive::PersonsCompared;
-use crate::registry::Registry;
+use crate::journal::checkpoint::Checkpoint;
+use crate::journal::event::Event;
+use crate::journal::trade::{TradeLine, TradeRange};
+use crate::journal::tree::{Tree, leaf_hash};
+use crate::live::compare::Comparison;
+use crate::live::registry::Registry;
 use crate::state::AuditState;
-use crate::trade::{TradeLine, TradeRange};
-use crate::tree::{Tree, leaf_hash};
 
 mod cash;
+pub(crate) mod compare;
+pub(crate) mod encumbrances;
+pub(crate) mod feed;
 mod lists;
+pub(crate) mod pages;
+pub(crate) mod registry;
 
 const PAGE_SIZE: u32 = 1_000;
 /// Page size for persons' accounts, which are small.

@@ -13,10 +13,12 @@ use std::collections::BTreeMap;
 pub(crate) use self::market::Source;
 use self::value::Value;
 pub(crate) use self::value::read_hours;
-use super::code::{Date, Instrument, ParameterName as Name, Sector, TradeWay, beijing_days};
-use super::event::{Event, EventKind};
 use super::finding::{CheckResult, Violation, same};
-use super::kept::kept;
+use super::journal::code::{
+    Date, Instrument, ParameterName as Name, Sector, TradeWay, beijing_days,
+};
+use super::journal::event::{Event, EventKind};
+use super::state::stored_books::kept;
 
 /// 100 per cent, in basis points.
 pub(crate) const WHOLE_BP: i64 = 10_000;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use super::code::{CashPart, CashPot, GoodsPot, PositionPart};
-use super::event::{Event, EventKind};
+use super::compliance::goods;
 use super::finding::{CheckResult, Violation, same};
-use super::goods;
-use super::posting::Posting;
+use super::journal::code::{CashPart, CashPot, GoodsPot, PositionPart};
+use super::journal::event::{Event, EventKind};
+use super::journal::posting::Posting;
 
 /// Checks an event's postings, without reference to the books.
 pub(crate) fn check(event: &Event) -> CheckResult {

@@ -3,12 +3,12 @@
 
 use crate::auditor::Auditor;
 use crate::cluster::OUTFLOWS_GATED;
-use crate::code::{Date, HolderKind, Instrument, ParameterName, beijing_days};
-use crate::day::{Day, State};
-use crate::event::{Event, EventKind};
+use crate::controls::outflows::needed_for_trades;
 use crate::finding::{CheckResult, Violation, same};
-use crate::outflows::needed_for_trades;
-use crate::posting::Posting;
+use crate::journal::code::{Date, HolderKind, Instrument, ParameterName, beijing_days};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::settlement::day::{Day, State};
 
 /// The first vintage. Its allowances are part of the instrument of the following vintage.
 pub(crate) const FIRST_VINTAGE: u64 = 2019;

@@ -1,12 +1,14 @@
 //! The state that an audit saves, so that the next audit reads only newer events.
 
+pub(crate) mod stored_books;
+
 use std::io::{self, Read, Write};
 
 use sha2::{Digest as _, Sha256};
 
 use super::auditor::Auditor;
-use super::bytes::{DecodeError, Reader, Wire};
-use super::checkpoint::Checkpoint;
+use super::journal::bytes::{DecodeError, Reader, Wire};
+use super::journal::checkpoint::Checkpoint;
 use registry_core::ids::hex;
 
 /// The first bytes of a state file.

@@ -103,7 +103,7 @@ pub(crate) fn unknown(request_id: &str, asked: &AdviceContext) -> String {
                 .to_owned()
         }
         Task::Deliver => "repeat the command; nothing is delivered twice".to_owned(),
-        Task::Import => crate::commands::bank_import::RESUME_ADVICE.to_owned(),
+        Task::Import => crate::commands::cash::bank_import::RESUME_ADVICE.to_owned(),
         _ if request_id.is_empty() || asked.task.is_read() => {
             "first check whether it took effect: `cluster status`".to_owned()
         }

@@ -1,31 +1,31 @@
 //! Classifies commands. The advice for errors and the permitted flags depend on the class.
 
 use crate::args::{Command, Global};
-use crate::commands::account::AccountCommand;
-use crate::commands::auction::AuctionCommand;
-use crate::commands::backup::BackupCommand;
-use crate::commands::bank::{BankCommand, CashCommand};
-use crate::commands::bank_consent::ConsentCommand;
-use crate::commands::bank_import;
-use crate::commands::carry_over::CarryOverCommand;
+use crate::commands::cash::bank::{BankCommand, CashCommand};
+use crate::commands::cash::bank_import;
 use crate::commands::cluster::ClusterCommand;
+use crate::commands::cluster::backup::BackupCommand;
+use crate::commands::cluster::failover::FailoverCommand;
+use crate::commands::cluster::pki::PkiCommand;
 use crate::commands::compliance::ComplianceCommand;
-use crate::commands::control::ControlCommand;
-use crate::commands::day::DayCommand;
-use crate::commands::failover::FailoverCommand;
+use crate::commands::compliance::carry_over::CarryOverCommand;
+use crate::commands::compliance::offset::OffsetCommand;
+use crate::commands::controls::control::ControlCommand;
+use crate::commands::controls::parameter::ParameterCommand;
+use crate::commands::holder::account::AccountCommand;
+use crate::commands::holder::bank_consent::ConsentCommand;
 use crate::commands::inclusive::InclusiveCommand;
 use crate::commands::instrument::InstrumentCommand;
-use crate::commands::journal::JournalCommand;
 use crate::commands::lock::LockCommand;
-use crate::commands::offset::OffsetCommand;
-use crate::commands::parameter::ParameterCommand;
-use crate::commands::pki::PkiCommand;
 use crate::commands::pledge::FreezeCommand;
-use crate::commands::price::PriceCommand;
 use crate::commands::proof::certificate::CertificateCommand;
 use crate::commands::proof::policy::PolicyCommand;
 use crate::commands::proof::signing::SigningCommand;
+use crate::commands::query::journal::JournalCommand;
+use crate::commands::query::price::PriceCommand;
 use crate::commands::repo::RepoCommand;
+use crate::commands::settlement::auction::AuctionCommand;
+use crate::commands::settlement::day::DayCommand;
 use crate::context::Caller;
 use crate::exit::Usage;
 

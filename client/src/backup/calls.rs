@@ -10,8 +10,8 @@ use tokio::time::Instant;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
 
-use crate::connect::Connector;
 use crate::error::{ClientError, Failure, Reach, classify};
+use crate::transport::connect::Connector;
 
 /// Timeout for starting a backup. It is long because the node first hashes all files.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(3_600);

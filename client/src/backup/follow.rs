@@ -13,10 +13,10 @@ use registry_core::backup::archive::ArchiveWriter;
 use registry_core::backup::{BackupError, cluster_name};
 
 use super::BackupClient;
-use crate::connect::{Connector, Route};
 use crate::error::{ClientError, Failure, RejectedError, classify};
-use crate::leader::{Attempt, Attempts, Call};
-use crate::operator::OperatorClient;
+use crate::roles::operator::OperatorClient;
+use crate::transport::connect::{Connector, Route};
+use crate::transport::leader::{Attempt, Attempts, Call};
 
 /// Maximum size of a message. The node limits each batch of entries, but a single entry may be
 /// large.
@@ -416,7 +416,7 @@ mod tests {
     use tonic::Code;
 
     use super::*;
-    use crate::fake_node::status;
+    use crate::transport::fake_node::status;
 
     /// Returns the error that ends archiving when a node refuses an archive of `carbon`, epoch 1.
     fn ended(cluster_id: &str, recovery_epoch: &str) -> BackupError {

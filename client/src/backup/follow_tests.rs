@@ -15,7 +15,7 @@ use tonic::{Code, Request, Response, Status};
 
 use super::{BackupClient, BackupError, FollowOptions, FollowReport, follow};
 use crate::Connector;
-use crate::fake_node::{Nobody, status};
+use crate::transport::fake_node::{Nobody, status};
 
 const CLUSTER: &str = "carbon";
 const ARCHIVED_EPOCH: u64 = 1;

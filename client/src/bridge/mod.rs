@@ -23,7 +23,7 @@ pub use self::notice::Notice;
 use self::other::CallFailure;
 pub use self::other::{OtherRegistry, OtherTls};
 use crate::error::ClientError;
-use crate::market::BridgeClient;
+use crate::roles::ccer_bridge::BridgeClient;
 
 /// Number of items or instructions processed concurrently, so that one slow call does not block the
 /// others.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use registry_proto::registry::{NodeRecord, VoterSet};
 
 use super::{CAUGHT_UP_ENTRIES, Check, ClusterView, check, names, takes_part};
-use crate::operator::NodeStatus;
+use crate::roles::operator::NodeStatus;
 
 /// The part of one voter set that would remain. Every commit needs a majority of each set.
 #[derive(Clone, Debug, PartialEq, Eq)]

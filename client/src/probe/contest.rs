@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use super::{ProbeAccount, Sample, deposit};
-use crate::registry::RegistryClient;
+use crate::roles::registry::RegistryClient;
 
 /// Both sides ask under a new request id each time so much has passed.
 const SLOT: Duration = Duration::from_millis(100);

@@ -7,7 +7,7 @@ use futures::StreamExt as _;
 
 use super::{ProbeAccount, Sample, Stalls, deposit};
 use crate::error::ClientError;
-use crate::registry::RegistryClient;
+use crate::roles::registry::RegistryClient;
 
 /// The amount of each probe deposit.
 pub(super) const AMOUNT_YUAN: &str = "0.01";

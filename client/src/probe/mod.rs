@@ -13,10 +13,10 @@ use registry_proto::registry::{Consistency, DepositRequest, GetAccountRequest, S
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use crate::connect::Cluster;
 use crate::error::ClientError;
 use crate::identity::Identity;
-use crate::registry::RegistryClient;
+use crate::roles::registry::RegistryClient;
+use crate::transport::connect::Cluster;
 
 pub use contest::{Contest, ContestLog, Contested};
 pub use log::{Presence, ProbeLog};

@@ -22,7 +22,7 @@ use tonic::transport::Channel;
 pub use self::evidence::Proof;
 pub use self::plan::{PlanError, Survey, plan_sha256};
 use crate::error::{ClientError, Failure, classify};
-use crate::operator::{NodeStatus, OperatorClient};
+use crate::roles::operator::{NodeStatus, OperatorClient};
 
 /// Timeout for `Inspect`, during which the node tries the lost city's nodes in turn.
 const INSPECT_TIMEOUT: Duration = Duration::from_secs(5);

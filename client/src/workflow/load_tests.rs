@@ -5,8 +5,8 @@ use std::time::Duration;
 use registry_proto::registry::{Bank, Instrument};
 
 use super::{LoadOptions, WorkflowError, load_population};
-use crate::fake_node::{FakeNode, Script};
 use crate::sample::{Population, SETTLEMENT_BANKS};
+use crate::transport::fake_node::{FakeNode, Script};
 use crate::{Connector, RegistryClient, TwoOfficers};
 
 /// Loads no firms into a registry that holds these already.

@@ -10,7 +10,7 @@ use tonic::Code;
 use super::compare::PlanBooks;
 use super::{DayPlan, SettleReport, WorkflowError, settle_day};
 use crate::amount::format_fen;
-use crate::fake_node::{FakeNode, Script, status};
+use crate::transport::fake_node::{FakeNode, Script, status};
 use crate::{Connector, ExchangeClient, RegistryClient};
 
 const DATE: &str = "2021-12-16";

@@ -3,8 +3,8 @@
 use crate::cash::BankReference;
 use crate::cluster::ClusterCommand;
 use crate::compliance::{CarryOverCommand, ComplianceCommand, OffsetCommand, ProvinceCode};
-use crate::control::Approval;
 use crate::controls::ControlsCommand;
+use crate::controls::maker_checker::Approval;
 use crate::entry::{Chunk, Entry, Genesis, Manifest, OpeningBooks};
 use crate::freeze::FreezeCommand;
 use crate::holder::HolderCommand;
@@ -14,7 +14,7 @@ use crate::lock::LockCommand;
 use crate::parameters::Setting;
 use crate::pledge::PledgeCommand;
 use crate::proof::ProofCommand;
-use crate::publication::EarlierTotals;
+use crate::query::publication::EarlierTotals;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoCommand;

@@ -1,15 +1,15 @@
 //! Instruments and their issuance. The vintage is part of the instrument.
 
-use crate::account::{overflow, positive_quantity};
 use crate::amount::format_price;
+use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::{EventKind, GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
-use crate::text;
 use crate::types::{AccountId, Date, DayState, InstrumentCode, Price, Quantity};
+use crate::validation::text;
 
 /// One instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

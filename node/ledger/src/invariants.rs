@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use crate::cash::ControlAccounts;
-use crate::dense_set::DenseSet;
+use crate::collections::dense_set::DenseSet;
 use crate::freeze::FreezeTarget;
 use crate::ledger::Ledger;
+use crate::query::totals::PositionTotals;
 use crate::rules::FINANCIAL_CONTROLS;
 use crate::settlement::clearing::check_balance;
 use crate::settlement::day::{Day, Totals, state_name};
 use crate::settlement::price::PriceLine;
-use crate::totals::PositionTotals;
 use crate::types::{DayState, TradeStatus};
 
 /// The number of items of each kind that an invariant check covered.

@@ -3,18 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::account::Account;
 use crate::balances::Balances;
-use crate::bank::Banks;
+use crate::cash::bank::Banks;
 use crate::cash::{LockedProceeds, OpenWithdrawals, Payments, Security};
 use crate::cluster::{Restoration, Topology};
-use crate::code_index::CodeIndex;
+use crate::collections::segmented::Segmented;
 use crate::compliance::{Book, CarryOverLimit, Compliance, Sector};
-use crate::control::Counters;
+use crate::controls::maker_checker::Counters;
+use crate::controls::proposals::Proposals;
 use crate::controls::{PersonOf, ReversedTrade};
 use crate::entry::{Entry, Genesis};
 use crate::faults::Faults;
 use crate::freeze::{FreezeExpiries, Freezes};
+use crate::holder::account::Account;
+use crate::holder::code_index::CodeIndex;
 use crate::holder::{Holders, Reorganisation};
 use crate::inclusive::Inclusive;
 use crate::instrument::Instrument;
@@ -23,21 +25,19 @@ use crate::lock::Lock;
 use crate::parameters::Parameters;
 use crate::pledge::{PledgeNumbers, Pledges};
 use crate::proof::{Certificates, Policies, SigningKeys};
-use crate::proposals::Proposals;
-use crate::publication::EarlierTotals;
+use crate::query::publication::EarlierTotals;
+use crate::query::totals::PositionTotals;
 use crate::receipt::{Answer, Receipt};
 use crate::records::{Days, Digests, Recorded, record};
 use crate::rejection::{Reason, Rejection};
 use crate::repo::{RepoPayment, Repos};
-use crate::request_index::RequestKey;
 use crate::requests::Answers;
-use crate::segmented::Segmented;
+use crate::requests::index::RequestKey;
 use crate::settlement::auction::AuctionNotice;
-use crate::text;
-use crate::totals::PositionTotals;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, Price, Quantity,
 };
+use crate::validation::text;
 
 /// Number of accounts whose balances are prefetched together. It is small enough for the balances
 /// to stay in the L1 cache.

@@ -24,24 +24,16 @@
     )
 )]
 
-mod account;
 pub mod amount;
 mod balances;
-mod bank;
 pub mod calendar;
-mod candles;
 mod cash;
 mod cluster;
-mod code_index;
-mod codec;
+mod collections;
 mod command;
 mod compliance;
-mod consent;
-mod control;
 mod controls;
-mod day_store;
-mod dense_set;
-mod digest;
+mod encoding;
 mod entry;
 mod faults;
 pub mod formats;
@@ -55,37 +47,24 @@ pub mod journal;
 mod ledger;
 mod lock;
 mod market_receipt;
-mod opening;
 mod outflow;
-mod overview;
-mod packed;
 mod parameters;
 #[cfg(feature = "planted")]
 pub mod planted;
 mod pledge;
 mod proof;
-mod proposals;
-mod publication;
-mod queries;
+mod query;
 mod receipt;
 mod records;
 mod rejection;
 mod repo;
-mod request_index;
 mod requests;
 mod rules;
-mod search;
-mod segmented;
 mod settlement;
-mod span;
-mod stored;
-mod text;
-mod totals;
 mod types;
 pub mod uscc;
-mod views;
+mod validation;
 
-pub use candles::Candle;
 pub use cash::{
     BANK_REFERENCE_LIMIT, BankReference, BookedAs, ControlAccounts, LockedProceeds,
     OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine,
@@ -95,7 +74,7 @@ pub use cluster::{
     ClusterChange, ClusterCommand, ClusterMember, CutOff, Layout, NodeDescription, OneCity,
     Recovery, Restoration, SealedOverride, Standing, Topology, VoterSets, next_voters,
 };
-pub use codec::CorruptRecord;
+pub use collections::digest::{Digest, record_hash};
 pub use command::Command;
 pub use compliance::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceCommand, ComplianceReceipt,
@@ -108,18 +87,19 @@ pub use compliance::{
     CarryOverLimit, CarryOverStanding, CarryOverState, InstructionKind, InstructionState,
     ObligationStatus, Offset, OffsetCommand, OffsetInstruction, OffsetItem, OffsetRefusal, Sector,
 };
-pub use consent::CONSENT_LIMIT_DAYS;
-pub use control::{
+pub use controls::maker_checker::{
     Approval, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, OPEN_PROPOSALS_BYTES_LIMIT,
     PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS, Proposal,
 };
 pub use controls::{
     ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
 };
-pub use day_store::{DayStore, EvictedDay, StoredRecords};
-pub use digest::{Digest, record_hash};
+pub use encoding::codec::CorruptRecord;
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
 pub use freeze::{FREEZE_TERM_LIMIT_DAYS, Freeze, FreezeCommand, FreezeTarget, FreezeTerms};
+pub use holder::consent::CONSENT_LIMIT_DAYS;
+pub use holder::opening::OPENING_ACCOUNTS_LIMIT;
+pub use holder::search::{FoundAccounts, SearchText};
 pub use holder::{
     Authority, Closure, DailyTotals, Holder, HolderCommand, RESTRICTIONS_LIMIT, Reorganisation,
     Restricted, Restriction, Succession,
@@ -134,8 +114,6 @@ pub use invariants::{BrokenInvariant, InvariantReport};
 pub use ledger::Ledger;
 pub use lock::{Lock, LockCommand, LockState};
 pub use market_receipt::MarketReceipt;
-pub use opening::OPENING_ACCOUNTS_LIMIT;
-pub use overview::{AccountOverview, HoldingValue};
 pub use parameters::{
     CarryOverTerms, Controls, Hours, PARAMETER_ROWS_LIMIT, ParameterName, ParameterRow, Percent,
     PriceLimits, Scope, Scoped, Setting, Source, Sources, SurrenderTerms, Value, Vintages, Weights,
@@ -149,8 +127,14 @@ pub use proof::{
     CertificateSubject, Movement, ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole,
     StatementFigures,
 };
-pub use publication::{
+pub use query::candles::Candle;
+pub use query::overview::{AccountOverview, HoldingValue};
+pub use query::publication::{
     ComplianceGroup, ComplianceSummary, DailyReport, EarlierTotals, ReportLine, Volume, Volumes,
+};
+pub use query::totals::{HoldersPage, InstrumentTotals};
+pub use query::views::{
+    AccountView, BankView, DailyPrice, InstrumentView, Statement, StatusFilter, TradeRecord,
 };
 pub use receipt::{
     Answer, BankClearing, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult,
@@ -166,20 +150,16 @@ pub use rules::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
     FREEZES_HAVE_TERMS, PROOFS, RULES_KNOWN, RULES_V9,
 };
-pub use search::{FoundAccounts, SearchText};
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
+pub use settlement::day_store::{DayStore, EvictedDay, StoredRecords};
 pub use settlement::limits::{
     DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, OBJECTIONS_LIMIT,
     TOPUP_WINDOW_LIMIT_MS, TRADES_PER_CHUNK_LIMIT,
 };
 pub use settlement::shorten::TOPUP_NOTICE_MS;
 pub use settlement::trade_requests::{TradeRequest, TradeRequests};
-pub use totals::{HoldersPage, InstrumentTotals};
 pub use types::{
     AccountId, AccountKind, BankId, Date, DayState, Fen, FreePosition, FreezeId, HeldReason,
     InstrumentCode, LedgerTime, PledgeId, Price, ProposalId, Quantity, Trade, TradeKind,
     TradeNumber, TradeStatus,
-};
-pub use views::{
-    AccountView, BankView, DailyPrice, InstrumentView, Statement, StatusFilter, TradeRecord,
 };

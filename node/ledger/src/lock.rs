@@ -3,9 +3,10 @@
 //! They are held in the holder's `pending_out` position, separately from collateral pledged to
 //! banks. Once the house has accepted a lock, only the house can release or take them.
 
-use crate::account::positive_quantity;
-use crate::codec::Problem;
 use crate::compliance::{Book, Entry, EntryFilter, ProvinceCode, less_of, more_of};
+use crate::encoding::codec::Problem;
+use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
@@ -14,9 +15,8 @@ use crate::receipt::Receipt;
 use crate::records::{Table, record};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
-use crate::stored::{stored_numbers, stored_struct};
-use crate::text;
 use crate::types::{AccountId, AccountKind, InstrumentCode, LedgerTime, Quantity};
+use crate::validation::text;
 
 const LOCK: &str = "lock_id";
 const HOUSE: &str = "house_account_id";

@@ -1,11 +1,11 @@
 //! Receipts of the commands that were introduced in version 9 of the rules or later.
 
 use crate::compliance::{CarryOverApplication, CarryOverLimit, Offset, OffsetInstruction};
+use crate::encoding::stored::stored_enum;
 use crate::lock::Lock;
-use crate::publication::EarlierTotals;
+use crate::query::publication::EarlierTotals;
 use crate::receipt::{CashBalance, Receipt};
 use crate::settlement::auction::AuctionNotice;
-use crate::stored::stored_enum;
 use crate::types::{AccountId, BankId, Date, Fen, Quantity};
 
 stored_enum! {

@@ -16,7 +16,7 @@
 //!    ledger may use such a field only under its version. The leader must also wait for the version
 //!    before it proposes a new automatic command, or the command is rejected.
 //! 3. **Records.** For a new or changed kind of record, also raise `MARK_FORMAT`
-//!    (`node/src/storage/ledger_records.rs`). The new release must read the old form, and write the
+//!    (`node/src/storage/ledger/records.rs`). The new release must read the old form, and write the
 //!    new form only under the new version. Otherwise digests would differ between releases.
 //! 4. **Model and audit.** Implement the rule independently in the naive model, and add a planted
 //!    fault for it. The model is in `chaos-tests/src/model`, or for cluster commands in
@@ -28,7 +28,7 @@
 //!    give the same state wherever a node starts.
 //! 6. **Docs.** Add any new reason to `docs/reference/errors.md`, and a line to the table in
 //!    decision 10. Describe the effect on callers in
-//!    `client/registryctl/src/commands/effect/rules.rs`.
+//!    `client/registryctl/src/commands/controls/effect/rules.rs`.
 //!
 //! To rehearse an upgrade, run `registry-node --rules-up-to N`. The node then behaves like a
 //! release that knows only N versions.

@@ -15,7 +15,7 @@ use super::folder::{RestoreError, damaged};
 use crate::consensus_types::{Entry, EntryContent, LogId};
 use crate::raft::commands::BATCH_FORMAT;
 use crate::storage::io_error;
-use crate::storage::log_reader::decode_entry;
+use crate::storage::log::reader::decode_entry;
 
 const MAGIC: &[u8; 20] = b"registry.v1.archive\0";
 const FORMAT: u8 = 1;

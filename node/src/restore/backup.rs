@@ -12,7 +12,7 @@ use registry_proto::storage::AppliedMark;
 use super::folder::{RestoreError, damaged};
 use crate::raft::commands::BATCH_FORMAT;
 use crate::storage::backup_store::BACKUP_MANIFEST;
-use crate::storage::ledger_records::{MARK_FORMAT, is_read};
+use crate::storage::ledger::records::{MARK_FORMAT, is_read};
 use crate::storage::snapshot::{FORMAT, MANIFEST, hash, read_manifest};
 use crate::storage::{StorageError, io_error};
 

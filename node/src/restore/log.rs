@@ -6,9 +6,9 @@ use prost::Message as _;
 
 use crate::consensus_types::wire;
 use crate::consensus_types::{LogId, Vote};
-use crate::storage::durability_watermark::{Acknowledged, DurabilityWatermark};
-use crate::storage::log_disk::{LogChange, Note};
-use crate::storage::log_store::{FORMAT, open_disk};
+use crate::storage::log::disk::{LogChange, Note};
+use crate::storage::log::durability_watermark::{Acknowledged, DurabilityWatermark};
+use crate::storage::log::store::{FORMAT, open_disk};
 use crate::storage::{StorageError, io_error};
 
 /// Creates an empty log that is purged up to `purged`. `vote` makes the node start above every

@@ -22,7 +22,9 @@ use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Membership, S
 use crate::raft::commands::{Commands, EntryDecodeError};
 use crate::raft::rules::{self, Met};
 use crate::raft::{CorruptLedger, Stop, TERM_STEP};
-use crate::storage::ledger_records::{LedgerWrite, flush, load, mark_format, open_database, write};
+use crate::storage::ledger::records::{
+    LedgerWrite, flush, load, mark_format, open_database, write,
+};
 use crate::storage::{SnapshotStore, StorageError, io_error, sync_folder};
 
 /// Number of changed records that triggers a write.

@@ -11,8 +11,8 @@ use tonic::{Request, Response, Status};
 use crate::decode::fields;
 use crate::decode::inclusive::{owner, platform};
 use crate::security::Caller;
-use crate::services::gateway::{Gateway, page_size, page_size_of};
-use crate::services::writes::writes;
+use crate::services::rpc::gateway::{Gateway, page_size, page_size_of};
+use crate::services::rpc::writes::writes;
 
 /// Maximum page size for accounts, followed by the default. Pages are long because each account is
 /// small.

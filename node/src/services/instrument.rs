@@ -6,9 +6,9 @@ use tonic::{Request, Response, Status};
 
 use crate::security::Caller;
 use crate::services::encode;
-use crate::services::gateway::Gateway;
-use crate::services::publication::cut_off_day;
-use crate::services::writes::writes;
+use crate::services::query::publication::cut_off_day;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::writes::writes;
 
 pub(super) struct Instruments(pub(super) Gateway);
 

@@ -7,10 +7,10 @@ use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
 use crate::security::Caller;
-use crate::services::gateway::Gateway;
-use crate::services::page::Page;
-use crate::services::wire_field::OnWire as _;
-use crate::services::writes::writes;
+use crate::services::encode::wire_field::OnWire as _;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::page::Page;
+use crate::services::rpc::writes::writes;
 
 pub(super) struct Locks(pub(super) Gateway);
 

@@ -3,62 +3,27 @@
 //! Each service decodes a request, calls the cluster through the [`gateway`] and encodes the
 //! response. The gate authorises every call before it reaches a service.
 
-mod account;
 mod alarms;
-mod auction;
 mod backup;
-mod carry_over;
 mod cash;
-mod cash_flow;
 mod cluster;
 mod compliance;
-mod compliance_document;
-mod consent;
-mod control;
-mod deliver_day;
+mod controls;
 mod encode;
-mod encode_cluster;
-mod encode_compliance;
-mod encode_event;
-mod encode_pledge;
-mod error_details;
-mod event;
-mod feed;
-mod find_accounts;
-mod gate;
-mod gateway;
-mod health;
 mod holder;
 mod inclusive;
 mod instrument;
 mod lock;
 pub(crate) mod metrics;
-mod offset;
-mod pace;
-mod page;
-mod parameter;
 mod pledge;
-mod price;
 mod proof;
-mod publication;
 mod query;
 pub(crate) mod quota;
-mod reading;
-#[cfg(test)]
-mod reading_tests;
-mod recovery;
-mod reflection;
 mod repo;
-pub(crate) mod requests;
-mod reversal;
-mod settle_trades;
+pub(crate) mod rpc;
 mod settlement;
-pub(crate) mod status;
-mod submit_trades;
-mod wire_field;
-mod writes;
 
-use gate::{CLUSTER_ID, Gate, RECOVERY_EPOCH};
+use rpc::gate::{CLUSTER_ID, Gate, RECOVERY_EPOCH};
 use std::future::{Future, pending};
 use std::pin::pin;
 use std::sync::Arc;
@@ -66,8 +31,6 @@ use std::time::Duration;
 
 use backup::Pins;
 use futures::future::{select, try_join};
-use gateway::{Gateway, LONG_READS};
-use pace::RateLimits;
 use quota::{Quotas, admit_connections};
 use registry_proto::registry::account_service_server::AccountServiceServer;
 use registry_proto::registry::auction_service_server::AuctionServiceServer;
@@ -92,7 +55,9 @@ use registry_proto::registry::query_service_server::QueryServiceServer;
 use registry_proto::registry::recovery_service_server::RecoveryServiceServer;
 use registry_proto::registry::repo_service_server::RepoServiceServer;
 use registry_proto::registry::settlement_service_server::SettlementServiceServer;
-use requests::Requests;
+use rpc::gateway::{Gateway, LONG_READS};
+use rpc::pace::RateLimits;
+use rpc::requests::Requests;
 use tokio::sync::{Semaphore, watch};
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderValue, Response};
@@ -183,7 +148,7 @@ pub(crate) async fn serve_client_port(
     let address = config.node.client_listen;
     let incoming = listen(address).map_err(|source| ServeError::Listen { address, source })?;
     let (reporter, health_service) = tonic_health::server::health_reporter();
-    health::set(&reporter, SERVICES, false).await;
+    cluster::health::set(&reporter, SERVICES, false).await;
     let (stop_streams, stopping) = watch::channel(false);
     let gateway = Gateway {
         config: Arc::clone(&config),
@@ -243,7 +208,7 @@ pub(crate) async fn serve_client_port(
     let ended = async {
         shutdown.await;
         stop_streams.send_replace(true);
-        health::set(&reporter, SERVICES, false).await;
+        cluster::health::set(&reporter, SERVICES, false).await;
         stop.send_replace(true);
         // Health watch streams never end on their own, so the wait needs a limit.
         tokio::time::sleep(DRAIN_TIMEOUT).await;
@@ -252,7 +217,7 @@ pub(crate) async fn serve_client_port(
         result = servers => drop(result?),
         () = admitting => {}
         () = ended => {}
-        () = health::report(replica, reporter.clone(), SERVICES, gateway.stopping.clone()) => {}
+        () = cluster::health::report(replica, reporter.clone(), SERVICES, gateway.stopping.clone()) => {}
         () = backup::release_idle(idle_pins) => {}
     }
     Ok(())
@@ -275,29 +240,31 @@ fn add_cluster_headers(directory: Directory) -> impl Fn(Response<Body>) -> Respo
 
 fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
     let limit = gateway.config.limits.max_message_bytes;
-    let accounts = AccountServiceServer::new(account::Accounts(gateway.clone()));
+    let accounts = AccountServiceServer::new(holder::account::Accounts(gateway.clone()));
     let cash = CashServiceServer::new(cash::Cash(gateway.clone()));
     let instruments = InstrumentServiceServer::new(instrument::Instruments(gateway.clone()));
     let settlement =
         SettlementServiceServer::new(settlement::Settlement(gateway.clone(), Arc::default()));
     let pledges = PledgeServiceServer::new(pledge::Pledges(gateway.clone()));
-    let prices = PriceServiceServer::new(price::Prices(gateway.clone()));
-    let events = EventServiceServer::new(event::Events(gateway.clone()));
-    let control = ControlServiceServer::new(control::Control(gateway.clone()));
+    let prices = PriceServiceServer::new(query::price::Prices(gateway.clone()));
+    let events = EventServiceServer::new(query::event::Events(gateway.clone()));
+    let control = ControlServiceServer::new(controls::maker_checker::Control(gateway.clone()));
     let compliance = ComplianceServiceServer::new(compliance::Compliance(gateway.clone()));
-    let parameters = ParameterServiceServer::new(parameter::Parameters(gateway.clone()));
+    let parameters = ParameterServiceServer::new(controls::parameter::Parameters(gateway.clone()));
     let queries = QueryServiceServer::new(query::Queries(gateway.clone()));
     let cluster = ClusterServiceServer::new(cluster::Cluster(gateway.clone()));
-    let recovery = RecoveryServiceServer::new(recovery::Recovery(gateway.clone()));
+    let recovery = RecoveryServiceServer::new(cluster::recovery::Recovery(gateway.clone()));
     let repos = RepoServiceServer::new(repo::Repos(gateway.clone()));
     let inclusive = InclusiveServiceServer::new(inclusive::Inclusive(gateway.clone()));
     let backups = BackupServiceServer::new(backup::Backups::new(gateway.clone(), pins));
-    let auctions = AuctionServiceServer::new(auction::Auctions(gateway.clone()));
-    let carry_overs = CarryOverServiceServer::new(carry_over::CarryOvers(gateway.clone()));
-    let consents = ConsentServiceServer::new(consent::Consents(gateway.clone()));
+    let auctions = AuctionServiceServer::new(settlement::auction::Auctions(gateway.clone()));
+    let carry_overs =
+        CarryOverServiceServer::new(compliance::carry_over::CarryOvers(gateway.clone()));
+    let consents = ConsentServiceServer::new(holder::consent::Consents(gateway.clone()));
     let locks = LockServiceServer::new(lock::Locks(gateway.clone()));
-    let offsets = OffsetServiceServer::new(offset::Offsets(gateway.clone()));
-    let publications = PublicationServiceServer::new(publication::Publications(gateway.clone()));
+    let offsets = OffsetServiceServer::new(compliance::offset::Offsets(gateway.clone()));
+    let publications =
+        PublicationServiceServer::new(query::publication::Publications(gateway.clone()));
     let proofs = ProofServiceServer::new(proof::Proofs(gateway.clone()));
     let routes = Routes::new(accounts.max_decoding_message_size(limit))
         .add_service(cash.max_decoding_message_size(limit))
@@ -322,5 +289,5 @@ fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
         .add_service(publications.max_decoding_message_size(limit))
         .add_service(proofs.max_decoding_message_size(limit))
         .add_service(repos.max_decoding_message_size(limit));
-    Ok(reflection::add_to(routes)?)
+    Ok(rpc::reflection::add_to(routes)?)
 }

@@ -16,9 +16,11 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::decode::fields;
 use crate::security::{Caller, Role};
-use crate::services::gateway::{Gateway, page_size};
-use crate::services::writes::writes;
-use crate::services::{encode, encode_pledge, event, status};
+use crate::services::encode::{self, pledges};
+use crate::services::query::event;
+use crate::services::rpc::gateway::{Gateway, page_size};
+use crate::services::rpc::status;
+use crate::services::rpc::writes::writes;
 
 /// Maximum verifications in flight per stream.
 const VERIFICATIONS_IN_FLIGHT: usize = 2_048;
@@ -104,7 +106,7 @@ impl PledgeService for Pledges {
             stamp: Some(stamp),
             pledges,
             next_after_pledge_id: if more { last } else { 0 },
-            notice: encode_pledge::NOTICE,
+            notice: pledges::NOTICE,
         }))
     }
 
@@ -121,8 +123,7 @@ impl PledgeService for Pledges {
             let Some(reference) = SearchText::of(&typed) else { return fields::missing(FIELD) };
             let filed = ledger.pledges_filed_as(&reference, PledgeId(message.after_pledge_id));
             let shown = filed.filter(|it| caller.require_account(it.pledgor.0.into()).is_ok());
-            let steps =
-                shown.map(|it| encode_pledge::step(it.id, it.state, it.version, it.quantity));
+            let steps = shown.map(|it| pledges::step(it.id, it.state, it.version, it.quantity));
             Ok(steps.take(limit + 1).collect::<Vec<_>>())
         };
         let (stamp, mut pledges) = self.0.read(message.consistency, found).await?;
@@ -133,7 +134,7 @@ impl PledgeService for Pledges {
             stamp: Some(stamp),
             next_after_pledge_id: last.map_or(0, |last| last.pledge_id),
             pledges,
-            notice: encode_pledge::NOTICE,
+            notice: pledges::NOTICE,
         }))
     }
 
@@ -170,10 +171,7 @@ impl PledgeService for Pledges {
                 let more = found.len() > limit;
                 found.truncate(limit);
                 Ok((
-                    found
-                        .into_iter()
-                        .map(|it| encode_pledge::freeze(ledger, it))
-                        .collect::<Vec<_>>(),
+                    found.into_iter().map(|it| pledges::freeze(ledger, it)).collect::<Vec<_>>(),
                     more,
                 ))
             })
@@ -209,7 +207,7 @@ async fn verify(
     let (pledgor_uscc, pledgor_name) =
         pledgor.map(|account| (account.uscc, account.name)).unwrap_or_default();
     let PledgeView { pledge, .. } = &view;
-    let (mut shown, mut value) = (encode_pledge::pledge(pledge), encode_pledge::value(&view));
+    let (mut shown, mut value) = (pledges::pledge(pledge), pledges::value(&view));
     if !caller.may_see_contract_of(pledge.pledgee.0.into()) {
         // The loan terms are private to the parties.
         (shown.terms, shown.substitution) = (None, None);
@@ -225,13 +223,13 @@ async fn verify(
     }
     Ok(VerifyPledgeReply {
         stamp: Some(stamp),
-        recognised: encode_pledge::is_recognised(pledge.state),
+        recognised: pledges::is_recognised(pledge.state),
         pledge: Some(shown),
         value: Some(value),
         pledgor_uscc,
         pledgor_name,
         pledgee_name,
-        notice: encode_pledge::NOTICE,
+        notice: pledges::NOTICE,
     })
 }
 
@@ -254,8 +252,8 @@ fn list(
     let shown = |pledge| {
         let view = ledger.view_pledge(pledge)?;
         Some(proto::PledgeWithValue {
-            pledge: Some(encode_pledge::pledge(pledge)),
-            value: Some(encode_pledge::value(&view)),
+            pledge: Some(pledges::pledge(pledge)),
+            value: Some(pledges::value(&view)),
         })
     };
     Ok((found.into_iter().filter_map(shown).collect(), more))

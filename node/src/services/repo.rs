@@ -8,8 +8,8 @@ use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
 use crate::security::Caller;
-use crate::services::gateway::{Gateway, page_size};
-use crate::services::writes::writes;
+use crate::services::rpc::gateway::{Gateway, page_size};
+use crate::services::rpc::writes::writes;
 
 type Reply<T> = Result<Response<T>, Status>;
 

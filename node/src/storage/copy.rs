@@ -9,8 +9,8 @@ use parking_lot::RwLock;
 use rustix::fs::{FlockOperation, fcntl_lock};
 use rustix::io::Errno;
 
-use super::journal::Journal;
-use super::ledger_records::{OpenedLedger, damage, open_read_only, read};
+use super::ledger::journal::Journal;
+use super::ledger::records::{OpenedLedger, damage, open_read_only, read};
 use super::snapshot::{MANIFEST, SnapshotFolder};
 use super::{LogExtent, StorageError, io_error};
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use prost::Message as _;
 use registry_proto::storage::AppliedMark;
 
-use super::ledger_records::{flush, open_database};
+use super::ledger::records::{flush, open_database};
 
 /// Key of the first page of account balances.
 const BALANCES: &[u8] = &[b'r', 7, 0, 0, 0, 0];

@@ -1,55 +1,36 @@
 //! Everything on disk: the replicated log, the ledger's records, snapshots.
 
-mod arriving;
-mod arriving_file;
 pub(crate) mod backup_store;
 mod copy;
-mod cosigned;
 pub(crate) mod data_dir;
 mod direct_io;
-pub(crate) mod durability_watermark;
-pub(crate) mod epoch;
-mod journal;
-pub(crate) mod ledger_records;
-mod ledger_store;
-mod log_cache;
-pub(crate) mod log_disk;
-mod log_export;
-pub(crate) mod log_reader;
-pub(crate) mod log_store;
-mod log_writer;
-pub(crate) mod pages;
+pub(crate) mod ledger;
+pub(crate) mod log;
 pub(crate) mod recovery;
-pub(crate) mod recovery_copy;
-mod rocks_log;
-mod simulated_disk;
 pub(crate) mod snapshot;
 pub(crate) mod storage_id;
-mod stored_days;
 mod threads;
-mod tiles;
-mod watermarks;
 
 use std::path::PathBuf;
 
-pub(crate) use arriving::ArrivingSnapshot;
 pub(crate) use backup_store::BackupStore;
 pub(crate) use copy::FolderCopy;
-pub(crate) use durability_watermark::MARK_BYTES;
-pub(crate) use journal::{Journal, StoredEvent};
+pub(crate) use ledger::journal::{Journal, StoredEvent};
 #[cfg(test)]
-pub(crate) use ledger_records::MARK_FORMAT;
-pub(crate) use ledger_records::{LedgerWrite, OpenedLedger, mark_format};
-pub(crate) use ledger_store::{LedgerStore, PendingJob};
-pub(crate) use log_export::LogPage;
-pub(crate) use log_reader::decode_entry;
-pub(crate) use log_store::{LogCounters, LogEnd, LogExtent, LogStore};
-pub use simulated_disk::{
+pub(crate) use ledger::records::MARK_FORMAT;
+pub(crate) use ledger::records::{LedgerWrite, OpenedLedger, mark_format};
+pub(crate) use ledger::write_behind::{LedgerStore, PendingJob};
+pub(crate) use log::durability_watermark::MARK_BYTES;
+pub(crate) use log::export::LogPage;
+pub(crate) use log::reader::decode_entry;
+pub use log::simulated_disk::{
     DiskCopy, DiskFault, SimulatedDisk, SimulatedDisks, commands_in, simulate_disks,
 };
+pub(crate) use log::store::{LogCounters, LogEnd, LogExtent, LogStore};
+pub(crate) use log::watermarks::Watermarks;
+pub(crate) use snapshot::arriving::ArrivingSnapshot;
 pub(crate) use snapshot::{FORMAT as SNAPSHOT_FORMAT, MANIFEST, SnapshotFolder, SnapshotStore};
 pub(crate) use threads::StorageThreads;
-pub(crate) use watermarks::Watermarks;
 
 /// A storage failure. Unless the variant says that the node is unchanged, the process must not
 /// continue.
@@ -212,10 +193,6 @@ mod backup_tests;
 #[cfg(test)]
 pub(crate) mod damage;
 #[cfg(test)]
-mod ledger_tests;
-#[cfg(test)]
 mod rot_tests;
-#[cfg(test)]
-mod stored_days_tests;
 #[cfg(test)]
 pub(crate) mod tests;

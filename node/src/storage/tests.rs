@@ -16,10 +16,10 @@ use prost::Message as _;
 use registry_proto::storage::{AppliedMark, SnapshotManifest};
 use tempfile::TempDir;
 
-use super::durability_watermark::DurabilityWatermark;
-use super::log_store;
-use super::log_writer::{self, Job};
-use super::rocks_log::{LOG_FAMILY, RocksLog};
+use super::log::durability_watermark::DurabilityWatermark;
+use super::log::rocks::{LOG_FAMILY, RocksLog};
+use super::log::store;
+use super::log::writer::{self, Job};
 use super::{
     ArrivingSnapshot, LedgerStore, LogStore, MARK_FORMAT, SnapshotFolder, SnapshotStore,
     StorageError, StorageThreads,
@@ -208,13 +208,13 @@ async fn the_mark_gives_way_before_the_log_is_cut() {
     damage(folder.path(), |_| {});
     // This database refuses to write, which is where a crash would leave off.
     let disk = Box::new(RocksLog::open_read_only(folder.path()).expect("opens"));
-    let (shared, mut found) = log_store::load(disk).expect("loads");
+    let (shared, mut found) = store::load(disk).expect("loads");
     let (mark, before) = DurabilityWatermark::open(folder.path()).expect("mark");
     assert_eq!((before.next_index, found.next_index), (10, 10));
     let (done, _) = tokio::sync::oneshot::channel();
     let last = Some(LeaderId::new(3, 11));
     let cut = vec![Job::Truncate { from_index: 5, last, done }];
-    let cut = log_writer::write_group(&shared, cut, &mark, &mut found).await;
+    let cut = writer::write_group(&shared, cut, &mark, &mut found).await;
     cut.expect_err("it cannot be written");
     let (_, left) = DurabilityWatermark::open(folder.path()).expect("mark");
     assert_eq!((left.next_index, left.vote), (5, Some(LeaderId::new(3, 11))));
@@ -404,12 +404,12 @@ async fn a_snapshot_that_cannot_be_read_costs_a_node_nothing() {
     machine.get_snapshot_builder().await.build_snapshot().await.expect("its own");
     let snapshots = SnapshotStore::open(&folder.path().join("arriving")).expect("snapshots");
     let unreadable = arrived(&snapshots, 5).await;
-    let db = super::ledger_records::open_database(&unreadable.path).expect("opens");
+    let db = super::ledger::records::open_database(&unreadable.path).expect("opens");
     let bytes = db.get(b"mark").expect("readable").expect("there");
     let mut mark = AppliedMark::decode(&bytes[..]).expect("a mark");
     mark.format = MARK_FORMAT + 1;
     db.put(b"mark", mark.encode_to_vec()).expect("written");
-    super::ledger_records::flush(&db).expect("flushed");
+    super::ledger::records::flush(&db).expect("flushed");
     drop(db);
     let meta = as_snapshot(unreadable.clone()).expect("its manifest is whole").meta;
     let error = machine.install_snapshot(&meta, unreadable).await.expect_err("another format");
@@ -453,7 +453,7 @@ async fn a_database_without_its_current_file_is_not_taken_for_a_new_one() {
     let current = folder.path().join("ledger/CURRENT");
     std::fs::remove_file(&current).expect("removed");
     for _ in 0..2 {
-        let error = super::ledger_records::open_database(&folder.path().join("ledger"));
+        let error = super::ledger::records::open_database(&folder.path().join("ledger"));
         let error = error.map(|_| ()).expect_err("refused").to_string();
         assert!(error.contains("CURRENT") && error.contains("rejoin"), "{error}");
     }

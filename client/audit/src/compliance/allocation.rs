@@ -4,11 +4,11 @@
 use super::{Compliance, InForce, next};
 use crate::books::Books;
 use crate::cluster::DATED_PARAMETERS;
-use crate::code::{AllocationKind, HolderKind, Instrument, Sector};
-use crate::event::{Event, EventKind};
 use crate::finding::{CheckResult, Violation, same};
+use crate::journal::code::{AllocationKind, HolderKind, Instrument, Sector};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
 use crate::parameters::share_rounded_down;
-use crate::posting::Posting;
 
 impl Compliance {
     pub(super) fn allocate(

@@ -4,21 +4,21 @@
 use std::collections::BTreeMap;
 
 use super::{Compliance, InForce, in_force, next};
-use crate::actors::{by_officer_or, principal};
 use crate::auditor::Auditor;
-use crate::awaited::Awaited;
 use crate::books::Books;
 use crate::cluster::{DELAYS_ARE_EXCUSED, FINANCIAL_CONTROLS};
-use crate::code::{Date, GoodsPot, HolderKind, Instrument, PositionPart, beijing_days};
-use crate::event::{Event, EventKind};
+use crate::compliance::goods::passed;
+use crate::controls::actors::{by_officer_or, principal};
+use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, between, same};
-use crate::goods::passed;
-use crate::kept::kept;
-use crate::pledges::must_post;
-use crate::posting::Posting;
+use crate::journal::code::{Date, GoodsPot, HolderKind, Instrument, PositionPart, beijing_days};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::journal::terms::CarryOverLimit;
+use crate::pledge::must_post;
 use crate::postings::check_net_postings;
 use crate::refusals::FIRST_VINTAGE;
-use crate::terms::CarryOverLimit;
+use crate::state::stored_books::kept;
 
 /// The document number stated when 2019 allowances are converted into 2020 allowances.
 const CONVERTED: &str = "CEA";

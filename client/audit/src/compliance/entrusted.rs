@@ -4,9 +4,9 @@
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce, given, goods_of, next};
 use crate::books::Books;
-use crate::code::AllocationKind;
-use crate::event::{Event, EventKind};
 use crate::finding::{CheckResult, same};
+use crate::journal::code::AllocationKind;
+use crate::journal::event::{Event, EventKind};
 
 impl Compliance {
     pub(super) fn entrust(

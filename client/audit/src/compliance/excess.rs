@@ -4,11 +4,11 @@ use registry_proto::registry::Obligation;
 
 use super::surrender::Stage;
 use super::{Compliance, Owed, goods_of};
-use crate::code::{GoodsPot, PositionPart};
-use crate::event::Event;
 use crate::finding::{CheckResult, Violation, between, same};
-use crate::pledges::must_post;
-use crate::posting::Posting;
+use crate::journal::code::{GoodsPot, PositionPart};
+use crate::journal::event::Event;
+use crate::journal::posting::Posting;
+use crate::pledge::must_post;
 
 impl Owed {
     fn excess(&self) -> i128 {

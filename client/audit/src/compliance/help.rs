@@ -3,12 +3,12 @@
 
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce};
-use crate::actors::{by_officer_or, principal};
 use crate::books::Books;
 use crate::cluster::DELAYS_ARE_EXCUSED;
-use crate::code::HolderKind;
-use crate::event::{Event, EventKind};
+use crate::controls::actors::{by_officer_or, principal};
 use crate::finding::{CheckResult, Violation, same};
+use crate::journal::code::HolderKind;
+use crate::journal::event::{Event, EventKind};
 
 /// Maximum number of one firm's requests that may await helpers.
 const MAX_WAITING: u64 = 16;

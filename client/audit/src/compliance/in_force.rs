@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use crate::books::Books;
 use crate::cluster::DATED_PARAMETERS;
-use crate::code::{Date, Instrument};
-use crate::day::Day;
 use crate::finding::{CheckResult, Violation, same};
+use crate::journal::code::{Date, Instrument};
 use crate::lists::Lists;
 use crate::parameters::Parameters;
-use crate::repos::Repos;
+use crate::repo::Repos;
+use crate::settlement::day::Day;
 
 /// First rules version in which an instrument's last usable day also applies to surrenders and
 /// carry-overs.
@@ -44,7 +44,7 @@ macro_rules! in_force {
             repos: &$auditor.repos,
             books: &$auditor.books,
             day: $auditor.day.as_ref(),
-            today: $crate::code::beijing_days($event.ledger_time_ms),
+            today: $crate::journal::code::beijing_days($event.ledger_time_ms),
         }
     };
 }

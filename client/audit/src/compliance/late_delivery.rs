@@ -8,9 +8,9 @@ use std::ops::Range;
 use super::{Compliance, InForce};
 use crate::auditor::Auditor;
 use crate::cluster::DELAYS_ARE_EXCUSED;
-use crate::code::beijing_days;
-use crate::day::State;
-use crate::event::{Event, EventKind};
+use crate::journal::code::beijing_days;
+use crate::journal::event::{Event, EventKind};
+use crate::settlement::day::State;
 
 /// A firm's net purchase on a day that was delivered after one of the firm's due days.
 pub(super) struct LatePurchase {

@@ -6,15 +6,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::help::by_its_province;
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce, next};
-use crate::actors::{by_officer_or, by_role, principal};
-use crate::awaited::Awaited;
 use crate::books::{AccountBooks, Books};
-use crate::code::{Date, HolderKind, InstructionKind, Instrument, OffsetRefusal};
-use crate::event::{Event, EventKind};
+use crate::controls::actors::{by_officer_or, by_role, principal};
+use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, between, same};
-use crate::holders::Holders;
-use crate::kept::kept;
-use crate::terms::OffsetItem;
+use crate::holder::Holders;
+use crate::journal::code::{Date, HolderKind, InstructionKind, Instrument, OffsetRefusal};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::terms::OffsetItem;
+use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Offsets {

@@ -3,10 +3,10 @@
 
 use super::Compliance;
 use crate::books::Books;
-use crate::code::{Instrument, PositionPart, TransferCause};
-use crate::event::{Event, EventKind};
 use crate::finding::{CheckResult, Violation, between, same};
-use crate::posting::Posting;
+use crate::journal::code::{Instrument, PositionPart, TransferCause};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
 
 impl Compliance {
     pub(crate) fn set_pending_recall(

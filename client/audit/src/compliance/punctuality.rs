@@ -7,7 +7,7 @@ use registry_proto::registry::{Surrender, SurrenderState};
 
 use super::{Compliance, InForce};
 use crate::cluster::DELAYS_ARE_EXCUSED;
-use crate::code::{BEIJING_MS, DAY_MS, beijing_days};
+use crate::journal::code::{BEIJING_MS, DAY_MS, beijing_days};
 
 /// A surrender application, with the interval during which it counts.
 struct Span {

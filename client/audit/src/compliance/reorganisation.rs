@@ -2,12 +2,12 @@
 //! and the account that is liable for the transferor's outstanding obligations.
 
 use super::{Compliance, next};
-use crate::awaited::Awaited;
 use crate::books::Books;
 use crate::cluster::ACCOUNT_LIFECYCLE;
-use crate::code::TransferCause;
-use crate::event::{Event, EventKind};
+use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, same};
+use crate::journal::code::TransferCause;
+use crate::journal::event::{Event, EventKind};
 
 /// Returns the publication that must follow a transfer. The form of the transfer's postings has
 /// already been checked.

@@ -3,8 +3,8 @@
 use registry_proto::registry::Account;
 
 use super::{Compliance, InForce};
-use crate::code::{Date, Sector};
 use crate::finding::{CheckResult, same};
+use crate::journal::code::{Date, Sector};
 
 impl Compliance {
     pub(crate) fn set_sectors(&mut self, account: u64, sectors: &[Sector]) -> CheckResult {

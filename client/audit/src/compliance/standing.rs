@@ -3,8 +3,8 @@
 use super::Compliance;
 use super::surrender::Stage;
 use crate::books::Books;
-use crate::code::HolderKind;
-use crate::event::{Event, EventKind};
+use crate::journal::code::HolderKind;
+use crate::journal::event::{Event, EventKind};
 use crate::parameters::Parameters;
 
 impl Compliance {

@@ -4,13 +4,13 @@
 use super::{Compliance, InForce, Owed};
 use crate::auditor::Auditor;
 use crate::cluster::FINANCIAL_CONTROLS;
-use crate::code::{Instrument, PositionPart};
-use crate::day::State;
-use crate::event::{Event, EventKind};
 use crate::finding::{CheckResult, Violation, same};
-use crate::kept::{kept, kept_variants};
+use crate::journal::code::{Instrument, PositionPart};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
 use crate::parameters::share_rounded_down;
-use crate::posting::Posting;
+use crate::settlement::day::State;
+use crate::state::stored_books::{kept, kept_variants};
 
 /// The stage of a surrender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

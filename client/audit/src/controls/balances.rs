@@ -9,10 +9,10 @@ use registry_proto::registry::Reconciliation;
 use crate::auditor::Auditor;
 use crate::books::Books;
 use crate::cluster::FINANCIAL_CONTROLS;
-use crate::code::beijing_days;
-use crate::event::{Event, EventKind};
 use crate::finding::{CheckResult, same};
-use crate::kept::kept;
+use crate::journal::code::beijing_days;
+use crate::journal::event::{Event, EventKind};
+use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DatedBalances {

@@ -1,10 +1,10 @@
 //! Audits the maximum secured amount of a pledge, which caps the pledgee's claim.
 
 use crate::auditor::Auditor;
-use crate::awaited::Awaited;
-use crate::event::{Event, EventKind};
+use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, between, same};
-use crate::pledges::Stage;
+use crate::journal::event::{Event, EventKind};
+use crate::pledge::Stage;
 
 impl Auditor {
     /// Records a maximum secured amount. An offer states it without a document, and setting it

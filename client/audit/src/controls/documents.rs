@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest as _, Sha256};
 
-use crate::bytes::Wire as _;
 use crate::cluster::{FINANCIAL_CONTROLS, FURTHER_CORRECTIONS};
-use crate::code::AllocationKind;
-use crate::event::{Event, EventKind};
 use crate::finding::{CheckResult, Violation};
-use crate::kept::kept;
-use crate::posting::Posting;
+use crate::journal::bytes::Wire as _;
+use crate::journal::code::AllocationKind;
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::state::stored_books::kept;
 
 /// The first bytes of a hash over the kind of entry, the account, the instrument and the document.
 type Key = [u8; 16];

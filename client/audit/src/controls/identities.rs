@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::finding::{CheckResult, Violation, between};
-use crate::kept::kept;
+use crate::state::stored_books::kept;
 
 const MAX_IDENTITIES: usize = 20;
 

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use crate::auditor::Auditor;
-use crate::code::{CashPart, PositionPart};
-use crate::event::Event;
 use crate::finding::{CheckResult, Violation, between};
-use crate::trade::TradeLine;
+use crate::journal::code::{CashPart, PositionPart};
+use crate::journal::event::Event;
+use crate::journal::trade::TradeLine;
 
 impl Auditor {
     /// Checks trades that have already been booked. An enforcement sale takes pledged allowances,

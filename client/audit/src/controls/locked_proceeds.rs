@@ -1,14 +1,14 @@
 //! Under `strict`, the proceeds of allowances that the reserve lent secure the seller's debt.
 
 use crate::auditor::Auditor;
-use crate::awaited::{Awaited, amount_of_consequence};
-use crate::code::{CashPot, Date, Instrument, beijing_days};
-use crate::event::{Event, EventKind};
+use crate::controls::awaited::{Awaited, amount_of_consequence};
 use crate::finding::{CheckResult, Violation, same};
-use crate::kept::kept;
-use crate::pledges::must_post;
-use crate::posting::{money_paid_into, money_set_aside};
-use crate::trade::TradeLine;
+use crate::journal::code::{CashPot, Date, Instrument, beijing_days};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::{money_paid_into, money_set_aside};
+use crate::journal::trade::TradeLine;
+use crate::pledge::must_post;
+use crate::state::stored_books::kept;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LockedProceeds {

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use crate::auditor::Auditor;
-use crate::awaited::Awaited;
-use crate::code::{Date, Instrument, TradeStatus, TradeWay, beijing_days};
-use crate::day::Day;
-use crate::event::Event;
+use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, same};
+use crate::journal::code::{Date, Instrument, TradeStatus, TradeWay, beijing_days};
+use crate::journal::event::Event;
+use crate::settlement::day::Day;
 
 impl Auditor {
     /// Returns the margin prices that must follow the event that finalizes a day.

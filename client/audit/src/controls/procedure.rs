@@ -1,14 +1,14 @@
 //! Checks the requirements that versions 12 and 13 of the rules added to older kinds of event.
 
-use crate::actors::is_officer;
 use crate::auditor::Auditor;
-use crate::awaited::Awaited;
-use crate::code::{DAY_MS, Date, TransferCause, beijing_days};
-use crate::event::{Event, EventKind};
+use crate::controls::actors::is_officer;
+use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, between, same};
-use crate::pledges::Stage;
-use crate::posting::Posting;
-use crate::repos::RepoTerms;
+use crate::journal::code::{DAY_MS, Date, TransferCause, beijing_days};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::pledge::Stage;
+use crate::repo::RepoTerms;
 
 /// The first year that can have emissions.
 const FIRST_YEAR: u64 = 2019;

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use crate::auditor::Auditor;
-use crate::bytes::{Reader, Wire as _, wire_struct};
-use crate::code::{CashPart, CashPot, GoodsPot, Instrument, PositionPart};
-use crate::event::{Event, EventKind};
+use crate::cash::payments::{NO_REFERENCE, reference_tag};
 use crate::finding::{CheckResult, Violation, between, same};
-use crate::kept::kept;
-use crate::payments::{NO_REFERENCE, reference_tag};
-use crate::posting::Posting;
+use crate::journal::bytes::{Reader, Wire as _, wire_struct};
+use crate::journal::code::{CashPart, CashPot, GoodsPot, Instrument, PositionPart};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reversals {

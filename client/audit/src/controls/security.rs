@@ -4,15 +4,15 @@
 use std::collections::BTreeMap;
 
 use crate::auditor::Auditor;
-use crate::awaited::Awaited;
-use crate::code::{Date, Instrument, PositionPart, beijing_days};
-use crate::event::{Event, EventKind};
+use crate::compliance::goods::passed;
+use crate::controls::awaited::Awaited;
 use crate::finding::{CheckResult, Violation, same};
-use crate::goods::passed;
-use crate::kept::kept;
-use crate::posting::Posting;
+use crate::journal::code::{Date, Instrument, PositionPart, beijing_days};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::journal::trade::TradeLine;
 use crate::postings::check_net_postings;
-use crate::trade::TradeLine;
+use crate::state::stored_books::kept;
 
 /// An account and the bank whose reserve it owes.
 type Debt = (u64, u64);

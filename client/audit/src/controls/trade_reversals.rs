@@ -10,15 +10,15 @@ use sha2::{Digest as _, Sha256};
 
 use crate::auditor::Auditor;
 use crate::books::Books;
-use crate::bytes::Wire as _;
-use crate::code::{CashPart, CashPot, Date, Instrument, PositionPart, TradeStatus};
-use crate::day::Day;
-use crate::event::{Event, EventKind};
 use crate::finding::{CheckResult, Violation, same};
-use crate::kept::kept;
-use crate::pledges::must_post;
-use crate::posting::Posting;
-use crate::trade::TradeLine;
+use crate::journal::bytes::Wire as _;
+use crate::journal::code::{CashPart, CashPot, Date, Instrument, PositionPart, TradeStatus};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::journal::trade::TradeLine;
+use crate::pledge::must_post;
+use crate::settlement::day::Day;
+use crate::state::stored_books::kept;
 
 type Fingerprint = [u8; 8];
 

@@ -2,7 +2,7 @@
 
 use super::kind::Kind;
 use super::line::Exception;
-use crate::event::{Event, EventKind as E};
+use crate::journal::event::{Event, EventKind as E};
 
 /// Returns the line for an event that no other rule lists. It is used only if no approval follows
 /// the event.

@@ -1,11 +1,11 @@
 //! One line of the report, and the columns that follow from its event.
 
 use super::kind::Kind;
-use crate::code::{CashPot, Instrument};
-use crate::event::{Event, EventKind};
 use crate::finding::kind_name;
-use crate::posting::Posting;
-use crate::trade::TradeLine;
+use crate::journal::code::{CashPot, Instrument};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::journal::trade::TradeLine;
 
 /// An event's number and its ledger time.
 pub(super) type Origin = (u64, i64);

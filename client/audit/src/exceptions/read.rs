@@ -9,12 +9,12 @@ use registry_proto::registry::{Consistency, GetJournalRequest, ListEventsRequest
 use super::report::Report;
 use super::reporter::Reporter;
 use super::state::ReportState;
-use crate::code::Date;
-use crate::event::Event;
 use crate::finding::{AuditError, Violation, same_hash};
-use crate::pages::Source;
-use crate::registry::Registry;
-use crate::trade::{TradeLine, TradeRange};
+use crate::journal::code::Date;
+use crate::journal::event::Event;
+use crate::journal::trade::{TradeLine, TradeRange};
+use crate::live::pages::Source;
+use crate::live::registry::Registry;
 
 /// Maximum number of events that a node returns in one response.
 const PAGE_SIZE: u32 = 1_000;

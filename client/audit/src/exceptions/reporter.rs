@@ -8,11 +8,11 @@ use super::line::Exception;
 use super::report::Report;
 use super::state::ReportState;
 use super::{alone, rules};
-use crate::code::{Date, beijing_days};
-use crate::event::{Event, EventKind as E};
 use crate::finding::{CheckResult, same};
-use crate::trade::{TradeLine, TradeRange};
-use crate::tree::leaf_hash;
+use crate::journal::code::{Date, beijing_days};
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::trade::{TradeLine, TradeRange};
+use crate::journal::tree::leaf_hash;
 
 /// Processes every event after a saved state. Events of earlier days only update the history, and
 /// events of later days can only confirm deposits.

@@ -5,11 +5,11 @@ use std::io;
 use sha2::{Digest as _, Sha256};
 
 use super::history::History;
-use crate::bytes::{Reader, Wire as _};
-use crate::checkpoint::Checkpoint;
-use crate::code::Date;
-use crate::kept::kept;
-use crate::tree::Tree;
+use crate::journal::bytes::{Reader, Wire as _};
+use crate::journal::checkpoint::Checkpoint;
+use crate::journal::code::Date;
+use crate::journal::tree::Tree;
+use crate::state::stored_books::kept;
 
 /// The first bytes of a state file. The last byte is the format version, which must be raised when
 /// the meaning of existing fields changes.

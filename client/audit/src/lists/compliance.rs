@@ -5,10 +5,10 @@ use registry_proto::registry::{
 };
 
 use super::{Lists, narrow};
-use crate::code::Instrument;
+use crate::compliance::goods::in_account;
 use crate::compliance::{Compliance, set_aside};
-use crate::event::{Event, EventKind};
-use crate::goods::in_account;
+use crate::journal::code::Instrument;
+use crate::journal::event::{Event, EventKind};
 
 impl Lists {
     pub(crate) fn emissions(&self, number: u64) -> Option<&Emissions> {

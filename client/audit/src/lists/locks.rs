@@ -3,7 +3,7 @@
 use registry_proto::registry::{Lock, LockState};
 
 use super::Lists;
-use crate::event::{Event, EventKind};
+use crate::journal::event::{Event, EventKind};
 
 impl Lists {
     pub(super) fn note_lock(&mut self, event: &Event) {

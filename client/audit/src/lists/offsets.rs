@@ -6,9 +6,9 @@ use registry_proto::registry::{
 };
 
 use super::{Lists, narrow};
-use crate::code::{InstructionKind, OffsetRefusal};
-use crate::event::{Event, EventKind};
-use crate::terms::OffsetItem;
+use crate::journal::code::{InstructionKind, OffsetRefusal};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::terms::OffsetItem;
 
 impl Lists {
     pub(super) fn note_offset(&mut self, event: &Event) {

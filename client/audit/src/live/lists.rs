@@ -11,7 +11,7 @@ use super::{Audit, PAGE_SIZE};
 use crate::cluster::{DATED_PARAMETERS, RULES_V9};
 use crate::finding::AuditError;
 use crate::lists::Row;
-use crate::registry::{Answer, Registry};
+use crate::live::registry::{Answer, Registry};
 
 struct Page<T> {
     stamp: Option<Stamp>,

@@ -1,8 +1,8 @@
 //! The parameters added in version 12 of the rules: the `controls` mode and its limits.
 
 use super::{ALL, Parameters, WHOLE_BP};
-use crate::code::{Instrument, ParameterName as Name, TradeWay};
-use crate::trade_limits::rounded_half_up;
+use crate::journal::code::{Instrument, ParameterName as Name, TradeWay};
+use crate::settlement::trade_limits::rounded_half_up;
 
 impl Parameters {
     pub(crate) fn is_strict(&self, day: i64) -> bool {

@@ -3,7 +3,7 @@
 use std::ops::{Range, RangeInclusive};
 
 use super::{ALL, Parameters};
-use crate::code::{Date, ParameterName as Name};
+use crate::journal::code::{Date, ParameterName as Name};
 
 const MINUTE_MS: i64 = 60_000;
 

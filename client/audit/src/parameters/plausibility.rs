@@ -3,9 +3,9 @@
 use super::value::Value;
 use super::{InclusiveSpan, within};
 use crate::auditor::Auditor;
-use crate::code::{Date, ParameterName as Name, beijing_days};
-use crate::event::{Event, EventKind};
 use crate::finding::{CheckResult, same};
+use crate::journal::code::{Date, ParameterName as Name, beijing_days};
+use crate::journal::event::{Event, EventKind};
 
 /// 29 February as MMDD.
 const LEAP_DAY: i64 = 229;

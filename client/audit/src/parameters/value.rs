@@ -1,7 +1,7 @@
 //! Parses parameter values. Each value has exactly one valid text form.
 
 use super::{InclusiveSpan, WHOLE_BP};
-use crate::code::{Date, ParameterName as Name};
+use crate::journal::code::{Date, ParameterName as Name};
 
 const MAX_SPANS: usize = 40;
 const WEEK_MINUTES: i64 = 10_080;

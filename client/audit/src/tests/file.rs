@@ -4,9 +4,9 @@ use std::io::Cursor;
 
 use sha2::{Digest as _, Sha256};
 
-use super::super::export::ExportWriter;
 use super::super::*;
 use super::story::*;
+use crate::journal::export::ExportWriter;
 use registry_core::ids::hex;
 
 /// The life as a node exports it after the dispute: with trades as they are now.

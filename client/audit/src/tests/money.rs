@@ -1,9 +1,9 @@
 //! Money outside trades: each amount in its place, and no more than is due.
 
 use super::story::{BUYER, OFFICER, Step, audit, caught, go_on, life};
-use crate::code::{CashPart, CashPot, Date};
-use crate::event::EventKind;
-use crate::posting::Posting;
+use crate::journal::code::{CashPart, CashPot, Date};
+use crate::journal::event::EventKind;
+use crate::journal::posting::Posting;
 
 const BANK: u64 = 102;
 

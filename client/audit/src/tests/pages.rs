@@ -5,12 +5,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use registry_proto::registry as wire;
 
-use super::super::feed::Feed;
 use super::super::*;
 use super::node::LINEARIZABLE;
 use super::scripted::{Script, Scripted};
 use super::story::*;
 use crate::Registry;
+use crate::live::feed::Feed;
 
 const EVENTS: u64 = 2_500;
 

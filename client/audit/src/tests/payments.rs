@@ -5,8 +5,8 @@ use super::rules::activated;
 use super::story::{
     BUYER, OFFICER, Step, add_event, audit, cash, caught, deposit, go_on, life, pot,
 };
-use crate::code::CashPot;
-use crate::event::EventKind;
+use crate::journal::code::CashPot;
+use crate::journal::event::EventKind;
 
 const BANK: u64 = 102;
 

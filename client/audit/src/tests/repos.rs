@@ -3,7 +3,7 @@
 use super::super::*;
 use super::rules::activated;
 use super::story::{self, BUYER, MAKER, OFFICER, SELLER, Step, audit, caught, cea, date, life};
-use crate::code::{CashPart, CashPot, PositionPart};
+use crate::journal::code::{CashPart, CashPot, PositionPart};
 
 const DAY_MS: i64 = 86_400_000;
 

@@ -121,7 +121,7 @@ macro_rules! program {
         mod $name {
             #[derive(Debug, PartialEq)]
             pub(super) struct Books { $(pub(super) $field: u64,)+ }
-            crate::kept::kept!(Books: $($kept)+);
+            crate::state::stored_books::kept!(Books: $($kept)+);
         }
     };
 }

@@ -96,7 +96,7 @@ fn a_pre_allocation_is_a_share_of_the_latest_earlier_emissions() {
     let share = |vintage| {
         crate::parameters::Parameters::default().pre_allocation_share_bp(
             vintage,
-            crate::code::Sector::Power,
+            crate::journal::code::Sector::Power,
             today,
         )
     };

@@ -9,12 +9,12 @@ use registry_client::proto::{
     SetUsableUntilRequest, Volume,
 };
 
-use super::bank::in_yuan;
-use super::control;
+use super::cash::bank::in_yuan;
+use super::controls::control;
 use crate::account_arg::AccountArg;
 use crate::args::Global;
-use crate::commands::correction;
-use crate::commands::officer_order::propose_if_needed;
+use crate::commands::controls::correction;
+use crate::commands::controls::officer_order::propose_if_needed;
 use crate::date::Day;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};

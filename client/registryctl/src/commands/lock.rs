@@ -9,10 +9,10 @@ use registry_client::proto::{
 };
 use registry_client::{ClearingClient, ClientError};
 
+use super::common::confirmation;
+use super::common::paging::{Paging, paged};
 use super::compliance::Tonnes;
-use super::consent;
-use super::order::{self, SecondPerson};
-use super::paging::{Paging, paged};
+use super::holder::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::output::Page;
@@ -162,10 +162,10 @@ impl Take {
     async fn run(&self, global: &Global) -> Result<Page> {
         let Part { which, quantity } = &self.part;
         let (house_account_id, lock_id) = (which.caller(global).await?, which.lock);
-        if consent::is_asked(global) {
+        if confirmation::is_asked(global) {
             let (tonnes, to) = (grouped(quantity), self.to.unwrap_or(house_account_id));
             let effect = format!("the holder of lock {lock_id} loses {tonnes} t to account {to}");
-            consent::ask(&[effect], &quantity.to_string())?;
+            confirmation::ask(&[effect], &quantity.to_string())?;
         }
         let request = TakeLockRequest {
             request_id: global.write_id(),

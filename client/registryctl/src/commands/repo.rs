@@ -8,10 +8,10 @@ use registry_client::proto::{
     RepoState, RepoTerms, ReturnRepoRequest,
 };
 
-use super::order::{self, SecondPerson};
+use super::holder::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
-use crate::commands::calendar::closed_return_period;
+use crate::commands::settlement::calendar::closed_return_period;
 use crate::date::Day;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};

@@ -50,7 +50,7 @@ use self::pulse::StatusPoller;
 use self::server_certificate::ServerCertificate;
 use self::wall::Wall;
 use crate::args::{Cli, Global};
-use crate::commands::stop::stop_asked;
+use crate::commands::common::stop::stop_asked;
 use crate::exit::Usage;
 use crate::language::{self, Language};
 use crate::output::{self, Page};

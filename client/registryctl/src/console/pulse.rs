@@ -19,7 +19,7 @@ use super::menu::STAFF;
 use super::told;
 use crate::args::Global;
 use crate::commands::cluster;
-use crate::commands::drill::now_ms;
+use crate::commands::cluster::drill::now_ms;
 use crate::views::stamp;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(400);

@@ -52,7 +52,7 @@ const NOT_HEARD: &[&str] = &[
     "/console/assets",
     "/console/guard",
     // Both languages stand in it, and never change.
-    "/compliance_document/text",
+    "/compliance/document/text",
     // The page of a report is English, like its file.
     "/drill/html",
     "/drill/svg",

@@ -14,7 +14,7 @@ use prefetch_index::prefetch_index;
 use smallvec::SmallVec;
 
 use self::cash::CashByBank;
-use crate::account::place;
+use crate::holder::account::place;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
 use crate::records::record;

@@ -2,8 +2,8 @@
 //! compact: an account with one instrument and one bank fits in one hash block.
 
 use super::Balances;
-use crate::account::place;
-use crate::codec::{Problem, Reader, Writer};
+use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::holder::account::place;
 use crate::ledger::Ledger;
 use crate::receipt::CashBalance;
 use crate::records::{Marked, Record, TYPICAL_RECORD_BYTES, holding_of, positions, record};

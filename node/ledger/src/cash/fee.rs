@@ -6,8 +6,8 @@ use super::{
     AMOUNT, ControlAccounts, cash_debit_posting, into_control_account, minus,
     out_of_control_account, plus, positive_amount,
 };
-use crate::account::overflow;
 use crate::amount::format_yuan;
+use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, EventKind, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
@@ -18,8 +18,8 @@ use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::settlement::price::divide_half_up;
-use crate::text;
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
+use crate::validation::text;
 
 impl Ledger {
     pub(crate) fn charge_fee(

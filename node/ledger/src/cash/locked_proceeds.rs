@@ -6,6 +6,7 @@ use super::{
     reserve_money,
 };
 use crate::calendar::days_after;
+use crate::encoding::stored::stored_struct;
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -13,9 +14,8 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::SELLERS_GIVE_SECURITY;
-use crate::stored::stored_struct;
-use crate::text;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
+use crate::validation::text;
 
 /// The money at one bank that secures one account's debt of one instrument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

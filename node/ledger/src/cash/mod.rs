@@ -1,6 +1,7 @@
 //! Money that is not moved by trades: withdrawals, fees, suspense, the
 //! settlement risk reserve, banks' reports and their payment instructions.
 
+pub(crate) mod bank;
 mod dated_balances;
 mod fee;
 mod instructions;
@@ -13,8 +14,8 @@ mod security;
 mod suspense;
 mod withdrawal;
 
-use crate::account::overflow;
 use crate::amount::format_yuan;
+use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};

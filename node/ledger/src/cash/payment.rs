@@ -8,8 +8,9 @@ use sha2::{Digest as _, Sha256};
 use super::{AMOUNT, minus};
 use crate::amount::format_yuan;
 use crate::calendar::beijing_date;
-use crate::codec::{Problem, Reader, Writer};
 use crate::command::Command;
+use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::encoding::stored::{stored_enum, stored_struct};
 use crate::entry::Entry;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -17,9 +18,8 @@ use crate::receipt::Receipt;
 use crate::records::{KeyPart, record};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::PAYMENTS_HAVE_REFERENCES;
-use crate::stored::{stored_enum, stored_struct};
-use crate::text;
 use crate::types::{AccountId, BankId, Fen, LedgerTime};
+use crate::validation::text;
 
 /// Maximum length of a normalized bank reference, in bytes.
 pub const BANK_REFERENCE_LIMIT: usize = 64;

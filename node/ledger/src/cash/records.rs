@@ -1,10 +1,10 @@
 //! Records of banks' control accounts and of open withdrawals.
 
 use super::{ControlAccounts, OpenWithdrawal, OwnMoney, ReportedBalance};
-use crate::codec::{Problem, Reader, Writer};
+use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::encoding::stored::{Stored, stored_struct};
 use crate::ledger::Ledger;
 use crate::records::{FORMAT, Marked, Record, Table as _, TableRecord as _, record};
-use crate::stored::{Stored, stored_struct};
 
 stored_struct!(ControlAccounts: fees, reserve, suspense, withdrawn);
 stored_struct!(ReportedBalance: as_of, balance, reported_at);

@@ -8,7 +8,7 @@ use super::{
     minus, out_of_control_account, plus,
 };
 use crate::amount::format_yuan;
-use crate::bank::from_outside;
+use crate::cash::bank::from_outside;
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::outflow::Purpose;
@@ -16,10 +16,10 @@ use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::delivery::SettlementSupport;
-use crate::text;
 use crate::types::{
     AccountId, BankId, Date, DayState, Fen, HeldReason, Trade, TradeNumber, TradeStatus,
 };
+use crate::validation::text;
 
 impl Ledger {
     /// Iterates over the accounts' cash debts to the reserve, in order of account and bank.

@@ -5,15 +5,15 @@ use super::minus;
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::days_after;
 use crate::compliance::{less_of, more_of};
+use crate::encoding::stored::stored_struct;
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::stored::stored_struct;
-use crate::text;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade};
+use crate::validation::text;
 
 /// The allowances that secure one account's debt to the reserve at one bank.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,13 +6,13 @@ use super::{
     out_of_control_account, plus, positive_amount,
 };
 use crate::amount::format_yuan;
-use crate::bank::from_outside;
+use crate::cash::bank::from_outside;
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, BankId, Fen};
+use crate::validation::text;
 
 impl Ledger {
     pub(crate) fn deposit_to_suspense(

@@ -7,15 +7,15 @@ use super::{
     ControlAccounts, OpenWithdrawal, cash_credit_posting, cash_debit_posting, into_control_account,
     minus, plus,
 };
-use crate::account::overflow;
+use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::{Removable, Table, record};
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, BankId, Fen};
+use crate::validation::text;
 
 /// Maximum number of open withdrawals of one account, across all banks.
 pub const OPEN_WITHDRAWALS_LIMIT: usize = 20;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use crate::cluster::topology::{ClusterMember, Topology};
 use crate::cluster::voters::VoterSets;
-use crate::codec::{Problem, Reader, Writer};
+use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::encoding::stored::Stored;
 use crate::ledger::Ledger;
 use crate::records::{FORMAT, Marked, Record, record};
-use crate::stored::Stored;
 
 fn write_voters(voters: &VoterSets, writer: &mut Writer) {
     let sets: Vec<Vec<u64>> = voters.iter().map(|set| set.iter().copied().collect()).collect();

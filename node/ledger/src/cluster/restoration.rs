@@ -8,14 +8,14 @@
 //! event and a permanent record identify the source.
 
 use crate::cluster::topology::Topology;
+use crate::encoding::stored::stored_struct;
 use crate::entry::Genesis;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::stored::stored_struct;
-use crate::text;
 use crate::types::LedgerTime;
+use crate::validation::text;
 
 /// The origin of a restored registry. This record is permanent, like the event that reports the
 /// restore.

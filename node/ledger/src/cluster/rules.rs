@@ -13,7 +13,7 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{CITY_OUT_PROMOTES_LEARNERS, REJOINING_CITY_CAN_LEAVE};
-use crate::text;
+use crate::validation::text;
 
 /// Maximum length of a node's name, in bytes.
 const NAME_LIMIT: usize = 64;

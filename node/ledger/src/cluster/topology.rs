@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::cluster::voters::{VoterSets, sorted, together};
+use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::entry::Genesis;
 use crate::rules::FIRST_RULES;
-use crate::stored::{stored_numbers, stored_struct};
 use crate::types::LedgerTime;
 
 /// How the members form quorums.

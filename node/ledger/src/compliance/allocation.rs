@@ -11,8 +11,8 @@ use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::DATED_PARAMETERS;
-use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::validation::text;
 
 impl Ledger {
     pub(super) fn allocate(

@@ -8,8 +8,8 @@ use super::{
     CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, ComplianceYear, QUANTITY, Sector,
     into_control_account, less_of, minus, more_of, plus,
 };
-use crate::account::{overflow, positive_quantity};
 use crate::calendar::{beijing_day_number, day_number};
+use crate::holder::account::{overflow, positive_quantity};
 use crate::instrument::from_issuance;
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
@@ -19,8 +19,8 @@ use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{CARRY_OVER_EXCLUDES_OPENABLE_DAYS, RULES_V9};
 use crate::settlement::day::state_name;
-use crate::text;
 use crate::types::{AccountId, Date, DayState, InstrumentCode, Quantity};
+use crate::validation::text;
 
 impl Ledger {
     pub(super) fn carry_over(&mut self, asked: &ComplianceCommand) -> Result<Receipt, Rejection> {

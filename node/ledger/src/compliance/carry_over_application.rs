@@ -18,8 +18,8 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
-use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::validation::text;
 
 const ACCOUNT: &str = "account_id";
 

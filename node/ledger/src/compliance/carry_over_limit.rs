@@ -13,8 +13,8 @@ use crate::parameters::{CarryOverTerms, Vintages};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, AccountKind, Date, InstrumentCode, Quantity};
+use crate::validation::text;
 
 const ACCOUNT: &str = "account_id";
 

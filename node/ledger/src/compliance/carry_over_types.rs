@@ -2,7 +2,7 @@
 
 use super::ProvinceCode;
 use super::book::Entry;
-use crate::stored::{stored_numbers, stored_struct};
+use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// Maximum number of limits that one command sets, and of applications that one command processes.

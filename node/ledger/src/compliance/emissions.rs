@@ -6,8 +6,8 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, Quantity};
+use crate::validation::text;
 
 impl Ledger {
     pub(super) fn record_emissions(

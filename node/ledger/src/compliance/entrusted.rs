@@ -15,8 +15,8 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::validation::text;
 
 impl Ledger {
     pub(super) fn entrust_surrender(

@@ -3,14 +3,14 @@
 use super::{
     QUANTITY, Surrender, SurrenderState, into_control_account, minus, more_of, negative, plus,
 };
-use crate::account::positive_quantity;
+use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::Quantity;
+use crate::validation::text;
 
 impl Ledger {
     /// Returns part of an approved surrender. The surrender keeps its number and counts with the

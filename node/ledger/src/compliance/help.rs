@@ -10,15 +10,15 @@ use super::{
     ComplianceReceipt, ComplianceYear, Giver, QUANTITY, Surrender, SurrenderState, less_of, minus,
     more_of, plus,
 };
-use crate::account::positive_quantity;
+use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
+use crate::validation::text;
 
 /// Maximum number of one firm's requests that may await their helpers.
 pub const HELP_ASKED_LIMIT: usize = 16;

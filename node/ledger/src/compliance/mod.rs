@@ -38,7 +38,7 @@ mod types;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::account::{overflow, positive_quantity};
+use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::{GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};

@@ -9,7 +9,7 @@ use super::{
     ComplianceReceipt, ComplianceYear, Giver, InstructionKind, Offset, OffsetCommand, OffsetItem,
     OffsetRefusal, QUANTITY, Surrender, minus,
 };
-use crate::account::positive_quantity;
+use crate::holder::account::positive_quantity;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
@@ -18,7 +18,8 @@ use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{OFFSET_REFERENCES_ARE_COMPARED, RULES_V9};
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
-use crate::{text, uscc};
+use crate::uscc;
+use crate::validation::text;
 
 const OFFSET: &str = "offset_id";
 

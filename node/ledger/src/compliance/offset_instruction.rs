@@ -11,8 +11,8 @@ use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::Quantity;
+use crate::validation::text;
 
 const INSTRUCTION: &str = "instruction_id";
 

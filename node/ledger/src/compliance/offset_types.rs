@@ -3,7 +3,7 @@
 
 use super::book::Entry;
 use super::{ComplianceYear, ProvinceCode};
-use crate::stored::{stored_numbers, stored_struct};
+use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::types::{AccountId, Date, LedgerTime, Quantity};
 
 /// A command about offsets, from the bridge or a firm.

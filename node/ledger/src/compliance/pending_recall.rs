@@ -10,8 +10,8 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RECALLS_CAN_BE_PENDING;
-use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::validation::text;
 
 impl Ledger {
     /// Returns the allowances that are still to be recalled from an account, in order of

@@ -1,14 +1,14 @@
 //! The assignment of accounts to provinces.
 
 use super::{Compliance, ProvinceCode};
-use crate::account::Account;
+use crate::holder::account::Account;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, AccountKind};
+use crate::validation::text;
 
 impl Ledger {
     pub(super) fn assign_province(

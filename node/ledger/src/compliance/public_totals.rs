@@ -9,9 +9,9 @@ use super::{ComplianceYear, Emissions, ProvinceCode, Surrender, SurrenderState};
 use crate::calendar::{beijing_date, beijing_day_end};
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
-use crate::publication::{ComplianceGroup, ComplianceSummary};
+use crate::query::publication::{ComplianceGroup, ComplianceSummary};
+use crate::query::totals::InstrumentTotals;
 use crate::receipt::Holding;
-use crate::totals::InstrumentTotals;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 impl Ledger {

@@ -1,8 +1,8 @@
 //! Receipts for the commands of yearly compliance.
 
 use super::types::{Allocation, Cancellation, CarryOver, Emissions, Surrender};
+use crate::encoding::stored::stored_enum;
 use crate::receipt::{Holding, Receipt};
-use crate::stored::stored_enum;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
 stored_enum! {

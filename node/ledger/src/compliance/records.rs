@@ -7,12 +7,12 @@ use super::types::{
 use super::{
     CarryOverApplication, CarryOverState, Compliance, InstructionState, Offset, OffsetInstruction,
 };
-use crate::codec::{Problem, Reader, Writer, known};
+use crate::encoding::codec::{Problem, Reader, Writer, known};
+use crate::encoding::stored::{Stored, stored_struct};
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
 use crate::records::{FORMAT, Marked, Record, Table, record};
-use crate::stored::{Stored, stored_struct};
 
 impl Stored for ProvinceCode {
     fn write(&self, writer: &mut Writer) {
@@ -157,7 +157,7 @@ books! {
     };
     Offset: offsets, |all, _, entry| {
         all.offsets_by_reference.insert(entry.item.reference.clone(), entry.number);
-        let comparable = crate::text::comparable(&entry.item.reference);
+        let comparable = crate::validation::text::comparable(&entry.item.reference);
         all.offsets_by_comparable_reference.entry(comparable).or_insert(entry.number);
     };
     OffsetInstruction: instructions, |all, _, entry| {

@@ -6,8 +6,8 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, AccountKind};
+use crate::validation::text;
 
 impl Ledger {
     /// Returns the recorded sectors in their fixed order. The list is empty if none are recorded.

@@ -14,8 +14,8 @@ use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{DATED_PARAMETERS, FIRMS_STAY_PUNCTUAL};
-use crate::text;
 use crate::types::{AccountId, DayState, InstrumentCode, Quantity};
+use crate::validation::text;
 
 impl Ledger {
     pub(super) fn apply_surrender(

@@ -7,8 +7,8 @@ use crate::ledger::Ledger;
 use crate::outflow::Outflow;
 use crate::receipt::{Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::validation::text;
 
 impl Ledger {
     pub(super) fn transfer(

@@ -1,7 +1,7 @@
 //! Types and entries of yearly compliance. Entries are retained permanently, in order.
 
+use crate::encoding::stored::{stored_enum, stored_numbers};
 use crate::parameters::Vintages;
-use crate::stored::{stored_enum, stored_numbers};
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// Administrative division code of a province, two digits (GB/T 2260), e.g. 42 Hubei.

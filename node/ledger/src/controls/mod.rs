@@ -1,8 +1,10 @@
 //! Financial controls: the stricter procedures that the parameter `controls` switches on, and the
 //! corrections that two officers can make. `docs/controls.md` explains them to an auditor.
 
+pub(crate) mod maker_checker;
 mod persons;
 mod procedure;
+pub(crate) mod proposals;
 mod references;
 mod reversal;
 mod trade_reversal;

@@ -5,13 +5,13 @@ use sha2::{Digest as _, Sha256};
 
 use super::ControlsCommand;
 use crate::command::Command;
+use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::stored::stored_struct;
-use crate::text;
+use crate::validation::text;
 
 /// Maximum number of identities of one person.
 pub const IDENTITIES_PER_PERSON_LIMIT: usize = 20;

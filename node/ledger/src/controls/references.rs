@@ -7,8 +7,8 @@ use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{EVERY_ISSUANCE_USES_ITS_DOCUMENT, FINANCIAL_CONTROLS};
-use crate::text::comparable;
 use crate::types::{AccountId, InstrumentCode};
+use crate::validation::text::comparable;
 
 fn issuance_key(account: AccountId, instrument: InstrumentCode, document: &str) -> [u8; 32] {
     let hasher = Sha256::new().chain_update(account.0.to_be_bytes());

@@ -1,13 +1,13 @@
 //! A mistake is corrected by a new event with the opposite postings. Both events stay in the journal.
 
-use crate::account::overflow;
 use crate::amount::format_yuan;
-use crate::bank::from_outside;
+use crate::cash::bank::from_outside;
 use crate::cash::{
     ControlAccounts, cash_credit_posting, cash_debit_posting, minus, out_of_control_account, plus,
     positive_amount,
 };
 use crate::compliance::less_of;
+use crate::holder::account::overflow;
 use crate::instrument::from_issuance;
 use crate::journal::{CashControl, CashPosition, Event, EventKind, Position, Posting};
 use crate::ledger::Ledger;
@@ -15,8 +15,8 @@ use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
+use crate::validation::text;
 
 const EVENT: &str = "event";
 

@@ -3,9 +3,10 @@
 
 use std::ops::RangeInclusive;
 
-use crate::account::insufficient_holding;
 use crate::cash::{cash_credit_posting, cash_debit_posting, minus, plus};
 use crate::compliance::{less_of, more_of};
+use crate::encoding::stored::stored_struct;
+use crate::holder::account::insufficient_holding;
 use crate::journal::{CashControl, CashPosition, EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -14,9 +15,8 @@ use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoPayment;
 use crate::rules::TRADES_CAN_BE_REVERSED;
-use crate::stored::stored_struct;
-use crate::text;
 use crate::types::{AccountId, Date, Fen, InstrumentCode, Quantity, Trade, TradeNumber};
+use crate::validation::text;
 
 const TRADE: &str = "trade_number";
 

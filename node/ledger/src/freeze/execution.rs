@@ -2,15 +2,15 @@
 //! allowances between the freeze and the transfer.
 
 use super::state::{Freeze, FreezeTarget};
-use crate::account::positive_quantity;
+use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{AccountId, FreezeId, InstrumentCode, Quantity};
+use crate::validation::text;
 
 impl Ledger {
     /// Moves frozen allowances to another account's `registered` position.

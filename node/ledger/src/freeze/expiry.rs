@@ -10,8 +10,8 @@ use crate::receipt::Receipt;
 use crate::records::{Removable, Table, record};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::FREEZES_HAVE_TERMS;
-use crate::text;
 use crate::types::{AccountId, Date, FreezeId, LedgerTime};
+use crate::validation::text;
 
 /// Maximum number of days from today to the last day of a freeze: three years.
 pub const FREEZE_TERM_LIMIT_DAYS: i64 = 1_096;

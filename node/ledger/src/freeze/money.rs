@@ -14,8 +14,8 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{BANKS_LEARN_OF_FREEZES, FREEZES_HAVE_TERMS};
-use crate::text;
 use crate::types::{AccountId, BankId, Fen, FreezeId};
+use crate::validation::text;
 
 const AMOUNT: &str = "amount_yuan";
 

@@ -1,8 +1,8 @@
 //! Imposes and lifts freezes. Like every command about freezes, these need two officers.
 
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
-use crate::account::{insufficient_holding, overflow, positive_quantity};
 use crate::cash::{release_money, reserve_money};
+use crate::holder::account::{insufficient_holding, overflow, positive_quantity};
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::pledge::{Pledge, PledgeRef, PledgeState};
@@ -10,8 +10,8 @@ use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::FREEZES_HAVE_TERMS;
-use crate::text;
 use crate::types::{AccountId, Date, Fen, FreezeId, InstrumentCode, PledgeId, Quantity};
+use crate::validation::text;
 
 /// A command about freezes. Each one needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::codec::Problem;
+use crate::encoding::codec::Problem;
+use crate::encoding::stored::stored_enum;
 use crate::journal::Position;
 use crate::ledger::Ledger;
 use crate::records::{Removable, Table, record};
 use crate::rejection::{Reason, Rejection};
-use crate::stored::stored_enum;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, Quantity,
 };

@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use super::days::{Days, Pending, SettlementEventFinder, every};
 use super::legs::{legs, own};
 use super::{Source, fetch};
-use crate::account::overflow;
+use crate::holder::account::overflow;
 use crate::journal::{CashPosition, Position, Posting, Subject};
 use crate::ledger::Ledger;
+use crate::query::views::TradeRecord;
 use crate::receipt::{CashBalance, Holding};
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
-use crate::views::TradeRecord;
 
 /// An account's holdings and cash. Zero balances are omitted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

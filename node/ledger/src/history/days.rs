@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use super::Source;
 use crate::journal::{Event, EventKind, Position, Posting, Subject};
+use crate::query::views::TradeRecord;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity, TradeNumber, TradeStatus};
-use crate::views::TradeRecord;
 
 /// Number of event numbers fetched per read of the index.
 const INDEX_PAGE_SIZE: usize = 4_096;

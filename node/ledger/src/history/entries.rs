@@ -6,8 +6,8 @@ use super::balances::Present;
 use super::days::{Days, Pending, SettlementEventFinder, every};
 use super::legs::{legs, own};
 use crate::journal::{Event, EventKind, Posting, Subject};
+use crate::query::views::TradeRecord;
 use crate::types::{AccountId, Date, LedgerTime, Trade, TradeNumber, TradeStatus};
-use crate::views::TradeRecord;
 
 /// A position among an account's entries: an event, and a trade within that event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

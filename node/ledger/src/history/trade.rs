@@ -3,9 +3,9 @@
 use super::days::{SettlementEventFinder, every};
 use super::{Source, fetch};
 use crate::journal::{Event, EventKind, Subject};
+use crate::query::views::TradeRecord;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{Date, LedgerTime, Trade, TradeNumber, TradeStatus};
-use crate::views::TradeRecord;
 
 /// A trade's state after one event that concerns it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,8 +7,8 @@ use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::Slot;
-use crate::text;
 use crate::types::{AccountId, Date, DayState, FreezeId, TradeStatus};
+use crate::validation::text;
 
 const ACCOUNT: &str = "account_id";
 

@@ -1,10 +1,15 @@
 //! The account lifecycle: restrictions, representatives and their limits, mergers and divisions,
 //! and closure.
 
+pub(crate) mod account;
 mod closure;
+pub(crate) mod code_index;
+pub(crate) mod consent;
+pub(crate) mod opening;
 mod reorganisation;
 mod representatives;
 mod restriction;
+pub(crate) mod search;
 mod state;
 
 use crate::command::Command;

@@ -5,12 +5,12 @@
 
 use crate::command::Command;
 use crate::compliance::{ComplianceCommand, ComplianceYear, ProvinceCode, TransferCause};
+use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::ACCOUNT_LIFECYCLE;
-use crate::stored::stored_struct;
 use crate::types::{AccountId, AccountKind, LedgerTime};
 
 const HEIR: &str = "liable_account_id";

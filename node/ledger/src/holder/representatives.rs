@@ -17,8 +17,8 @@ use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoCommand;
 use crate::rules::ACCOUNT_LIFECYCLE;
-use crate::text;
 use crate::types::{AccountId, Fen, PledgeId, Quantity};
+use crate::validation::text;
 
 const ACCOUNT: &str = "account_id";
 

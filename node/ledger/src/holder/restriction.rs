@@ -6,8 +6,8 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::AccountId;
+use crate::validation::text;
 
 /// Maximum number of active restrictions on one account.
 pub const RESTRICTIONS_LIMIT: usize = 16;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::ledger::Ledger;
 use crate::records::{Removable, Table, record};
-use crate::stored::{stored_numbers, stored_struct};
 use crate::types::{AccountId, Date, Fen, LedgerTime, Quantity};
 
 /// The body that imposes a restriction.

@@ -6,7 +6,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::state::PersonAccount;
 use super::{Grams, InclusiveAccountId, InclusiveReceipt, OwnerId, check_count};
-use crate::account::overflow;
+use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::records::record;

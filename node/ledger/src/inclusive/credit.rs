@@ -3,8 +3,8 @@
 use sha2::{Digest as _, Sha256};
 
 use super::{Grams, InclusiveReceipt, OwnerId, check_count, positive_grams};
-use crate::account::overflow;
-use crate::digest::Digest;
+use crate::collections::digest::Digest;
+use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::records::record;

@@ -2,12 +2,12 @@
 
 use super::state::Platform;
 use super::{Grams, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, positive_grams};
-use crate::account::overflow;
+use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
+use crate::validation::text;
 
 impl Ledger {
     /// Increases a platform's quota. An unknown name admits a new platform.

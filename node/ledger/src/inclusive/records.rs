@@ -4,10 +4,10 @@ use super::state::{PersonAccount, Platform};
 use super::{
     Grams, InclusiveAccountId, InclusiveReceipt, PlatformView, Voucher, VoucherId, VoucherStatus,
 };
-use crate::codec::{Problem, Reader, Writer, known};
+use crate::encoding::codec::{Problem, Reader, Writer, known};
+use crate::encoding::stored::{Stored, stored_struct};
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
-use crate::stored::{Stored, stored_struct};
 
 stored_struct!(PersonAccount: platform, owner, balance);
 stored_struct!(Platform: name, quota, credited, burned, accounts, last_batch);

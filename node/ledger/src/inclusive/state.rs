@@ -8,9 +8,9 @@ use hashbrown::HashTable;
 use super::types::{
     Grams, InclusiveAccountId, OwnerId, PlatformId, PlatformView, Voucher, VoucherId, VoucherStatus,
 };
-use crate::codec::Problem;
+use crate::collections::segmented::Segmented;
+use crate::encoding::codec::Problem;
 use crate::records::{TYPICAL_RECORD_BYTES, Table, record};
-use crate::segmented::Segmented;
 use crate::types::{BankId, LedgerTime};
 
 /// A person's account.

@@ -1,6 +1,6 @@
 //! Types of inclusive credits.
 
-use crate::stored::{Stored, stored_numbers};
+use crate::encoding::stored::{Stored, stored_numbers};
 use crate::types::{BankId, Fen, LedgerTime};
 
 /// Persons' emission reductions in whole grams of CO2 equivalent. They are never converted to
@@ -121,13 +121,13 @@ impl Voucher {
 macro_rules! newtypes {
     ($($name:ident),+) => {$(
         impl Stored for $name {
-            fn write(&self, writer: &mut crate::codec::Writer) {
+            fn write(&self, writer: &mut crate::encoding::codec::Writer) {
                 self.0.write(writer);
             }
 
             fn read(
-                reader: &mut crate::codec::Reader<'_>,
-            ) -> Result<Self, crate::codec::Problem> {
+                reader: &mut crate::encoding::codec::Reader<'_>,
+            ) -> Result<Self, crate::encoding::codec::Problem> {
                 Stored::read(reader).map(Self)
             }
         }

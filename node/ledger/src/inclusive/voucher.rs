@@ -4,13 +4,13 @@ use super::{
     Grams, InclusiveReceipt, OwnerId, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherId, VoucherStatus,
     positive_grams,
 };
-use crate::account::overflow;
+use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::span;
 use crate::types::{BankId, LedgerTime};
+use crate::validation::span;
 
 /// Maximum number of vouchers that expire in one log entry, which bounds the entry's work.
 const EXPIRED_PER_ENTRY: usize = 1_000;

@@ -1,11 +1,12 @@
 //! The journal's events. Every change of the registry produces an event.
 
 use crate::cluster::ClusterChange;
-use crate::codec::{CorruptRecord, Problem, Reader, Writer};
 use crate::compliance::{
     AllocationKind, CarryOverLimit, ComplianceYear, InstructionKind, OffsetItem, OffsetRefusal,
     ProvinceCode, Sector, TransferCause,
 };
+use crate::encoding::codec::{CorruptRecord, Problem, Reader, Writer};
+use crate::encoding::stored::{Stored, stored_enum};
 use crate::freeze::FreezeTarget;
 use crate::holder::{Authority, DailyTotals, Restricted};
 use crate::inclusive::{Grams, InclusiveAccountId, PlatformId, VoucherId};
@@ -14,10 +15,9 @@ use crate::journal::salt::SALT_BYTES;
 use crate::parameters::ParameterName;
 use crate::pledge::{PledgeRef, PledgeState, PledgeTerms, Substitution};
 use crate::proof::{SigningRole, StatementFigures};
-use crate::publication::EarlierTotals;
+use crate::query::publication::EarlierTotals;
 use crate::repo::{RepoId, RepoShortage, RepoTerms};
 use crate::settlement::auction::AuctionNotice;
-use crate::stored::{Stored, stored_enum};
 use crate::types::{
     AccountId, AccountKind, BankId, Date, Fen, FreePosition, FreezeId, InstrumentCode, LedgerTime,
     PledgeId, Price, ProposalId, Quantity, Trade, TradeNumber, TradeStatus,

@@ -10,13 +10,13 @@ mod salt;
 mod subject;
 mod tree;
 
-use crate::codec::{Problem, Reader, Writer, known};
+use crate::encoding::codec::{Problem, Reader, Writer, known};
+use crate::encoding::stored::Stored;
 use crate::entry::Entry;
 use crate::formats::TradesHasher;
 use crate::ledger::Ledger;
 use crate::records::{FORMAT, Marked, Record, Recorded, record};
 use crate::rules::SALTED_EVENTS;
-use crate::stored::Stored;
 use crate::types::Date;
 use salt::Salt;
 

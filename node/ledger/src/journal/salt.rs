@@ -49,7 +49,7 @@ mod tests {
     /// Computed with Python: `hmac.new(key, number, "sha256")`.
     #[test]
     fn an_event_gets_what_other_programs_compute() {
-        let hex = |bytes: &[u8]| crate::digest::Hex(bytes).to_string();
+        let hex = |bytes: &[u8]| crate::collections::digest::Hex(bytes).to_string();
         let mut salt = Salt::default();
         assert_eq!(hex(&salt.of_event(1)), NO_SALT);
         salt.set(&std::array::from_fn(|at| at as u8));

@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     fn hex(bytes: &[u8]) -> String {
-        crate::digest::Hex(bytes).to_string()
+        crate::collections::digest::Hex(bytes).to_string()
     }
 
     /// Computes the root as RFC 6962, section 2.1, defines it.

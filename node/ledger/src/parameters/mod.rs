@@ -13,15 +13,15 @@ mod value;
 use std::collections::BTreeMap;
 
 use crate::calendar::{beijing_date, day_after};
-use crate::codec::{Problem, Reader, Writer, known};
+use crate::encoding::codec::{Problem, Reader, Writer, known};
+use crate::encoding::stored::Stored;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::{Table, record};
 use crate::rejection::{Reason, Rejection};
-use crate::stored::Stored;
-use crate::text;
 use crate::types::{AccountId, AccountKind, Date, LedgerTime};
+use crate::validation::text;
 use table::Dated;
 
 pub use lists::{Source, Sources, Weights};

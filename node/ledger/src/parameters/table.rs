@@ -9,8 +9,8 @@ use std::fmt;
 use super::lists::{Source, Sources, Weights};
 use super::value::{Controls, Form, Hours, Percent, Value, Vintages, YearDays};
 use crate::compliance::ComplianceYear;
+use crate::encoding::stored::stored_numbers;
 use crate::rules::{ACCOUNT_LIFECYCLE, DATED_PARAMETERS, FINANCIAL_CONTROLS, RULES_V9};
-use crate::stored::stored_numbers;
 use crate::types::{Date, InstrumentCode, Quantity};
 
 /// The instrument or year to which a row applies.

@@ -8,9 +8,9 @@ use std::fmt;
 use smallvec::SmallVec;
 
 use super::lists::{Source, Sources, Weights};
-use crate::codec::{Problem, Reader, Writer, known};
 use crate::compliance::ComplianceYear;
-use crate::stored::Stored;
+use crate::encoding::codec::{Problem, Reader, Writer, known};
+use crate::encoding::stored::Stored;
 use crate::types::{Date, Quantity};
 
 /// Maximum number of ranges in one value of hours or days.

@@ -3,8 +3,8 @@
 //!
 //! This is also how a pledge moves from an old vintage to a new one.
 
-use crate::account::positive_quantity;
 use crate::amount::format_price;
+use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -16,8 +16,8 @@ use crate::pledge::offer::{Lines, OFFER_LIFE_LIMIT_MS};
 use crate::pledge::state::{Pledge, PledgeState, Substitution};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::span;
 use crate::types::{LedgerTime, PledgeId};
+use crate::validation::span;
 
 /// The states in which collateral may be substituted.
 const AMENDABLE: [PledgeState; 2] = [PledgeState::Active, PledgeState::MarginCall];

@@ -10,8 +10,8 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::FINANCIAL_CONTROLS;
-use crate::text;
 use crate::types::{Fen, PledgeId};
+use crate::validation::text;
 
 const CEILING: &str = "max_secured_yuan";
 /// The shortest cure period of a new pledge under `strict`: one day.

@@ -1,13 +1,13 @@
 //! Default and enforcement. The proceeds of a sale go to the pledgee up to its claim, and the
 //! remainder goes to the pledgor.
 
-use crate::account::overflow;
 use crate::amount::{format_price, format_yuan};
-use crate::bank::Bank;
 use crate::calendar::beijing_day_end;
+use crate::cash::bank::Bank;
 use crate::cash::{
     cash_debit_posting, into_control_account, minus, out_of_control_account, plus, positive_amount,
 };
+use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, EventKind, Position};
 use crate::ledger::Ledger;
 use crate::pledge::check::{FIELD, require_no_stay, require_pledgee, require_state};
@@ -16,8 +16,8 @@ use crate::receipt::{CashBalance, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{ENFORCEMENT_CAN_END, ENFORCEMENT_HAS_LOWEST_PRICE, RULES_V9};
-use crate::text;
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
+use crate::validation::text;
 
 impl Ledger {
     /// Records the pledgee's declaration of a default, with a hash of its evidence. The cure period

@@ -1,6 +1,6 @@
 //! Moves allowances into and out of the `pledged` position within one account.
 
-use crate::account::insufficient_holding;
+use crate::holder::account::insufficient_holding;
 use crate::journal::{Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Holding;

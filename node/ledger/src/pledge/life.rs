@@ -1,7 +1,7 @@
 //! The life of a pledge that both parties have agreed on: activation, added collateral and release.
 
-use crate::account::{overflow, positive_quantity};
 use crate::amount::format_price;
+use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -11,8 +11,8 @@ use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::ENFORCEMENT_CAN_END;
-use crate::text;
 use crate::types::{FreePosition, PledgeId, Quantity};
+use crate::validation::text;
 
 impl Ledger {
     /// Activates an accepted pledge. This is the registry's step, under maker-checker.

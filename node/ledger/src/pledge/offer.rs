@@ -1,8 +1,8 @@
 //! The offer of a pledge by the pledgor, and its acceptance or refusal.
 
-use crate::account::{overflow, positive_quantity};
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
+use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
@@ -15,9 +15,9 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{MATURITY_ENDS_OFFERS, RULES_V9};
-use crate::span;
-use crate::text;
 use crate::types::{Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity};
+use crate::validation::span;
+use crate::validation::text;
 
 /// Maximum validity of an offer: 30 days.
 pub const OFFER_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;

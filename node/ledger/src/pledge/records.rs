@@ -1,7 +1,7 @@
 //! The stored form of pledges, and of the last pledge and freeze numbers assigned.
 
 use super::state::{Pledge, PledgeNumbers, PledgeRef, PledgeTerms, Substitution};
-use crate::stored::stored_struct;
+use crate::encoding::stored::stored_struct;
 
 stored_struct!(PledgeTerms: contract, principal, maturity, reference_price, reference_date,
     loan_to_value_bp, warning_price, disposal_price, cure_period_ms);

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 
-use crate::codec::Problem;
+use crate::encoding::codec::Problem;
+use crate::encoding::stored::stored_numbers;
+use crate::holder::search::SearchText;
 use crate::ledger::Ledger;
 use crate::records::{Table, record};
-use crate::search::SearchText;
-use crate::stored::stored_numbers;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
     Quantity,

@@ -6,8 +6,9 @@
 
 use sha2::{Digest as _, Sha256};
 
-use crate::codec::Writer;
 use crate::compliance::{ComplianceYear, EntryFilter, SurrenderState};
+use crate::encoding::codec::Writer;
+use crate::encoding::stored::{Stored, stored_struct};
 use crate::holder::{firm_of, is_of_firm};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -16,7 +17,6 @@ use crate::pledge::PledgeRef;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::stored::{Stored, stored_struct};
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
 
 /// Within this time, an actor that requests an identical certificate gets the existing event.

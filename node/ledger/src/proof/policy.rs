@@ -1,12 +1,12 @@
 //! The sequence of signing policies of the public log.
 
+use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::stored::stored_struct;
-use crate::text;
+use crate::validation::text;
 
 /// Defines the signatures that a valid log checkpoint needs.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,6 +5,7 @@ use std::ops::Bound::{Excluded, Unbounded};
 
 use super::ProofCommand;
 use crate::command::Command;
+use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::entry::Entry;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -12,9 +13,8 @@ use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::stored::{stored_numbers, stored_struct};
-use crate::text;
 use crate::types::Date;
+use crate::validation::text;
 
 const SIGNATURE: &str = "signature";
 const KEY: &str = "public_key";

@@ -3,7 +3,8 @@
 //! Each record begins with the ledger time, term and index of a log entry. The actor, request id,
 //! fingerprint and outcome of one response follow. A shared record holds several responses.
 
-use crate::codec::{Problem, Reader, Writer, known};
+use crate::encoding::codec::{Problem, Reader, Writer, known};
+use crate::encoding::stored::Stored;
 use crate::inclusive::InclusiveReceipt;
 use crate::ledger::Ledger;
 use crate::receipt::{Answer, DaySummary, Receipt, TradeResult};
@@ -12,8 +13,7 @@ use crate::records::master_data::{read_cash, read_holding, write_cash, write_hol
 use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES};
 use crate::records::{FORMAT, record, status_from_number, status_number};
 use crate::rejection::{Reason, Rejection};
-use crate::request_index::RequestKey;
-use crate::stored::Stored;
+use crate::requests::index::RequestKey;
 use crate::types::{AccountId, BankId, Fen, LedgerTime, ProposalId, Quantity, TradeNumber};
 
 /// A response, with the identity of the request that produced it.

@@ -2,7 +2,7 @@
 
 use super::dirty::SortedKeys;
 use super::kinds::{RecordKey, record};
-use crate::codec::Writer;
+use crate::encoding::codec::Writer;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::types::AccountId;
 

@@ -5,13 +5,13 @@ use std::ops::{Deref, DerefMut};
 
 use super::kinds::record;
 use super::table::{Removable, Table};
-use crate::codec::{Problem, Reader, Writer, known};
-use crate::publication::Volume;
+use crate::encoding::codec::{Problem, Reader, Writer, known};
+use crate::encoding::stored::Stored;
+use crate::query::publication::Volume;
 use crate::receipt::{BankClearing, Clearing};
 use crate::settlement::day::{Day, DayHead, Totals};
 use crate::settlement::price::{PriceLine, PriceRange};
 use crate::settlement::statement::Objection;
-use crate::stored::Stored;
 use crate::types::{BankId, Date, DayState, Fen, LedgerTime, Price, Quantity};
 
 /// All settlement days, by date.

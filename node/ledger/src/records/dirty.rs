@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::kinds::{RecordKey, record};
-use crate::dense_set::DenseSet;
+use crate::collections::dense_set::DenseSet;
 use crate::inclusive::InclusiveAccountId;
 use crate::types::{AccountId, BankId, Date};
 

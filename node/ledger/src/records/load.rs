@@ -5,12 +5,12 @@ use std::cmp::Ordering;
 use super::kinds::{RecordKey, record};
 use super::seal::Sums;
 use super::table::Marked;
-use crate::codec::{CorruptRecord, Problem};
-use crate::day_store::DayStore;
-use crate::digest::{Hex, record_hash};
+use crate::collections::digest::{Hex, record_hash};
+use crate::encoding::codec::{CorruptRecord, Problem};
 use crate::formats::TradesHasher;
 use crate::ledger::Ledger;
-use crate::request_index::RequestIndex;
+use crate::requests::index::RequestIndex;
+use crate::settlement::day_store::DayStore;
 use crate::types::{AccountId, Date};
 
 /// Rebuilds a ledger from its records, which must be added in key order.

@@ -6,19 +6,19 @@ use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
 
-use crate::account::Account;
 use crate::balances::Balances;
-use crate::bank::BankBooks;
+use crate::cash::bank::BankBooks;
 use crate::cluster::Topology;
-use crate::codec::{Problem, Reader, Writer};
-use crate::control::{Counters, Proposal};
+use crate::controls::maker_checker::{Counters, Proposal};
+use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::encoding::stored::Stored;
 use crate::entry::{Genesis, Member};
+use crate::holder::account::Account;
 use crate::instrument::Instrument;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
 use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES, Table as _, TableRecord as _};
 use crate::records::{FORMAT, record};
-use crate::stored::Stored;
 use crate::types::{AccountId, Date, Fen, LedgerTime, Price, Quantity};
 
 /// Decodes a record's whole value, and fails if bytes are left over.

@@ -33,7 +33,7 @@ pub(crate) use trades::{
     read_trade, read_trades, status_from_number, status_number, trade_prefixes,
 };
 
-use crate::codec::{Problem, Reader, Writer, known};
+use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::ledger::Ledger;
 use crate::types::{Date, InstrumentCode};
 

@@ -1,6 +1,6 @@
 //! The `records!` macro, which generates code from each row of the table of record kinds.
 
-use crate::codec::{Problem, Reader, Writer};
+use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::types::{AccountId, BankId, Date, FreezeId, InstrumentCode, PledgeId, ProposalId};
 
 /// A component of a key. Its encoding has a fixed length and sorts in the same order as its values.

@@ -5,9 +5,9 @@ use super::changes::Changes;
 use super::dirty::DirtySet;
 use super::kinds::{RecordKey, record};
 use super::table::Marked;
-use crate::account::place;
-use crate::codec::Writer;
-use crate::digest::{Digest, HashSum, hash_of};
+use crate::collections::digest::{Digest, HashSum, hash_of};
+use crate::encoding::codec::Writer;
+use crate::holder::account::place;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::types::AccountId;
 

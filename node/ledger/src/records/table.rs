@@ -15,8 +15,8 @@ use std::marker::PhantomData;
 use std::ops::Deref;
 
 use super::kinds::{RecordKey, record};
-use crate::codec::{Problem, Writer};
-use crate::control::Counters;
+use crate::controls::maker_checker::Counters;
+use crate::encoding::codec::{Problem, Writer};
 use crate::ledger::Ledger;
 use crate::pledge::PledgeNumbers;
 use crate::types::Date;

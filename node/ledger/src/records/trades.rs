@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use crate::codec::{CorruptRecord, Problem, Reader, Writer, known};
-use crate::digest::record_hash;
+use crate::collections::digest::record_hash;
+use crate::encoding::codec::{CorruptRecord, Problem, Reader, Writer, known};
 use crate::formats::{TRADE_BYTES, kind_from_number, trade_bytes};
 use crate::ledger::Ledger;
 use crate::records::load::corrupt;

@@ -4,18 +4,18 @@ use super::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
     RepoId, RepoShortage, RepoState, RepoTerms,
 };
-use crate::account::{overflow, positive_quantity};
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
+use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{REPO_OPENS_BEFORE_ITS_RETURN, REPO_REJECTIONS_ARE_DISCREET, RULES_V9};
-use crate::span;
-use crate::text;
 use crate::types::{AccountId, LedgerTime};
+use crate::validation::span;
+use crate::validation::text;
 
 impl Ledger {
     pub(super) fn propose_repo(

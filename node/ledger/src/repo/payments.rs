@@ -4,10 +4,10 @@
 //! A leg can settle at any time, but the instructions of a delivered day must not change. A leg
 //! therefore belongs to the first settlement day whose trades have not been delivered yet.
 
+use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rules::REPO_LEGS_IN_PAYMENT_INSTRUCTIONS;
-use crate::stored::stored_struct;
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
 
 /// The payment of one leg.

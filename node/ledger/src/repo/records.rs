@@ -1,10 +1,10 @@
 //! The stored form, the invariants and the queries of repos.
 
 use super::{Repo, RepoId, RepoState, RepoTerms};
-use crate::codec::{Problem, Reader, Writer};
+use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::encoding::stored::{Stored, stored_struct};
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
-use crate::stored::{Stored, stored_struct};
 use crate::types::AccountId;
 
 stored_struct!(

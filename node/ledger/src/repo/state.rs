@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Repo, RepoId, RepoState};
-use crate::codec::Problem;
+use crate::collections::segmented::Segmented;
+use crate::encoding::codec::Problem;
 use crate::records::{Table, record};
-use crate::segmented::Segmented;
 use crate::types::{AccountId, LedgerTime};
 
 /// All repos. Repo `n` is at index `n - 1`.

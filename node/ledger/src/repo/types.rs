@@ -1,8 +1,8 @@
 //! Types of repos.
 
 use crate::calendar::beijing_midnight;
+use crate::encoding::stored::stored_numbers;
 use crate::rejection::Reason;
-use crate::stored::stored_numbers;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, Price, Quantity};
 
 /// Number of a repo, assigned in order from 1.

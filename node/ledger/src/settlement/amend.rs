@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::account::overflow;
+use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
@@ -12,8 +12,8 @@ use crate::settlement::day::{Day, Slot, Totals};
 use crate::settlement::places_so_far::LazyTradesByAccount;
 use crate::settlement::price::PriceLine;
 use crate::settlement::trade::{Place, TradeCheck};
-use crate::text;
 use crate::types::{Date, DayState, InstrumentCode, Trade, TradeNumber, TradeStatus};
+use crate::validation::text;
 
 impl Ledger {
     pub(crate) fn amend_trade(

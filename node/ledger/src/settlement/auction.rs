@@ -3,10 +3,11 @@
 //! A trade's encoding has no field for a notice's number, so a trade is matched to its notice by
 //! instrument, applicant and time. A notice that would make this ambiguous is rejected.
 
-use crate::account::positive_quantity;
 use crate::amount::format_price;
 use crate::calendar::beijing_ms_of_day;
 use crate::compliance::{ProvinceCode, less_of, more_of};
+use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
@@ -16,12 +17,11 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
-use crate::stored::{stored_numbers, stored_struct};
-use crate::text;
 use crate::types::{
     AccountId, AccountKind, Date, DayState, InstrumentCode, Price, Quantity, Trade, TradeKind,
     TradeNumber,
 };
+use crate::validation::text;
 
 /// Maximum number of auction notices per day.
 pub const AUCTIONS_PER_DAY_LIMIT: u32 = 100;

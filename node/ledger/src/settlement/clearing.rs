@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use prefetch_index::prefetch_index;
 
-use crate::account::place;
 use crate::amount::format_yuan;
 use crate::formats::{CashLine, ClearingHasher, GoodsLine};
+use crate::holder::account::place;
 use crate::journal::EventKind;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::receipt::{BankClearing, Clearing, Receipt};

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::ops::Deref;
 
-use crate::digest::HashSum;
+use crate::collections::digest::HashSum;
 use crate::ledger::Ledger;
+use crate::query::views::TradeRecord;
 use crate::receipt::{Clearing, DaySummary, Receipt};
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::chunk::stored_index;
@@ -15,7 +16,6 @@ use crate::types::{
     AccountId, Date, DayState, Fen, InstrumentCode, LedgerTime, Quantity, Trade, TradeNumber,
     TradeStatus,
 };
-use crate::views::TradeRecord;
 
 /// One settlement day. It dereferences to its `DayHead`.
 #[derive(Clone, Debug)]

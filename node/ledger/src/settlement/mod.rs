@@ -6,6 +6,7 @@ pub(crate) mod auction;
 pub(crate) mod chunk;
 pub(crate) mod clearing;
 pub(crate) mod day;
+pub(crate) mod day_store;
 mod default;
 pub(crate) mod delivery;
 pub(crate) mod held;

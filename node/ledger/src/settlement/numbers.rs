@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::segmented::Segmented;
+use crate::collections::segmented::Segmented;
 use crate::settlement::day::Slot;
 use crate::types::TradeNumber;
 

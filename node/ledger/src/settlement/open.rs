@@ -10,8 +10,8 @@ use crate::rules::RULES_V9;
 use crate::settlement::day::{DayHead, state_name};
 use crate::settlement::limits::{HOLIDAYS_LIMIT, TOPUP_WINDOW_LIMIT_MS};
 use crate::settlement::price::PriceLine;
-use crate::span;
 use crate::types::{Date, DayState, Price};
+use crate::validation::span;
 
 impl Ledger {
     pub(crate) fn set_holidays(&mut self, dates: &[Date]) -> Result<Receipt, Rejection> {

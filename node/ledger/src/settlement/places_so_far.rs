@@ -5,7 +5,7 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use crate::segmented::Segmented;
+use crate::collections::segmented::Segmented;
 use crate::settlement::day::Slot;
 use crate::types::AccountId;
 

@@ -8,8 +8,8 @@ use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
-use crate::text;
 use crate::types::{Date, InstrumentCode, Price};
+use crate::validation::text;
 
 impl Ledger {
     pub(crate) fn set_previous_close(

@@ -1,7 +1,7 @@
 //! A day's price line, which determines the close and the next day's price limits.
 
 use crate::parameters::Percent;
-use crate::publication::{Volume, Volumes};
+use crate::query::publication::{Volume, Volumes};
 use crate::types::{Fen, LedgerTime, Price, Quantity, Trade, TradeKind};
 
 /// The open, high, low and volumes of one instrument on one day.

@@ -7,8 +7,8 @@ use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
-use crate::text;
 use crate::types::{Date, DayState, LedgerTime};
+use crate::validation::text;
 
 /// The minimum time that the parties have left after the window is shortened: 30 minutes.
 pub const TOPUP_NOTICE_MS: i64 = 30 * 60 * 1_000;

@@ -8,8 +8,8 @@ use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
 use crate::settlement::limits::OBJECTIONS_LIMIT;
-use crate::text;
 use crate::types::{AccountId, Date, DayState};
+use crate::validation::text;
 
 /// A written objection to a statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,7 +72,7 @@ impl Ledger {
             .range((account, 0)..=(account, u32::MAX))
             .next_back()
             .map_or(Some(1), |((_, number), _)| number.checked_add(1));
-        let number = next.ok_or_else(|| crate::account::overflow("account_id"))?;
+        let number = next.ok_or_else(|| crate::holder::account::overflow("account_id"))?;
         if until_next_opening && number > OBJECTIONS_LIMIT {
             let message = format!(
                 "account {} has objected to {date} {OBJECTIONS_LIMIT} times, no more are allowed",

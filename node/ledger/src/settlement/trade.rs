@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::account::overflow;
 use crate::amount::format_price;
 use crate::calendar::{beijing_day_number, beijing_ms_of_day, day_number};
+use crate::holder::account::overflow;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::parameters::TradingTerms;

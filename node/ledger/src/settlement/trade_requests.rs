@@ -7,7 +7,7 @@ use crate::command::Command;
 use crate::entry::{Entry, Request};
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::receipt::Answer;
-use crate::request_index::RequestKey;
+use crate::requests::index::RequestKey;
 use crate::types::{Date, LedgerTime, Trade};
 
 /// Number of trades that are prefetched together. Each trade has two accounts.

@@ -4,16 +4,16 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, OnceLock};
 
+use crate::collections::segmented::Segmented;
 use crate::compliance::NetSales;
-use crate::day_store::DayStore;
 use crate::formats::TradesHasher;
-use crate::segmented::Segmented;
+use crate::query::views::TradeRecord;
 use crate::settlement::day::{Batch, ChunkMark, Day, Slot};
+use crate::settlement::day_store::DayStore;
 use crate::settlement::numbers::NumberIndex;
 use crate::settlement::places::TradesByAccount;
 use crate::settlement::places_so_far::LazyTradesByAccount;
 use crate::types::{AccountId, Date, DayState, TradeStatus};
-use crate::views::TradeRecord;
 
 /// A day's trades and their indexes.
 #[derive(Clone, Debug)]

@@ -19,7 +19,7 @@ use crate::raft::Raft;
 use crate::raft::peers::incarnation::{self, RunsTwice};
 use crate::raft::peers::network::retired;
 use crate::raft::recovery::epochs::Epochs;
-use crate::storage::epoch::RecoveryEpochRecord;
+use crate::storage::recovery::epoch::RecoveryEpochRecord;
 
 /// Metadata key for the sender's storage id, on every peer request and response.
 pub(in crate::raft) const STORAGE_ID: &str = "storage-id-bin";

@@ -5,7 +5,7 @@ use registry_ledger::{Standing, Topology};
 
 use crate::config::Config;
 use crate::raft::consensus::Consensus;
-use crate::storage::epoch::RecoveryEpochRecord;
+use crate::storage::recovery::epoch::RecoveryEpochRecord;
 
 /// The error for a data folder that does not belong to this node. Restarting with the same folder
 /// does not help.
@@ -98,7 +98,7 @@ mod tests {
     use registry_proto::registry::{RecoveryPlan, Survivor};
 
     use super::*;
-    use crate::storage::epoch::EpochId;
+    use crate::storage::recovery::epoch::EpochId;
 
     fn config() -> Config {
         let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/shanghai/sh-1.toml");

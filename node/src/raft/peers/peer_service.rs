@@ -27,7 +27,7 @@ use crate::raft::progress::durability::NonVotingReason;
 use crate::raft::reads::leadership;
 use crate::raft::snapshots::receive;
 use crate::raft::state_machine::as_snapshot;
-use crate::storage::epoch::EpochId;
+use crate::storage::recovery::epoch::EpochId;
 use crate::storage::{SnapshotFolder, SnapshotStore};
 
 /// The only service on the peer port.

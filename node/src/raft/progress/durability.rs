@@ -32,7 +32,7 @@ use crate::consensus_types::wire;
 use crate::consensus_types::{LeaderId, LogId};
 use crate::raft::Raft;
 use crate::raft::consensus::Consensus;
-use crate::storage::epoch::EpochId;
+use crate::storage::recovery::epoch::EpochId;
 use crate::storage::{LogStore, StorageError, Watermarks};
 
 /// Interval between writes of the watermarks. A power failure on all nodes can lose the updates

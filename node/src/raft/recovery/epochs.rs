@@ -36,7 +36,7 @@ use tonic::Request;
 use crate::config::Config;
 use crate::raft::consensus::Consensus;
 use crate::security::signed::{SignError, sign};
-use crate::storage::epoch::{self, EpochId, FORMAT, RecoveryEpochRecord};
+use crate::storage::recovery::epoch::{self, EpochId, FORMAT, RecoveryEpochRecord};
 use crate::storage::{LogEnd, StorageError};
 
 /// The purpose string under which an epoch statement is signed.

@@ -8,13 +8,13 @@ use std::sync::Arc;
 use crate::config::Config;
 use crate::env::blocking;
 use crate::security::Certificates;
-use crate::storage::recovery_copy;
+use crate::storage::recovery::safety_copy;
 
 /// Returns one sentence for each reason why this node could not complete a recovery.
 pub(crate) async fn obstacles(config: &Arc<Config>) -> Vec<String> {
     let config = config.clone();
     let checked = blocking(move || {
-        let copy = recovery_copy::rehearse(&config.node.data_dir).err();
+        let copy = safety_copy::rehearse(&config.node.data_dir).err();
         let copy = copy.map(|error| format!("it cannot copy its data directory: {error}"));
         let restart = Certificates::load(&config).err();
         let restart = restart

@@ -37,7 +37,7 @@ use crate::raft::recovery::plan::{
 };
 use crate::raft::recovery::preflight;
 use crate::storage::LogEnd;
-use crate::storage::epoch::{EpochId, RecoveryEpochRecord};
+use crate::storage::recovery::epoch::{EpochId, RecoveryEpochRecord};
 
 /// A node that does not respond within this time counts as down.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);

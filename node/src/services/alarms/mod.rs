@@ -20,7 +20,7 @@ use registry_proto::registry as proto;
 use crate::config::Config;
 use crate::raft::{RaftStatus, Replica, now_ms};
 use crate::security::Certificates;
-use crate::services::parameter::today;
+use crate::services::controls::parameter::today;
 use crate::services::quota::Quotas;
 
 /// One active alarm.

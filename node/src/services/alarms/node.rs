@@ -7,7 +7,7 @@ use super::{Alarm, Code};
 use crate::config::Config;
 use crate::raft::{Copies, RaftStatus, now_ms};
 use crate::security::{Certificates, Concern};
-use crate::storage::recovery_copy;
+use crate::storage::recovery::safety_copy;
 
 /// The disk alarm is raised when less than 1/20 of the disk is free.
 const DISK_PARTS: u64 = 20;
@@ -30,7 +30,7 @@ pub(in crate::services) fn disk(config: &Config) -> Option<Disk> {
 
 /// Reports an obstacle to a recovery before a city is lost.
 fn not_copyable(data_dir: &Path) -> Option<String> {
-    let error = recovery_copy::check_readable(data_dir).err()?;
+    let error = safety_copy::check_readable(data_dir).err()?;
     Some(format!(
         "a recovery could not copy the data directory: {error}; make the entry readable for the node, or move it elsewhere"
     ))

@@ -9,9 +9,9 @@ use tonic::Status;
 
 use super::failed;
 use crate::raft::{Consensus, Unavailable, now_ms};
-use crate::services::feed::HeartbeatTimer;
-use crate::services::gateway::Gateway;
-use crate::services::status::{self, BackupRefusal};
+use crate::services::rpc::feed::HeartbeatTimer;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::status::{self, BackupRefusal};
 
 /// Maximum bytes of entries in one message, unless a single entry is larger.
 const MESSAGE_BYTES: usize = 1 << 20;

@@ -18,8 +18,8 @@ pub(super) use pins::Pins;
 
 use crate::raft::{Consensus, ExportError, Replica, Unavailable};
 use crate::security::Caller;
-use crate::services::gateway::Gateway;
-use crate::services::status;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::status;
 
 /// Number of hexadecimal digits in a backup id.
 const ID_DIGITS: usize = 32;

@@ -20,7 +20,7 @@ use crate::config::Config;
 use crate::raft::commands::BATCH_FORMAT;
 use crate::raft::{BackupCopy, Consensus, ExportError};
 use crate::security::signed;
-use crate::services::status::{self, BackupRefusal};
+use crate::services::rpc::status::{self, BackupRefusal};
 use crate::storage::{BackupStore, SNAPSHOT_FORMAT, StorageError};
 
 /// Format version of the backup manifest.

@@ -21,7 +21,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::quota::Quotas;
-use super::requests::Requests;
+use super::rpc::requests::Requests;
 use crate::config::Config;
 use crate::env::now_ms;
 use crate::raft::Replica;

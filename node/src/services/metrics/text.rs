@@ -8,7 +8,7 @@ use crate::raft::{RaftStatus, Replica};
 use crate::security::Certificates;
 use crate::services::alarms::{self, Alarm, Code};
 use crate::services::quota::{Quotas, Resource};
-use crate::services::requests::{BOUNDS, Requests};
+use crate::services::rpc::requests::{BOUNDS, Requests};
 
 /// A writer for the Prometheus text format. It is hand-written because it takes 17 lines, whereas
 /// `prometheus-client` 0.26 would add three crates.

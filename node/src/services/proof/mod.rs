@@ -15,10 +15,10 @@ use tonic::{Extensions, Request, Response, Status};
 pub(super) use statement::figures;
 
 use crate::security::{Caller, Scope};
-use crate::services::gateway::{Gateway, page_size, unexpected};
 use crate::services::query::LiveHistory;
-use crate::services::reading::Basis;
-use crate::services::status;
+use crate::services::rpc::gateway::{Gateway, page_size, unexpected};
+use crate::services::rpc::reading::Basis;
+use crate::services::rpc::status;
 use crate::{decode, operations};
 
 type Reply<T> = Result<Response<T>, Status>;

@@ -13,10 +13,10 @@ use registry_proto::registry as proto;
 use tonic::Status;
 
 use crate::decode::fields;
-use crate::services::account::unknown_account;
-use crate::services::gateway::Gateway;
+use crate::services::holder::account::unknown_account;
 use crate::services::query::{HistoryError, LiveHistory};
-use crate::services::reading::Basis;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::reading::Basis;
 
 /// Maximum entries in one statement, so that they can be totalled within one attempt's timeout.
 const ENTRIES_LIMIT: u64 = 100_000;

@@ -13,10 +13,10 @@ use tonic::Status;
 use crate::decode::fields;
 use crate::raft::Collected;
 use crate::security::{AccessError, Caller, Role};
-use crate::services::gateway::Gateway;
 use crate::services::query::{HistoryError, LiveHistory};
-use crate::services::reading::Basis;
-use crate::services::status;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::reading::Basis;
+use crate::services::rpc::status;
 
 /// The consistency of most reads here. Anything missing from local state is looked up again after a
 /// quorum round.

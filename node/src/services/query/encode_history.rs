@@ -1,6 +1,6 @@
 //! Converts histories, balances and overviews to proto messages.
 
-use crate::services::cash_flow::claim;
+use crate::services::cash::flows::claim;
 use registry_ledger::amount::{format_price, format_yuan};
 use registry_ledger::history::{About, AccountBalances, AccountEntry, TradeStep};
 use registry_ledger::journal::{Event, EventKind, Posting};
@@ -11,7 +11,7 @@ use registry_proto::registry as proto;
 use registry_proto::registry::posting::Line;
 use registry_proto::registry::statement_entry::About as Shown;
 
-use crate::services::{encode, encode_event};
+use crate::services::encode::{self, events};
 
 /// Encodes balances. If `bank` is set, only the cash at that bank is included.
 pub(super) fn balances(found: &AccountBalances, bank: Option<BankId>) -> proto::Balances {
@@ -34,7 +34,7 @@ pub(super) fn entry(entry: &AccountEntry, bank: Option<BankId>) -> Option<proto:
             Posting::Goods { .. } | Posting::GoodsControl { .. } | Posting::CashControl { .. },
         ) => false,
     };
-    let postings: Vec<_> = entry.postings.iter().filter(there).map(encode_event::posting).collect();
+    let postings: Vec<_> = entry.postings.iter().filter(there).map(events::posting).collect();
     if bank.is_some() && postings.is_empty() {
         return None;
     }
@@ -71,7 +71,7 @@ fn about(entry: &AccountEntry, bank: Option<BankId>) -> Option<Shown> {
                 postings: Vec::new(),
                 salt: None,
             };
-            Shown::Details(encode_event::event(&bare, Vec::new()))
+            Shown::Details(events::event(&bare, Vec::new()))
         }
         About::Trade(..) | About::Amended { .. } | About::Released(_) if bank.is_some() => {
             return None;
@@ -163,7 +163,7 @@ pub(super) fn totals(totals: &InstrumentTotals) -> proto::InstrumentTotals {
     let instrument = totals.code;
     let pots = totals.control_accounts.iter().filter_map(|(control, quantity)| {
         let line = Posting::GoodsControl { instrument, control: *control, quantity: *quantity };
-        match encode_event::posting(&line).line? {
+        match events::posting(&line).line? {
             Line::GoodsPot(pot) => {
                 Some(proto::GoodsPotTotal { pot: pot.pot, quantity_tco2e: pot.quantity_tco2e })
             }

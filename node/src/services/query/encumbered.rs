@@ -3,7 +3,7 @@
 use registry_ledger::{AccountId, BankId, FreezeId, Ledger, PledgeFilter, PledgeId};
 use registry_proto::registry::{Freeze, GetOverviewReply, PledgeWithValue};
 
-use crate::services::encode_pledge;
+use crate::services::encode::pledges;
 
 /// Maximum pledges in one overview.
 const PLEDGES: usize = 100;
@@ -22,12 +22,12 @@ pub(super) fn add(
     to.pledges = open
         .into_iter()
         .map(|pledge| PledgeWithValue {
-            pledge: Some(encode_pledge::pledge(pledge)),
-            value: ledger.view_pledge(pledge).as_ref().map(encode_pledge::value),
+            pledge: Some(pledges::pledge(pledge)),
+            value: ledger.view_pledge(pledge).as_ref().map(pledges::value),
         })
         .collect();
     if bank.is_none() {
         let freezes = ledger.freezes_after(Some(account), FreezeId(0));
-        to.freezes = freezes.map(|it| encode_pledge::freeze(ledger, it)).collect::<Vec<Freeze>>();
+        to.freezes = freezes.map(|it| pledges::freeze(ledger, it)).collect::<Vec<Freeze>>();
     }
 }

@@ -4,6 +4,9 @@ mod concerns;
 mod cursor;
 mod encode_history;
 mod encumbered;
+pub(super) mod event;
+pub(super) mod price;
+pub(super) mod publication;
 mod source;
 mod statement;
 mod waiting;
@@ -23,14 +26,15 @@ use tonic::{Request, Response, Status};
 
 use crate::decode::fields;
 use crate::security::{Caller, Scope};
-use crate::services::account::unknown_account;
-use crate::services::find_accounts::is_customer;
-use crate::services::gateway::{Gateway, page_size};
+use crate::services::encode;
 use crate::services::holder;
-use crate::services::price::known_instrument;
-use crate::services::publication::cut_off_day;
-use crate::services::reading::Basis;
-use crate::services::{encode, status};
+use crate::services::holder::account::unknown_account;
+use crate::services::holder::find_accounts::is_customer;
+use crate::services::query::price::known_instrument;
+use crate::services::query::publication::cut_off_day;
+use crate::services::rpc::gateway::{Gateway, page_size};
+use crate::services::rpc::reading::Basis;
+use crate::services::rpc::status;
 
 pub(super) use source::{HistoryError, LiveHistory};
 

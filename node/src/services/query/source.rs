@@ -6,9 +6,9 @@ use registry_ledger::{Ledger, Rejection};
 use tonic::Status;
 
 use crate::env::blocking;
-use crate::services::gateway::Gateway;
-use crate::services::reading::Basis;
-use crate::services::status;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::reading::Basis;
+use crate::services::rpc::status;
 use crate::storage::{Journal, StorageError};
 
 /// This node's ledger and journal. Reads block the thread, so use [`LiveHistory::read`].

@@ -4,7 +4,8 @@ use registry_ledger::amount::format_yuan;
 use registry_ledger::{AccountId, Ledger};
 use registry_proto::registry::{GetOverviewReply, LockedProceeds, RecallOwed, TonnesOwed};
 
-use crate::services::{encode_compliance, repo};
+use crate::services::encode::obligations;
+use crate::services::repo;
 
 /// Maximum items of each kind in one overview.
 const MOST: usize = 100;
@@ -12,10 +13,9 @@ const MOST: usize = 100;
 /// Adds obligations, pending surrenders, repos, allowances owed and pending recalls.
 pub(super) fn add(ledger: &Ledger, account: AccountId, to: &mut GetOverviewReply) {
     let obligations = ledger.obligations_of(account);
-    to.obligations =
-        obligations.iter().map(|line| encode_compliance::obligation(ledger, line)).collect();
+    to.obligations = obligations.iter().map(|line| obligations::obligation(ledger, line)).collect();
     let surrenders = ledger.surrenders_waiting(account, MOST);
-    to.surrenders = surrenders.into_iter().map(encode_compliance::surrender).collect();
+    to.surrenders = surrenders.into_iter().map(obligations::surrender).collect();
     to.repos = ledger.repos_waiting(account, MOST).iter().map(repo::repo).collect();
     let owed = ledger.tonnes_owed_by(account).map(|(instrument, owed)| TonnesOwed {
         account_id: account.0.into(),

@@ -11,7 +11,7 @@ use tonic::body::Body;
 use tonic::codegen::http::HeaderMap;
 
 use super::{Identity, LimitReached, Permit, Quotas, Resource};
-use crate::services::status;
+use crate::services::rpc::status;
 
 /// A message up to this size is never refused for its bytes if it is the first of its call. The
 /// result of a write fits, so a write that was applied is not reported as unknown. The limit of

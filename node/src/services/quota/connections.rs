@@ -19,7 +19,7 @@ use tonic::body::Body;
 use super::{Identity, LimitReached, Quotas, Resource};
 use crate::security::accept::Secured;
 use crate::security::{Certificates, Port, Principal};
-use crate::services::status;
+use crate::services::rpc::status;
 
 /// How long a refused connection stays open, so that its first calls get an explanation.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::settlement::fee_fen;
-use crate::code::{Date, HolderKind, Instrument, RestrictionScope};
-use crate::event::{Event, EventKind as E};
-use crate::kept::kept;
-use crate::posting::Posting;
-use crate::terms::FreezeTarget;
+use crate::journal::code::{Date, HolderKind, Instrument, RestrictionScope};
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::posting::Posting;
+use crate::journal::terms::FreezeTarget;
+use crate::state::stored_books::kept;
 
 /// The receiving account, the instrument and the normalised document of an issuance.
 type IssuanceKey = (u64, Instrument, String);

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::code::{CashPot, Date, beijing_days};
-use crate::event::{Event, EventKind as E};
 use crate::exceptions::line::Origin;
-use crate::kept::kept;
-use crate::posting::Posting;
+use crate::journal::code::{CashPot, Date, beijing_days};
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::posting::Posting;
+use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Banks {

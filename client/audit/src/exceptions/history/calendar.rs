@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::code::{Date, ParameterName};
-use crate::event::{Event, EventKind as E};
 use crate::finding::CheckResult;
-use crate::kept::kept;
+use crate::journal::code::{Date, ParameterName};
+use crate::journal::event::{Event, EventKind as E};
 use crate::parameters::Parameters;
+use crate::state::stored_books::kept;
 
 /// The value of the dated parameter `controls`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::code::{Date, beijing_days};
-use crate::event::{Event, EventKind as E};
-use crate::kept::kept;
-use crate::repos::RepoTerms;
+use crate::journal::code::{Date, beijing_days};
+use crate::journal::event::{Event, EventKind as E};
+use crate::repo::RepoTerms;
+use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Contracts {

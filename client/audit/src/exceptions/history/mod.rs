@@ -12,12 +12,12 @@ pub(super) use banks::{Banks, Confirmation, deposits};
 pub use calendar::Controls;
 pub(super) use reserve::lent_tonnes;
 
-use crate::code::{TradeStatus, beijing_days};
 use crate::controls::ReversedTrade;
-use crate::event::{Event, EventKind as E};
 use crate::finding::CheckResult;
-use crate::kept::kept;
-use crate::trade::TradeLine;
+use crate::journal::code::{TradeStatus, beijing_days};
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::trade::TradeLine;
+use crate::state::stored_books::kept;
 
 /// The facts known after an event. Their size does not depend on the number of delivered trades.
 #[derive(Clone, Debug, Default)]

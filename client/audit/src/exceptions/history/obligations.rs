@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::code::InstructionKind;
-use crate::event::{Event, EventKind as E};
-use crate::kept::kept;
-use crate::posting::Posting;
+use crate::journal::code::InstructionKind;
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::posting::Posting;
+use crate::state::stored_books::kept;
 
 /// An account and a year of emissions.
 type FirmYear = (u64, u64);

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::code::{Date, Instrument};
-use crate::event::{Event, EventKind as E};
 use crate::exceptions::line::Origin;
-use crate::kept::kept;
-use crate::posting::Posting;
+use crate::journal::code::{Date, Instrument};
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::posting::Posting;
+use crate::state::stored_books::kept;
 
 /// The debts to the reserve, each with the event that last changed it.
 #[derive(Clone, Debug, Default)]

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::code::{Instrument, TradeWay};
 use crate::controls::ReversedTrade;
-use crate::event::{Event, EventKind as E};
 use crate::finding::{CheckResult, Violation};
-use crate::kept::kept;
+use crate::journal::code::{Instrument, TradeWay};
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::trade::{TradeLine, TradeRange};
 use crate::parameters::WHOLE_BP;
-use crate::trade::{TradeLine, TradeRange};
+use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settlement {

@@ -1,10 +1,10 @@
 //! Exceptions about emissions, surrenders, carry-over and the closure of accounts.
 
-use crate::code::{Date, beijing_days};
-use crate::event::Event;
 use crate::exceptions::history::History;
 use crate::exceptions::{Exception, Kind};
-use crate::terms::CarryOverLimit;
+use crate::journal::code::{Date, beijing_days};
+use crate::journal::event::Event;
+use crate::journal::terms::CarryOverLimit;
 
 /// Lists a correction of emissions, and the harm that it may do to the firm.
 pub(super) fn correction(

@@ -3,13 +3,13 @@
 use registry_core::amount::format_fen;
 
 use super::{FAR_FROM_CLOSE_BP, differs};
-use crate::code::{Instrument, beijing_days};
-use crate::event::{Event, EventKind as E};
 use crate::exceptions::history::History;
 use crate::exceptions::{Exception, Kind};
+use crate::journal::code::{Instrument, beijing_days};
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::terms::{PledgeParties, PledgeTerms};
 use crate::parameters::WHOLE_BP;
-use crate::repos::RepoTerms;
-use crate::terms::{PledgeParties, PledgeTerms};
+use crate::repo::RepoTerms;
 
 /// A claim above this share of the principal exceeds normal interest and costs.
 const EXCESSIVE_CLAIM_BP: i64 = 15_000;

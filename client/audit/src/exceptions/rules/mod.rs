@@ -12,11 +12,11 @@ pub(super) use trading::check_trade;
 use super::history::History;
 use super::kind::Kind;
 use super::line::Exception;
-use crate::actors::is_officer;
-use crate::code::{AllocationKind, ClusterChange, RestrictionScope};
-use crate::event::{Event, EventKind as E};
+use crate::controls::actors::is_officer;
+use crate::journal::code::{AllocationKind, ClusterChange, RestrictionScope};
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::posting::Posting;
 use crate::parameters::WHOLE_BP;
-use crate::posting::Posting;
 
 /// A price is far from the close if it differs by more than this share of the close. The share
 /// lies between the default bands of listed trades (10 %) and block trades (30 %).

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use registry_core::amount::format_fen;
 
-use crate::code::{CashPot, Date, beijing_days};
-use crate::event::{Event, EventKind as E};
 use crate::exceptions::history::{Banks, Controls, History, deposits, lent_tonnes};
 use crate::exceptions::{Exception, Kind};
-use crate::posting::Posting;
+use crate::journal::code::{CashPot, Date, beijing_days};
+use crate::journal::event::{Event, EventKind as E};
+use crate::journal::posting::Posting;
 
 /// Lists every deposit as unconfirmed. The reporter changes the kind when a bank confirms it.
 pub(super) fn unconfirmed_deposits(event: &Event) -> impl Iterator<Item = Exception> {

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use registry_core::amount::format_fen;
 
 use super::{FAR_FROM_CLOSE_BP, differs};
-use crate::code::{Date, Instrument, TradeStatus, TradeWay};
 use crate::controls::ReversedTrade;
-use crate::event::Event;
 use crate::exceptions::history::History;
 use crate::exceptions::{Exception, Kind};
-use crate::trade::TradeLine;
+use crate::journal::code::{Date, Instrument, TradeStatus, TradeWay};
+use crate::journal::event::Event;
+use crate::journal::trade::TradeLine;
 
 const MINUTE_MS: i64 = 60_000;
 /// The default top-up window. One held trade blocks the next day for the whole window.

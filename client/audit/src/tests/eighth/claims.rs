@@ -2,7 +2,7 @@
 
 use super::stories::*;
 use super::{Entry, alone, forged, forged_under, officers, sound};
-use crate::pledges::Stage;
+use crate::pledge::Stage;
 use crate::tests::money::Change;
 use crate::tests::pledges::{back, parties, release};
 use crate::tests::story::SELLER;

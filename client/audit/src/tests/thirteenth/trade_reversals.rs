@@ -3,7 +3,7 @@
 use super::*;
 use crate::PositionPart::PendingIn;
 use crate::TradeStatus::{FailedForCash, HeldForCash};
-use crate::fees::Fees;
+use crate::cash::fees::Fees;
 use crate::tests::eighth::stories::withdrawn;
 use crate::tests::ninth::day_opened;
 use crate::tests::ninth::defaults::{late, result};
@@ -86,7 +86,7 @@ fn a_reversal_spares_the_allowances_that_undelivered_trades_need() {
     auditor.check_deliverable(event).expect("no trade waits");
     let tonnes = auditor.books.tonnes(BUYER, cea(), Trading) + 1;
     let (trade, mark) = (TradeLine { tonnes, ..traded(BUYER, POOR) }, crate::TradeStatus::Accepted);
-    let slot = crate::day::Slot { trade, mark, immediate: false };
+    let slot = crate::settlement::day::Slot { trade, mark, immediate: false };
     auditor.day.as_mut().expect("an open day").slots.push(slot);
     assert!(auditor.check_deliverable(event).is_err());
 }

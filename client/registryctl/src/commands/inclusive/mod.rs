@@ -15,7 +15,7 @@ use registry_client::proto::{
 };
 
 use self::load::Load;
-use super::control;
+use super::controls::control;
 use crate::args::Global;
 use crate::output::{Page, Record};
 use crate::views::{inclusive, stamp};

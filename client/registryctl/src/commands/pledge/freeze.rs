@@ -12,7 +12,7 @@ use registry_client::proto::{
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::compliance::Hashed;
-use crate::commands::control;
+use crate::commands::controls::control;
 use crate::date::Day;
 use crate::exit::Usage;
 use crate::instrument_arg::instrument;

@@ -13,8 +13,8 @@ use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{PledgeReply, PledgeRequest};
 
 use crate::args::Global;
-use crate::commands::correction;
-use crate::commands::officer_order::propose_if_needed;
+use crate::commands::controls::correction;
+use crate::commands::controls::officer_order::propose_if_needed;
 use crate::commands::proof::certificate::OfPledge;
 use crate::output::Page;
 use crate::views::{self, stamp};

@@ -7,7 +7,7 @@ use registry_client::proto::{CourtRelease, PledgeActivation, PledgeEnforcement};
 
 use super::PledgeVersion;
 use crate::args::Global;
-use crate::commands::control;
+use crate::commands::controls::control;
 use crate::output::Page;
 
 #[derive(Debug, Args)]

@@ -15,11 +15,12 @@ use sha2::{Digest as _, Sha256};
 use super::{PledgeVersion, stepped};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
-use crate::commands::account::From;
-use crate::commands::bank::in_yuan;
-use crate::commands::files;
-use crate::commands::order::{self, SecondPerson};
-use crate::commands::{consent, effect};
+use crate::commands::cash::bank::in_yuan;
+use crate::commands::common::confirmation;
+use crate::commands::common::files;
+use crate::commands::controls::effect;
+use crate::commands::holder::account::From;
+use crate::commands::holder::order::{self, SecondPerson};
 use crate::date::Day;
 use crate::instrument_arg::instrument;
 use crate::later;
@@ -295,9 +296,9 @@ impl Default {
     pub(super) async fn run(&self, global: &Global) -> Result<PledgeReply> {
         let evidence = std::fs::read(&self.evidence)
             .with_context(|| format!("reading {}", self.evidence.display()))?;
-        if consent::is_asked(global) {
+        if confirmation::is_asked(global) {
             let effects = effect::defaulted(global, self.seen.pledge, &self.claim).await?;
-            consent::ask(&effects, &self.claim)?;
+            confirmation::ask(&effects, &self.claim)?;
         }
         let request = DeclareDefaultRequest {
             request_id: global.write_id(),

@@ -11,8 +11,8 @@ use registry_client::proto::{ListPledgesRequest, PledgeWithValue, VerifyPledgeRe
 use super::filing;
 use crate::account_arg::AccountArg;
 use crate::args::Global;
-use crate::commands::feed::{self, OnReply};
-use crate::commands::notes;
+use crate::commands::common::notes;
+use crate::commands::query::feed::{self, OnReply};
 use crate::output::{Page, Record};
 use crate::own;
 use crate::views::{next, pledge, stamp};

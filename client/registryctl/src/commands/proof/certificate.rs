@@ -16,7 +16,7 @@ use super::claim::Claim;
 use super::{client, paper, text, verify};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
-use crate::commands::files;
+use crate::commands::common::files;
 use crate::date::Day;
 use crate::exit::{Alarm, UNAVAILABLE};
 use crate::output::{Page, Record};

@@ -13,7 +13,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::{client, text};
 use crate::args::Global;
-use crate::commands::{control, files};
+use crate::commands::common::files;
+use crate::commands::controls::control;
 use crate::exit::Usage;
 use crate::later;
 use crate::output::{self, Page, Record};

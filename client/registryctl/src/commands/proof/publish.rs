@@ -17,7 +17,7 @@ use super::source::{self, Source, broken, tiles_differ};
 use super::witness::{self, Overtaken};
 use super::{client, text};
 use crate::args::Global;
-use crate::commands::files::output_file::{self, Audience};
+use crate::commands::common::files::output_file::{self, Audience};
 use crate::exit::{Alarm, UNAVAILABLE, Usage};
 use crate::later;
 use crate::output::{Page, Record};

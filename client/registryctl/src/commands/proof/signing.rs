@@ -13,7 +13,7 @@ use registry_client::proto::{
 
 use super::client;
 use crate::args::Global;
-use crate::commands::control;
+use crate::commands::controls::control;
 use crate::date::Day;
 use crate::exit::Usage;
 use crate::later;

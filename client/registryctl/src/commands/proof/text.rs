@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 use encoding_rs::{GB18030, UTF_8};
 use registry_client::proof::{Certificate, Malformed, Policy};
 
-use crate::commands::files::output_file::{self, Audience};
+use crate::commands::common::files::output_file::{self, Audience};
 use crate::exit::Usage;
 
 /// Maximum number of bytes to read. A typical certificate has 2 KiB, and a certificate of the

@@ -13,7 +13,7 @@ use time::OffsetDateTime;
 use super::claim::Claim;
 use super::policy::follows;
 use super::text;
-use crate::commands::files;
+use crate::commands::common::files;
 use crate::exit::{CERTIFICATE_REFUSED, Coded, Usage};
 use crate::language::say;
 use crate::output::{Page, Record};

@@ -1,0 +1,5 @@
+//! Audits payments, withdrawals, fees and debts to the reserve.
+
+pub(crate) mod dues;
+pub(crate) mod fees;
+pub(crate) mod payments;

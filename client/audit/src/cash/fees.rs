@@ -1,0 +1,109 @@
+//! Audits trading fees: a share of each day's delivered trades, charged once per day.
+
+use std::collections::BTreeMap;
+
+use crate::finding::{CheckResult, Violation, same};
+use crate::journal::code::{CashPot, Date, TradeStatus};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::parameters::WHOLE_BP;
+use crate::settlement::day::Day;
+use crate::state::stored_books::kept;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Fees {
+    /// Fees not yet charged, by account and final day.
+    due_fen: BTreeMap<(u64, Date), i128>,
+    /// The last day that each account has paid for.
+    charged: BTreeMap<u64, Date>,
+    /// The turnover on which each entry of `due_fen` is based, excluding reversed trades. For the
+    /// day that is not yet final, this is only the negative sum of its reversed trades.
+    turnover_fen: BTreeMap<(u64, Date), i128>,
+    /// The allowed rounding error per account and day. Books saved by an older release have no
+    /// turnover, so each reversal can leave the day's fee off by one fen.
+    tolerance_fen: BTreeMap<(u64, Date), i128>,
+}
+
+kept!(Fees: due_fen, charged; added turnover_fen, tolerance_fen);
+
+fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
+    let whole = i128::from(WHOLE_BP);
+    (turnover_fen * i128::from(fee_bp) + whole / 2) / whole
+}
+
+impl Fees {
+    /// Computes the fees of a day that has become final. Its rate cannot change, because no
+    /// parameter row can take effect on a day that was opened.
+    pub(crate) fn finish(&mut self, day: &Day, fee_bp: i64) {
+        if fee_bp == 0 {
+            return;
+        }
+        let mut turnover_fen = BTreeMap::new();
+        for trade in
+            day.trades(|mark| matches!(mark, TradeStatus::Delivered | TradeStatus::Covered))
+        {
+            for account in [trade.buyer, trade.seller] {
+                *turnover_fen.entry(account).or_insert(0) +=
+                    i128::from(trade.price_fen) * i128::from(trade.tonnes);
+            }
+        }
+        for (account, fen) in turnover_fen {
+            let net_fen = self.turnover_fen.entry((account, day.date)).or_default();
+            *net_fen += fen;
+            self.due_fen.insert((account, day.date), fee_rounded_half_up(*net_fen, fee_bp));
+        }
+    }
+
+    /// Removes a reversed trade from an account's fee for a day, unless that fee was charged.
+    pub(crate) fn reverse(&mut self, key: (u64, Date), fen: i128, fee_bp: i64, is_final: bool) {
+        if !is_final && fee_bp > 0 {
+            *self.turnover_fen.entry(key).or_default() -= fen;
+        }
+        let Some(due_fen) = self.due_fen.get_mut(&key) else { return };
+        if let Some(turnover_fen) = self.turnover_fen.get_mut(&key) {
+            *turnover_fen -= fen;
+            *due_fen = fee_rounded_half_up(*turnover_fen, fee_bp);
+        } else {
+            *due_fen = (*due_fen - fee_rounded_half_up(fen, fee_bp)).max(0);
+            *self.tolerance_fen.entry(key).or_default() += 1;
+        }
+    }
+
+    /// Returns an account's unpaid fees, including its fee for the day that is not yet final.
+    pub(crate) fn unpaid_fen(&self, account: u64, open: Option<&Day>, fee_bp: i64) -> i128 {
+        let mut of_open_day = Self { turnover_fen: self.turnover_fen.clone(), ..Self::default() };
+        open.into_iter().for_each(|day| of_open_day.finish(day, fee_bp));
+        let all = self.due_fen.iter().chain(&of_open_day.due_fen);
+        let own = all.filter(|((of, _), _)| *of == account);
+        own.map(|(key, fen)| (fen - self.tolerance_fen.get(key).unwrap_or(&0)).max(0)).sum()
+    }
+
+    /// Audits a charge of trading fees. The caller has checked that the day is final, and the form
+    /// of the postings.
+    pub(crate) fn charge(&mut self, event: &Event) -> CheckResult {
+        let EventKind::TradingFeesCharged { account, through, fen } = event.what else {
+            return Ok(());
+        };
+        let what = format!("trading fees of account {account}");
+        if let Some(paid) = self.charged.insert(account, through).filter(|paid| *paid >= through) {
+            return Err(Violation::new(what, format!("of days after {paid}"), through));
+        }
+        let days = self.due_fen.range(..=(account, through)).rev();
+        let days: Vec<_> = days.map(|(key, _)| *key).take_while(|(of, _)| *of == account).collect();
+        let due: i128 = days.iter().filter_map(|key| self.due_fen.remove(key)).sum();
+        let tolerance: i128 = days.iter().filter_map(|key| self.tolerance_fen.remove(key)).sum();
+        for key in &days {
+            self.turnover_fen.remove(key);
+        }
+        if (due - i128::from(fen)).abs() > tolerance {
+            return Err(Violation::new(format!("{what}, fen"), due, fen));
+        }
+        event.postings.iter().try_for_each(|posting| match *posting {
+            Posting::Cash { account: payer, .. } => same("payer of trading fees", account, payer),
+            Posting::CashPot { pot: CashPot::Fees, fen: posted, .. } => {
+                same("fees posted, fen", fen, posted)
+            }
+            _ => Ok(()),
+        })
+    }
+}

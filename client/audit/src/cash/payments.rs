@@ -1,0 +1,139 @@
+//! Audits payments by their banks' references: each is booked once, and no more leaves the suspense
+//! account than the payment brought in.
+
+use std::collections::BTreeMap;
+
+use sha2::{Digest as _, Sha256};
+
+use crate::finding::{CheckResult, Violation, same};
+use crate::journal::code::CashPot;
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::state::stored_books::kept;
+
+/// The tag of a deposit that has no reference.
+pub(crate) const NO_REFERENCE: [u8; 8] = [0; 8];
+
+/// A short hash by which a reversal finds its deposit's reference.
+pub(crate) fn reference_tag(reference: &str) -> [u8; 8] {
+    Sha256::digest(reference).first_chunk().copied().unwrap_or(NO_REFERENCE)
+}
+
+/// An event's effect on the money of a payment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Done {
+    /// The payment arrived, and `suspense_fen` of it awaits an owner.
+    Came { suspense_fen: i64 },
+    /// `fen` left the suspense account, for its owner or back to the sender.
+    Left { fen: i64 },
+}
+
+/// The last event that moved a payment's money: its log index, actor, bank and effect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Last {
+    log_index: u64,
+    actor: String,
+    bank: u64,
+    done: Done,
+}
+
+/// All payments that have a bank reference.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Payments {
+    /// The amount of each payment that remains in suspense, by bank and reference.
+    waiting_fen: BTreeMap<(u64, String), i64>,
+    /// By bank, the number of reversed deposits whose references are missing from books saved by an
+    /// older release. Each allows one reference to be booked again.
+    unknown_freed: BTreeMap<u64, u64>,
+    /// The last event, if a reference may follow it.
+    last: Option<Last>,
+}
+
+// `last` need not be saved, because a reference always follows its payment in the same log entry.
+kept!(Payments: waiting_fen; added unknown_freed; without last);
+
+impl Payments {
+    /// Records the event's payment, in case the next event gives its reference.
+    pub(crate) fn note(&mut self, event: &Event) {
+        self.last = done(event).map(|(bank, done)| {
+            let (log_index, actor) = (event.log_index, event.actor.clone());
+            Last { log_index, actor, bank, done }
+        });
+    }
+
+    /// Frees the reference of a reversed deposit. `tag` is `None` if the deposit is not known.
+    pub(crate) fn free(&mut self, bank: u64, tag: Option<[u8; 8]>) {
+        match tag {
+            Some(NO_REFERENCE) => {}
+            Some(tag) => {
+                self.waiting_fen.retain(|(at, it), _| *at != bank || reference_tag(it) != tag)
+            }
+            None => *self.unknown_freed.entry(bank).or_default() += 1,
+        }
+    }
+
+    /// Audits the reference of the payment in the previous event.
+    pub(crate) fn refer(&mut self, event: &Event, bank: u64, reference: &str) -> CheckResult {
+        let what = format!("payment {reference} of bank {bank}");
+        let Some(last) = self.last.take() else {
+            return Err(Violation::new(
+                what,
+                "directly after the event that booked it",
+                "after another event",
+            ));
+        };
+        same("log index of a payment's reference", last.log_index, event.log_index)?;
+        same("actor of a payment's reference", &last.actor, &event.actor)?;
+        same("bank of a payment's reference", last.bank, bank)?;
+        let payment = (bank, reference.to_owned());
+        if let Some(freed @ 1..) = self.unknown_freed.get_mut(&bank)
+            && matches!(last.done, Done::Came { .. })
+            && self.waiting_fen.remove(&payment).is_some()
+        {
+            *freed -= 1;
+        }
+        match (last.done, self.waiting_fen.get(&payment)) {
+            (Done::Came { suspense_fen }, None) => {
+                self.waiting_fen.insert(payment, suspense_fen);
+                Ok(())
+            }
+            (Done::Came { .. }, Some(_)) => {
+                Err(Violation::new(what, "booked once", "booked again"))
+            }
+            (Done::Left { fen }, Some(waiting)) if *waiting >= fen => {
+                let left = waiting - fen;
+                self.waiting_fen.insert(payment, left);
+                Ok(())
+            }
+            (Done::Left { fen }, waiting) => {
+                let waiting = waiting.copied().unwrap_or_default();
+                Err(Violation::new(
+                    format!("fen of {what} in suspense"),
+                    format!("{fen} or more"),
+                    waiting,
+                ))
+            }
+        }
+    }
+}
+
+fn done(event: &Event) -> Option<(u64, Done)> {
+    let in_suspense = event.postings.iter().find_map(|posting| match *posting {
+        Posting::CashPot { pot: CashPot::Suspense, fen, .. } => Some(fen),
+        _ => None,
+    });
+    let bank = event.postings.iter().find_map(|posting| match *posting {
+        Posting::CashPot { bank, .. } => Some(bank),
+        _ => None,
+    })?;
+    let suspense_fen = in_suspense.unwrap_or_default();
+    match event.what {
+        EventKind::Deposited {}
+        | EventKind::SuspenseDeposited { .. }
+        | EventKind::ReserveFunded { .. } => Some((bank, Done::Came { suspense_fen })),
+        EventKind::SuspenseAllocated { .. } | EventKind::SuspenseReturned { .. } => {
+            Some((bank, Done::Left { fen: suspense_fen.saturating_neg() }))
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,421 @@
+//! Tracks the events that must follow an earlier event in the same log entry.
+
+use std::collections::VecDeque;
+
+use crate::cluster::needs_approval;
+use crate::compliance::is_published;
+use crate::finding::{CheckResult, Violation, same};
+use crate::holder::LimitedOperation;
+use crate::journal::code::{AllocationKind, ClusterChange, Date, Instrument, TransferCause};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::trade::TradeLine;
+
+/// An event that must follow.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Awaited {
+    /// A margin call on a pledge, or the cure of a margin call.
+    Margin { pledge: u64, called: bool },
+    /// The trade that sells pledged allowances.
+    Sale { trade: u64 },
+    /// The payment of an enforcement sale's proceeds to the pledgee.
+    Proceeds { pledge: u64, fen: i64, disposed: bool },
+    /// The event that caused an offer to end: a freeze or a release in the same log entry.
+    Reason,
+    /// A checker's approval. If `province` is set, that province may be the maker, as it may for
+    /// its own allocations and entrusted surrenders. `by_operators` is set for cluster changes,
+    /// which operators decide.
+    Approval { province: Option<u8>, by_operators: bool },
+    /// An officer's approval of a proposal made by the exchange or by another officer.
+    ApprovalForExchange,
+    /// An officer's approval of a proposal made by this province itself, not on its behalf.
+    ApprovalForProvince { province: u8 },
+    /// The approval of a limit-controlled operation that exceeds the limits for one person.
+    SecondPerson(LimitedOperation),
+    /// An optional approval of a limit-controlled operation that is within the limits for one
+    /// person and has been counted against them.
+    MaybeOrder(LimitedOperation),
+    /// The release of all collateral of a pledge whose claim has been paid.
+    Release { pledge: u64 },
+    /// The entry of a transfer in the public register.
+    Publication { cause: TransferCause, giver: u64, receiver: u64 },
+    /// Another event of this kind under the same maker-checker proposal, or the proposal's
+    /// approval.
+    RestOfOrder { kind: &'static str },
+    /// The delivery attempt for a trade whose missing allowances were covered.
+    Covered { trade: u64 },
+    /// The reserve's payment for a trade in default. The reserve may first be topped up from fees.
+    Lending { trade: u64, topped_up: bool },
+    /// The instruction that returns a refused offset item in full.
+    Refusal { offset: u64 },
+    /// The immediate conversion of 2019 allowances into 2020 allowances.
+    Conversion { application: u64 },
+    /// An optional approval of a command that an officer may either submit alone or propose to a
+    /// checker.
+    MaybeApproval,
+    /// The bank's reference for a payment. `strict` requires it for incoming payments.
+    Reference { is_required: bool },
+    /// The maximum secured amount that an offer states. `strict` requires it.
+    Ceiling { pledge: u64, is_required: bool },
+    /// The allowances of a trade that the reserve paid for are locked.
+    Security { trade: u64 },
+    /// The security for a repaid debt is unlocked.
+    SecurityRelease { account: u64, bank: u64 },
+    /// The prices for margin calls of a day that has become final.
+    MarginPrices { date: Date, prices: Vec<(Instrument, i64)> },
+    /// An event whose whole content follows from an earlier one, with the tonnes or fen that it
+    /// must move.
+    Consequence { what: Box<EventKind>, amount: i64 },
+    /// The expiry date that a freeze order may state.
+    Expiry { freeze: u64 },
+    /// The approval of an officer's refusal of a pledge, or the freeze that ended the offer.
+    ApprovalOrFreeze,
+    /// The freeze that caused offers to end. More offers may end before the freeze event.
+    Freeze,
+}
+
+/// Returns the expected amount of an event that is valid only as the consequence of an earlier
+/// event.
+pub(crate) fn amount_of_consequence(awaited: Option<&Awaited>) -> CheckResult<i64> {
+    match awaited {
+        Some(Awaited::Consequence { amount, .. }) => Ok(*amount),
+        _ => Err(Violation::new("cause of the event", "an earlier event of its log entry", "none")),
+    }
+}
+
+impl Awaited {
+    pub(crate) fn consequence(what: EventKind, amount: i64) -> Self {
+        Self::Consequence { what: Box::new(what), amount }
+    }
+
+    fn is_optional(&self) -> bool {
+        matches!(
+            self,
+            Self::MaybeOrder(_)
+                | Self::MaybeApproval
+                | Self::Expiry { .. }
+                | Self::Reference { is_required: false }
+                | Self::Ceiling { is_required: false, .. }
+        )
+    }
+}
+
+/// The queue of events that must follow, in order. They must all be in the same log entry and have
+/// the same actor.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RequiredEvents {
+    queue: VecDeque<Awaited>,
+    log_index: u64,
+    actor: String,
+}
+
+impl RequiredEvents {
+    /// Puts the events that `event` requires at the front of the queue.
+    pub(crate) fn add(&mut self, event: &Event, awaited: Vec<Awaited>) {
+        (self.log_index, self.actor) = (event.log_index, event.actor.clone());
+        awaited.into_iter().rev().for_each(|one| self.queue.push_front(one));
+    }
+
+    /// Checks that `event` matches the next required event, if there is one, and returns that
+    /// requirement.
+    pub(crate) fn take(
+        &mut self,
+        event: &Event,
+        trades: &[TradeLine],
+    ) -> CheckResult<Option<Awaited>> {
+        let Some(next) = self.queue.pop_front() else { return Ok(None) };
+        let comes = match (&next, &event.what) {
+            (Awaited::Margin { pledge, called: true }, EventKind::MarginCalled { parties, .. })
+            | (Awaited::Margin { pledge, called: false }, EventKind::MarginCured { parties, .. })
+            | (Awaited::Proceeds { pledge, .. }, EventKind::ProceedsPaid { parties, .. }) => {
+                parties.pledge == *pledge
+            }
+            (Awaited::Sale { trade }, EventKind::TradesSettled { .. }) => {
+                trades.len() == 1 && trades[0].number == *trade
+            }
+            (
+                Awaited::Release { pledge },
+                EventKind::PledgeReleased { parties, left, document, .. },
+            ) => parties.pledge == *pledge && *left == 0 && document.is_empty(),
+            (
+                Awaited::Publication { giver: from, receiver: to, .. },
+                EventKind::Reorganised { giver, receiver, .. },
+            ) => (from, to) == (giver, receiver),
+            (Awaited::Covered { trade }, EventKind::HeldTradesTried { results, .. }) => {
+                results.first().is_some_and(|(first, _)| first == trade)
+            }
+            (Awaited::Lending { trade: of, .. }, EventKind::ReserveUsed { trade, .. })
+            | (
+                Awaited::Lending { trade: of, topped_up: false },
+                EventKind::ReserveToppedUp { trade, .. },
+            ) => of == trade,
+            (Awaited::Refusal { offset: of }, EventKind::OffsetInstructed { offset, .. }) => {
+                of == offset
+            }
+            (
+                Awaited::Conversion { application: of },
+                EventKind::CarryOverProcessed { application, .. },
+            ) => of == application,
+            (Awaited::Ceiling { pledge, .. }, EventKind::PledgeCeilingSet { parties, .. }) => {
+                parties.pledge == *pledge
+            }
+            (Awaited::Security { trade: of }, EventKind::CoverSecured { trade, .. }) => of == trade,
+            (
+                Awaited::SecurityRelease { account: of, bank: at },
+                EventKind::SecurityReleased { account, bank },
+            ) => (of, at) == (account, bank),
+            (Awaited::Consequence { what: expected, .. }, what) => **expected == *what,
+            (
+                Awaited::Expiry { freeze: of },
+                EventKind::FreezeExpirySet { freeze, document, .. },
+            ) => of == freeze && document.is_empty(),
+            (Awaited::RestOfOrder { kind }, what) if what.name() == *kind => true,
+            (
+                Awaited::Approval { .. }
+                | Awaited::RestOfOrder { .. }
+                | Awaited::ApprovalForExchange
+                | Awaited::ApprovalForProvince { .. }
+                | Awaited::SecondPerson(_)
+                | Awaited::MaybeOrder(_)
+                | Awaited::ApprovalOrFreeze
+                | Awaited::MaybeApproval,
+                EventKind::Approved { .. },
+            )
+            | (
+                Awaited::ApprovalOrFreeze | Awaited::Freeze,
+                EventKind::PledgeDeclined { .. }
+                | EventKind::SubstitutionEnded { .. }
+                | EventKind::Frozen { .. },
+            )
+            | (Awaited::Reference { .. }, EventKind::PaymentReferenced { .. })
+            | (Awaited::MarginPrices { .. }, EventKind::MarginPricesSet { .. })
+            | (
+                Awaited::Reason,
+                EventKind::PledgeDeclined { .. }
+                | EventKind::SubstitutionEnded { .. }
+                | EventKind::Frozen { .. }
+                | EventKind::PledgeReleased { .. },
+            ) => true,
+            _ => false,
+        };
+        let is_same_entry = (self.log_index, &self.actor) == (event.log_index, &event.actor);
+        if next.is_optional() && !(comes && is_same_entry) {
+            return self.take(event, trades);
+        }
+        if !comes {
+            let found = format!("{} of event {}", event.what.name(), event.number);
+            return Err(Violation::new("what follows", format!("{next:?}"), found));
+        }
+        same("log index of what follows", self.log_index, event.log_index)?;
+        same("actor of what follows", &self.actor, &event.actor)?;
+        Ok(Some(next))
+    }
+
+    /// Checks that no required event is missing at the end of a log entry.
+    pub(crate) fn nothing(&self) -> CheckResult {
+        match self.queue.iter().find(|next| !next.is_optional()) {
+            None => Ok(()),
+            Some(next) => Err(Violation::new("what follows", format!("{next:?}"), "nothing")),
+        }
+    }
+}
+
+/// Returns the approval that must follow an event that needs a checker.
+///
+/// Such events can only result from an approved proposal, even while a registry is being set up.
+pub(crate) fn approval_of(what: &EventKind, rules_version: u32) -> Option<Awaited> {
+    match what {
+        // The approval follows the publication event, which names the province.
+        EventKind::Transferred { cause, .. } if is_published(*cause, rules_version) => None,
+        EventKind::Reorganised { province: Some(province), .. } => {
+            Some(Awaited::ApprovalForProvince { province: *province })
+        }
+        EventKind::Allocated { province, allocated, .. } => {
+            let by_province = *allocated != AllocationKind::Recall;
+            let province = by_province.then_some(*province);
+            Some(Awaited::Approval { province, by_operators: false })
+        }
+        EventKind::SurrenderEntrusted { province, .. } => {
+            Some(Awaited::Approval { province: Some(*province), by_operators: false })
+        }
+        EventKind::PreviousCloseSet { .. } => Some(Awaited::ApprovalForExchange),
+        what if needs_checker(what) => {
+            let by_operators = is_of_operators(what);
+            Some(Awaited::Approval { province: None, by_operators })
+        }
+        _ => None,
+    }
+}
+
+/// Returns whether operators decide this change. Officers activate rules versions, and operators
+/// decide all other cluster changes.
+fn is_of_operators(what: &EventKind) -> bool {
+    matches!(what, EventKind::ClusterChanged { change, .. } if *change != ClusterChange::RulesActivated)
+}
+
+fn needs_checker(what: &EventKind) -> bool {
+    match what {
+        EventKind::AccountsLoaded { .. }
+        | EventKind::AccountChanged { .. }
+        | EventKind::LimitsSet { .. }
+        | EventKind::AccountClosed { .. }
+        | EventKind::Reorganised { .. }
+        | EventKind::ParameterSet { .. }
+        | EventKind::SurrenderEntrusted { .. }
+        | EventKind::Issued { .. }
+        | EventKind::DaySuspended { .. }
+        | EventKind::DayResumed { .. }
+        | EventKind::ReserveUsed { .. }
+        | EventKind::Allocated { .. }
+        | EventKind::EmissionsCorrected { .. }
+        | EventKind::CarriedOver { .. }
+        | EventKind::Transferred { .. }
+        | EventKind::PledgeActivated { .. }
+        | EventKind::PledgeEnforcing { .. }
+        | EventKind::Frozen { .. }
+        | EventKind::FreezeLifted { .. }
+        | EventKind::FreezeExecuted { .. }
+        | EventKind::PaidOut { .. }
+        | EventKind::PreviousCloseSet { .. }
+        | EventKind::EarlierTotalsSet { .. }
+        | EventKind::PolicySet { .. }
+        | EventKind::SigningKeyRegistered { .. }
+        | EventKind::SigningKeyRevoked { .. }
+        | EventKind::SignaturesDemanded { .. }
+        | EventKind::Reversed { .. }
+        | EventKind::ExcessReturned { .. }
+        | EventKind::SecurityTaken { .. }
+        | EventKind::TopupsShortened { .. }
+        | EventKind::SectorsSet { .. }
+        | EventKind::PersonRegistered { .. }
+        | EventKind::FrozenMoneyPaid { .. }
+        | EventKind::TradeReversed { .. }
+        | EventKind::LockedProceedsTaken { .. }
+        | EventKind::PendingRecallSet { .. }
+        | EventKind::InclusiveQuotaGranted { .. } => true,
+        EventKind::ClusterChanged { change, .. } => needs_approval(*change),
+        // A release ordered by a court has a document and needs a checker. A release by the pledgee
+        // has neither.
+        EventKind::PledgeReleased { document, .. } => !document.is_empty(),
+        // A court's ruling has a document and needs a checker. A term stated in the offer or the
+        // freeze itself has no document.
+        EventKind::PledgeCeilingSet { document, .. }
+        | EventKind::FreezeExpirySet { document, .. } => !document.is_empty(),
+        EventKind::CoverSecured { .. }
+        | EventKind::FreezeQueued { .. }
+        | EventKind::FreezeAdvanced { .. }
+        | EventKind::FreezeExpired { .. }
+        | EventKind::WithdrawalHeld { .. }
+        | EventKind::WithdrawalResumed { .. }
+        | EventKind::ProceedsLocked { .. }
+        | EventKind::ProceedsUnlocked { .. }
+        | EventKind::SecurityReleased { .. }
+        | EventKind::MarginPricesSet { .. } => false,
+        // The maker depends on which party imposed the restriction, so `holders` requires these
+        // approvals. It also requires those of limit-controlled operations.
+        EventKind::AccountRestricted { .. } | EventKind::RestrictionLifted { .. } => false,
+        // Several of these events share one approval, or the approval depends on the account, so
+        // their own modules require it.
+        EventKind::AuctionAnnounced { .. }
+        | EventKind::CarryOverLimitFixed { .. }
+        | EventKind::CarryOverProcessed { .. } => false,
+
+        EventKind::Founded { .. }
+        | EventKind::Restored { .. }
+        | EventKind::AccountOpened { .. }
+        | EventKind::HoldingMoved {}
+        | EventKind::BankOpened { .. }
+        | EventKind::Deposited {}
+        | EventKind::InstrumentRegistered { .. }
+        | EventKind::UsableUntilSet { .. }
+        | EventKind::HolidaysSet { .. }
+        | EventKind::DayOpened { .. }
+        | EventKind::TradesAccepted { .. }
+        | EventKind::DayClosed { .. }
+        | EventKind::DayCleared { .. }
+        | EventKind::ClearingConfirmed { .. }
+        | EventKind::ClearingDisputed { .. }
+        | EventKind::TradeAmended { .. }
+        | EventKind::TradesDelivered { .. }
+        | EventKind::HeldTradesTried { .. }
+        | EventKind::TradesSettled { .. }
+        | EventKind::StatementsIssued { .. }
+        | EventKind::ObjectionRaised { .. }
+        | EventKind::ObjectionResolved { .. }
+        | EventKind::DayFinal { .. }
+        | EventKind::Proposed { .. }
+        | EventKind::Approved { .. }
+        | EventKind::Declined { .. }
+        | EventKind::ProposalWithdrawn { .. }
+        | EventKind::ProposalExpired { .. } => false,
+        EventKind::PledgeProposed { .. }
+        | EventKind::PledgeAccepted { .. }
+        | EventKind::PledgeDeclined { .. }
+        | EventKind::PledgeExpired { .. }
+        | EventKind::PledgeAdded { .. }
+        | EventKind::MarginCalled { .. }
+        | EventKind::MarginCured { .. }
+        | EventKind::PledgeDefaulted { .. }
+        | EventKind::PledgedSold { .. }
+        | EventKind::ProceedsPaid { .. }
+        | EventKind::ClaimPaid { .. }
+        | EventKind::SubstitutionOffered { .. }
+        | EventKind::Substituted { .. }
+        | EventKind::SubstitutionEnded { .. }
+        | EventKind::ProceedsTaken {} => false,
+        EventKind::WithdrawalRequested { .. }
+        | EventKind::WithdrawalConfirmed { .. }
+        | EventKind::WithdrawalRejected { .. }
+        | EventKind::FeeCharged { .. }
+        | EventKind::SuspenseDeposited { .. }
+        | EventKind::SuspenseAllocated { .. }
+        | EventKind::SuspenseReturned { .. }
+        | EventKind::ReserveFunded { .. }
+        | EventKind::ReserveRepaid { .. }
+        | EventKind::BalanceReported { .. }
+        | EventKind::PaymentReferenced { .. } => false,
+        EventKind::ProvinceAssigned { .. }
+        | EventKind::EmissionsRecorded { .. }
+        | EventKind::SurrenderApplied { .. }
+        | EventKind::SurrenderApproved { .. }
+        | EventKind::SurrenderDeclined { .. }
+        | EventKind::HelpAsked { .. }
+        | EventKind::HelpGiven { .. }
+        | EventKind::HelpApproved { .. }
+        | EventKind::HelpDeclined { .. }
+        | EventKind::UnitsCancelled { .. } => false,
+        EventKind::ReserveToppedUp { .. }
+        | EventKind::TonnesCovered { .. }
+        | EventKind::TonnesReturned { .. }
+        | EventKind::TradingFeesCharged { .. }
+        | EventKind::LockOffered { .. }
+        | EventKind::LockAccepted { .. }
+        | EventKind::LockReleased { .. }
+        | EventKind::LockTaken { .. }
+        | EventKind::ConsentSet { .. }
+        | EventKind::OffsetReceived { .. }
+        | EventKind::OffsetApplied { .. }
+        | EventKind::OffsetInstructed { .. }
+        | EventKind::OffsetAnswered { .. }
+        | EventKind::CarryOverApplied { .. }
+        | EventKind::PledgeCertified { .. }
+        | EventKind::ComplianceCertified { .. }
+        | EventKind::CancellationCertified { .. }
+        | EventKind::SurrenderCertified { .. }
+        | EventKind::StatementCertified { .. }
+        | EventKind::PolicyHandedOver { .. }
+        | EventKind::RequestSigned { .. }
+        | EventKind::CarryOverDeclined { .. } => false,
+        EventKind::InclusiveAccountsOpened { .. }
+        | EventKind::InclusiveCredited { .. }
+        | EventKind::VoucherIssued { .. }
+        | EventKind::VoucherRedeemed { .. }
+        | EventKind::VouchersExpired { .. } => false,
+        EventKind::RepoProposed { .. }
+        | EventKind::RepoOpened { .. }
+        | EventKind::RepoDeclined { .. }
+        | EventKind::RepoReturned { .. }
+        | EventKind::RepoReturnMissed { .. }
+        | EventKind::RepoFailed { .. }
+        | EventKind::RepoExpired { .. } => false,
+    }
+}

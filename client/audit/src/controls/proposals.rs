@@ -1,0 +1,183 @@
+//! Audits maker-checker: the open proposals, and the identities of their makers and checkers.
+
+use std::collections::BTreeMap;
+
+use super::actors::{firm_of, is_officer};
+use super::awaited::Awaited;
+use crate::finding::{CheckResult, Violation, same};
+use crate::journal::event::{Event, EventKind};
+
+/// The open proposals, each with its maker and its expiry time.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Proposals {
+    open: BTreeMap<u64, (String, i64)>,
+    made: u64,
+    /// The content hash of each open proposal, except those in books saved by an older release.
+    contents: BTreeMap<u64, [u8; 32]>,
+}
+
+crate::state::stored_books::kept!(Proposals: open, made; added contents);
+
+impl Proposals {
+    /// Checks an approval against the operation that it executed. `awaited` is the approval that
+    /// the operation required.
+    pub(crate) fn approve(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
+        let EventKind::Approved { maker, .. } = &event.what else { return Ok(()) };
+        let Some(awaited) = awaited else { return self.approve_no_op(event) };
+        self.take(event)?;
+        let checker = &event.actor;
+        let is_province = |province: u8| *maker == format!("province/{province}");
+        match *awaited {
+            Awaited::Approval { province, by_operators } => {
+                let decides = if by_operators { an_operator } else { an_officer };
+                decides("second person", checker)?;
+                if province.is_some_and(is_province) {
+                    Ok(())
+                } else {
+                    decides("first person", maker)
+                }
+            }
+            Awaited::RestOfOrder { .. } | Awaited::MaybeApproval | Awaited::ApprovalOrFreeze => {
+                an_officer("second person", checker)?;
+                an_officer("first person", maker)
+            }
+            Awaited::ApprovalForExchange => {
+                an_officer("second person", checker)?;
+                if maker.starts_with("exchange/") {
+                    Ok(())
+                } else {
+                    an_officer("first person", maker)
+                }
+            }
+            Awaited::ApprovalForProvince { province } => {
+                an_officer("second person", checker)?;
+                same("first person", &format!("province/{province}"), maker)
+            }
+            Awaited::SecondPerson(deed) | Awaited::MaybeOrder(deed) => {
+                deed.check_pair(maker, checker)
+            }
+            // An approval never matches one of these requirements.
+            Awaited::Margin { .. }
+            | Awaited::Sale { .. }
+            | Awaited::Proceeds { .. }
+            | Awaited::Reason
+            | Awaited::Covered { .. }
+            | Awaited::Lending { .. }
+            | Awaited::Refusal { .. }
+            | Awaited::Conversion { .. }
+            | Awaited::Release { .. }
+            | Awaited::Reference { .. }
+            | Awaited::Ceiling { .. }
+            | Awaited::Security { .. }
+            | Awaited::SecurityRelease { .. }
+            | Awaited::MarginPrices { .. }
+            | Awaited::Consequence { .. }
+            | Awaited::Expiry { .. }
+            | Awaited::Freeze
+            | Awaited::Publication { .. } => Ok(()),
+        }
+    }
+
+    pub(crate) fn content_sha256(&self, proposal: u64) -> Option<[u8; 32]> {
+        self.contents.get(&proposal).copied()
+    }
+
+    /// Checks that a firm declines only proposals for its own account, which the firm or an officer
+    /// must have made.
+    pub(crate) fn check_decliner(&self, proposal: u64, decliner: &str) -> CheckResult {
+        match (self.open.get(&proposal), firm_of(decliner)) {
+            (Some((maker, _)), Some(firm))
+                if !is_officer(maker) && firm_of(maker) != Some(firm) =>
+            {
+                Err(Violation::new("first person", format!("{firm} or an officer"), maker))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Accepts operators' approval of a cluster change that changed nothing, and so has no event.
+    /// An example is moving the right to fail over to the city that already has it.
+    fn approve_no_op(&mut self, event: &Event) -> CheckResult {
+        let of_operators = |maker: &str| [maker, &event.actor].map(is_operator) == [true; 2];
+        match &event.what {
+            EventKind::Approved { maker, .. } if of_operators(maker) => self.take(event),
+            _ => {
+                let expected = "the event of what was approved";
+                Err(Violation::new("event before an approval", expected, "nothing"))
+            }
+        }
+    }
+
+    pub(crate) fn take(&mut self, event: &Event) -> CheckResult {
+        match &event.what {
+            EventKind::Proposed { proposal, expires_at_ms, content_sha256 } => {
+                same("number of a new proposal", self.made + 1, *proposal)?;
+                self.made = *proposal;
+                self.contents.insert(*proposal, *content_sha256);
+                self.open.insert(*proposal, (event.actor.clone(), *expires_at_ms));
+                Ok(())
+            }
+            EventKind::Approved { proposal, maker } => {
+                let (made_by, expires_at_ms) = self.end(*proposal)?;
+                same(format!("maker of proposal {proposal}"), &made_by, maker)?;
+                other_person(&made_by, event)?;
+                in_time(expires_at_ms, event)
+            }
+            EventKind::Declined { proposal, .. } => {
+                let (made_by, expires_at_ms) = self.end(*proposal)?;
+                other_person(&made_by, event)?;
+                in_time(expires_at_ms, event)
+            }
+            EventKind::ProposalWithdrawn { proposal } => {
+                let (made_by, expires_at_ms) = self.end(*proposal)?;
+                same(format!("who withdraws proposal {proposal}"), &made_by, &event.actor)?;
+                in_time(expires_at_ms, event)
+            }
+            EventKind::ProposalExpired { proposal } => {
+                let (_, expires_at_ms) = self.end(*proposal)?;
+                let over = event.ledger_time_ms >= expires_at_ms;
+                same(format!("time of proposal {proposal} over"), true, over)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn end(&mut self, proposal: u64) -> CheckResult<(String, i64)> {
+        let not_open = || Violation::new("proposal", "one that is open", proposal);
+        self.contents.remove(&proposal);
+        self.open.remove(&proposal).ok_or_else(not_open)
+    }
+}
+
+fn other_person(maker: &str, event: &Event) -> CheckResult {
+    match maker == event.actor {
+        false => Ok(()),
+        true => Err(Violation::new("second person", format!("someone other than {maker}"), maker)),
+    }
+}
+
+fn an_officer(what: &str, actor: &str) -> CheckResult {
+    match is_officer(actor) {
+        true => Ok(()),
+        false => Err(Violation::new(what, "an officer of the registry", actor)),
+    }
+}
+
+fn is_operator(actor: &str) -> bool {
+    actor.starts_with("operator/")
+}
+
+fn an_operator(what: &str, actor: &str) -> CheckResult {
+    match is_operator(actor) {
+        true => Ok(()),
+        false => Err(Violation::new(what, "an operator", actor)),
+    }
+}
+
+fn in_time(expires_at_ms: i64, event: &Event) -> CheckResult {
+    let expected = format!("before {expires_at_ms}");
+    match event.ledger_time_ms < expires_at_ms {
+        true => Ok(()),
+        false => Err(Violation::new("ledger time, ms", expected, event.ledger_time_ms)),
+    }
+}

@@ -1,0 +1,18 @@
+//! Audits a firm's consent to a bank. Only the firm can give it, and only for a limited time.
+
+use crate::books::Books;
+use crate::controls::actors::by_firm;
+use crate::finding::{CheckResult, between, same};
+use crate::journal::code::beijing_days;
+use crate::journal::event::{Event, EventKind};
+
+const MAX_DAYS_AHEAD: i64 = 1_096;
+
+pub(crate) fn check_consent(event: &Event, books: &Books) -> CheckResult {
+    let EventKind::ConsentSet { account, bank, until } = event.what else { return Ok(()) };
+    books.account(account)?;
+    by_firm(event, account)?;
+    same(format!("whether bank {bank} was admitted"), true, books.banks.contains_key(&bank))?;
+    let ahead = until.map_or(0, |until| until.days() - beijing_days(event.ledger_time_ms));
+    between("days that a consent runs after today", (0, MAX_DAYS_AHEAD), ahead)
+}

@@ -1,0 +1,506 @@
+//! The events of the journal, following the table in `docs/formats.md` row by row.
+
+use super::bytes::{DecodeError, Reader, Wire};
+use super::code::{
+    AllocationKind, Authority, ClusterChange, Date, FreePart, HolderKind, InstructionKind,
+    Instrument, OffsetRefusal, ParameterName, PledgeState, RestrictionScope, Sector, Shortage,
+    SigningRole, TradeStatus, TransferCause,
+};
+use super::posting::Posting;
+use super::terms::{
+    AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties,
+    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures,
+};
+use super::trade::TradeLine;
+use crate::repo::RepoTerms;
+
+/// The event formats. `SALTED` has a salt at the end, and `PLAIN` does not.
+const PLAIN: u8 = 1;
+const SALTED: u8 = 2;
+
+/// One event of the journal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Event {
+    /// The event's number. Numbers start at 1 and have no gaps.
+    pub number: u64,
+    /// The index of the Raft log entry that produced the event.
+    pub log_index: u64,
+    /// The ledger time in Unix milliseconds.
+    pub ledger_time_ms: i64,
+    /// The caller's identity, taken from its TLS certificate.
+    pub actor: String,
+    /// The change that the event records.
+    pub what: EventKind,
+    /// The event's postings. Postings of trades are omitted, because they can be derived from the
+    /// trades.
+    pub postings: Vec<Posting>,
+    /// Random bytes that make the event unguessable. Present from version 5 of the rules.
+    pub salt: Option<[u8; 16]>,
+}
+
+impl Event {
+    /// Decodes an event from its canonical bytes.
+    ///
+    /// # Errors
+    /// Fails if the bytes are truncated, have trailing data, have an unknown format or kind, or are
+    /// not the canonical encoding.
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self, DecodeError> {
+        let mut from = Reader::new(bytes);
+        let format: u8 = from.read()?;
+        if format != PLAIN && format != SALTED {
+            return from.bad(format!("format {format}, only {PLAIN} and {SALTED} are known"));
+        }
+        let event = Self {
+            number: from.read()?,
+            log_index: from.read()?,
+            ledger_time_ms: from.read()?,
+            actor: from.read()?,
+            what: from.read()?,
+            postings: from.read()?,
+            salt: if format == SALTED { Some(from.read()?) } else { None },
+        };
+        from.finish()?;
+        Ok(event)
+    }
+
+    /// Returns the event's canonical bytes.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let mut to = vec![if self.salt.is_some() { SALTED } else { PLAIN }];
+        self.number.put(&mut to);
+        self.log_index.put(&mut to);
+        self.ledger_time_ms.put(&mut to);
+        self.actor.put(&mut to);
+        self.what.put(&mut to);
+        self.postings.put(&mut to);
+        to.extend(self.salt.iter().flatten());
+        to
+    }
+}
+
+/// Defines the event kinds. Each has a number, a name, and its fields in encoding order.
+macro_rules! kinds {
+    ($($(#[$doc:meta])+ $number:literal $name:ident { $($field:ident: $of:ty,)* })+) => {
+        /// The kind and content of an event.
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        #[allow(missing_docs, reason = "the fields are those of docs/formats.md, in its order")]
+        pub enum EventKind { $($(#[$doc])+ $name { $($field: $of,)* },)+ }
+
+        impl EventKind {
+            /// The names of all kinds.
+            pub const NAMES: &'static [&'static str] = &[$(stringify!($name)),+];
+
+            /// Returns the kind's name.
+            #[must_use]
+            pub fn name(&self) -> &'static str {
+                match self { $(Self::$name { .. } => stringify!($name),)+ }
+            }
+        }
+
+        impl Wire for EventKind {
+            fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+                match from.read::<u8>()? {
+                    $($number => Ok(Self::$name { $($field: from.read()?,)* }),)+
+                    other => from.bad(format!(
+                        "kind of event {other} is unknown; this program may be older than the registry"
+                    )),
+                }
+            }
+            fn put(&self, to: &mut Vec<u8>) {
+                match self {
+                    $(Self::$name { $($field,)* } => {
+                        to.push($number);
+                        $($field.put(to);)*
+                    })+
+                }
+            }
+        }
+    };
+}
+
+kinds! {
+    /// An account was opened.
+    1 AccountOpened { account: u64, uscc: String, name: String, holder: HolderKind, }
+    /// Accounts and their opening balances were imported from another system.
+    2 AccountsLoaded { first: u64, count: u64, accounts_sha256: [u8; 32], document: String, }
+    /// Allowances moved between the registered and trading parts of a holding.
+    3 HoldingMoved {}
+    /// A settlement bank was admitted.
+    4 BankOpened { bank: u64, name: String, }
+    /// A deposit was booked.
+    5 Deposited {}
+    /// An instrument was registered.
+    6 InstrumentRegistered { instrument: Instrument, reference_price_fen: i64, }
+    /// Units were issued.
+    7 Issued { document: String, }
+    /// The list of holidays was replaced.
+    8 HolidaysSet { dates: Vec<Date>, }
+    /// A settlement day opened, and pending-in allowances became tradable.
+    9 DayOpened { date: Date, topup_window_ms: i64, }
+    /// A chunk of the trade stream was accepted.
+    10 TradesAccepted { date: Date, chunk: u64, first: u64, count: u64, trades_sha256: [u8; 32], }
+    /// The exchange's manifest closed the trade stream.
+    11 DayClosed {
+        date: Date, trades: u64, tonnes: i64, fen: i64, trades_sha256: [u8; 32],
+        closes: Vec<(Instrument, i64)>,
+    }
+    /// The day was cleared: its settlement obligations were computed.
+    12 DayCleared { date: Date, clearing_sha256: [u8; 32], }
+    /// The exchange confirmed the clearing.
+    13 ClearingConfirmed { date: Date, }
+    /// The exchange disputed the clearing.
+    14 ClearingDisputed { date: Date, clearing_sha256: [u8; 32], }
+    /// A trade was replaced or voided.
+    15 TradeAmended { date: Date, before: TradeLine, after: Option<TradeLine>, reason: String, }
+    /// Delivery of these trades was attempted for the first time. All except the held trades were
+    /// delivered.
+    16 TradesDelivered { date: Date, first: u64, count: u64, held: Vec<(u64, TradeStatus)>, }
+    /// Held trades were retried or failed.
+    17 HeldTradesTried { date: Date, results: Vec<(u64, TradeStatus)>, }
+    /// Single trades were delivered immediately.
+    18 TradesSettled { date: Date, first: u64, count: u64, trades_sha256: [u8; 32], }
+    /// The day's statements were issued.
+    19 StatementsIssued { date: Date, }
+    /// An account holder objected to its statement.
+    20 ObjectionRaised { date: Date, account: u64, text: String, }
+    /// The registry resolved an objection.
+    21 ObjectionResolved { date: Date, account: u64, resolution: String, }
+    /// The day became final.
+    22 DayFinal { date: Date, }
+    /// The day was suspended.
+    23 DaySuspended { date: Date, }
+    /// The suspended day was resumed.
+    24 DayResumed { date: Date, }
+    /// The registry was bootstrapped.
+    25 Founded { cluster_id: String, layout: String, }
+    /// An account holder's name or credit code changed.
+    26 AccountChanged {
+        account: u64, uscc: String, name: String, former_uscc: String, former_name: String,
+        document: String,
+    }
+    /// A parameter was set, with effect from `valid_from`.
+    27 ParameterSet {
+        parameter: u64, name: ParameterName, instrument: Option<Instrument>, year: Option<u64>,
+        value: String, valid_from: Date, document: String,
+    }
+    /// An account was restricted. The restriction is identified by this event's number.
+    28 AccountRestricted {
+        account: u64, by: Authority, scope: RestrictionScope, reason: String, document: String,
+    }
+    /// A restriction was lifted.
+    29 RestrictionLifted { account: u64, restriction: u64, document: String, }
+    /// A command was proposed and awaits a checker.
+    30 Proposed { proposal: u64, content_sha256: [u8; 32], expires_at_ms: i64, }
+    /// A proposal was approved. The events directly before this one record its execution.
+    31 Approved { proposal: u64, maker: String, }
+    /// A checker declined a proposal.
+    32 Declined { proposal: u64, reason: String, }
+    /// The maker withdrew a proposal.
+    33 ProposalWithdrawn { proposal: u64, }
+    /// A proposal expired without approval.
+    34 ProposalExpired { proposal: u64, }
+    /// An account's daily limits were set or removed.
+    35 LimitsSet { account: u64, limits: Option<DailyLimits>, document: String, }
+    /// An account was closed.
+    36 AccountClosed { account: u64, successor: Option<u64>, document: String, }
+    /// The transfer in the previous event was published.
+    37 Reorganised {
+        reorganisation: u64, giver: u64, receiver: u64, province: Option<u8>, liable: Option<u64>,
+    }
+    /// A pledgor offered allowances as collateral.
+    40 PledgeProposed {
+        pledge: u64, pledgor: u64, pledgee: u64, instrument: Instrument, tonnes: i64,
+        from: FreePart, terms: PledgeTerms, expires_at_ms: i64,
+    }
+    /// The pledgee accepted the offer.
+    41 PledgeAccepted { parties: PledgeParties, }
+    /// A pledge offer was declined, or was ended by a court freeze.
+    42 PledgeDeclined { parties: PledgeParties, }
+    /// A pledge offer expired.
+    43 PledgeExpired { parties: PledgeParties, }
+    /// A pledge became active.
+    44 PledgeActivated { parties: PledgeParties, filing_reference: String, }
+    /// The pledgor added collateral.
+    45 PledgeAdded { parties: PledgeParties, tonnes: i64, }
+    /// Collateral was returned to the pledgor.
+    46 PledgeReleased { parties: PledgeParties, tonnes: i64, left: i64, document: String, }
+    /// A margin call was made, because the settled close fell below the warning line.
+    47 MarginCalled { parties: PledgeParties, price_fen: i64, date: Date, cure_deadline_ms: i64, }
+    /// A margin call was cured by a higher price or more collateral.
+    48 MarginCured { parties: PledgeParties, price_fen: i64, date: Date, }
+    /// The pledgee declared a default.
+    49 PledgeDefaulted { parties: PledgeParties, claim_fen: i64, evidence_sha256: [u8; 32], }
+    /// Enforcement began, so the collateral may be sold.
+    50 PledgeEnforcing { parties: PledgeParties, document: String, }
+    /// Collateral was sold. The next event settles the trade.
+    51 PledgedSold { parties: PledgeParties, date: Date, trade: u64, tonnes: i64, left: i64, }
+    /// The pledgee received its share of a sale's proceeds.
+    52 ProceedsPaid { parties: PledgeParties, fen: i64, disposed: bool, }
+    /// The pledgor offered substitute collateral.
+    53 SubstitutionOffered { parties: PledgeParties, other: OtherTonnes, }
+    /// The pledgee accepted the substitute collateral.
+    54 Substituted { parties: PledgeParties, instrument: Instrument, tonnes: i64, }
+    /// An offer of substitute collateral ended, and its allowances were returned.
+    55 SubstitutionEnded { parties: PledgeParties, }
+    /// A pledgee withdrew proceeds from the market.
+    56 ProceedsTaken {}
+    /// A court freeze was imposed.
+    57 Frozen {
+        freeze: u64, target: FreezeTarget, account: u64, court: String, document: String,
+        stayed: Vec<PledgeParties>,
+    }
+    /// A court lifted its freeze.
+    58 FreezeLifted { freeze: u64, account: u64, document: String, stayed: Vec<PledgeParties>, }
+    /// The last day on which an instrument can be used for compliance was set or removed.
+    59 UsableUntilSet { instrument: Instrument, usable_until: Option<Date>, }
+    /// A withdrawal was requested, and its money was set aside.
+    60 WithdrawalRequested { withdrawal: u64, }
+    /// The bank paid out a withdrawal.
+    61 WithdrawalConfirmed { withdrawal: u64, }
+    /// The bank rejected a withdrawal.
+    62 WithdrawalRejected { withdrawal: u64, reason: String, }
+    /// An account paid a fee.
+    63 FeeCharged { document: String, }
+    /// Money with no known owner was booked to the suspense account.
+    64 SuspenseDeposited { reference: String, }
+    /// Money in suspense was credited to its owner.
+    65 SuspenseAllocated { document: String, }
+    /// Money in suspense was returned to its sender.
+    66 SuspenseReturned { document: String, }
+    /// Money was paid into the settlement risk reserve.
+    67 ReserveFunded { document: String, }
+    /// The reserve paid a buyer's shortfall, and the trade was delivered.
+    68 ReserveUsed { date: Date, trade: u64, claim_fen: i64, document: String, }
+    /// An account repaid money that it owed the reserve.
+    69 ReserveRepaid { claim_fen: i64, }
+    /// A bank's balance was reported.
+    70 BalanceReported { bank: u64, as_of: Date, balance_fen: i64, }
+    /// The bank's reference for the payment in the previous event.
+    71 PaymentReferenced { bank: u64, reference: String, }
+    /// The pledgor made a payment on the pledgee's claim.
+    72 ClaimPaid { parties: PledgeParties, fen: i64, left_fen: i64, }
+    /// Fees were moved into the reserve, for use by the next event.
+    73 ReserveToppedUp { date: Date, trade: u64, }
+    /// A seller's shortfall was moved into its trading position. The next event retries the trade.
+    74 TonnesCovered { date: Date, trade: u64, seller: u64, instrument: Instrument, owed: i64, }
+    /// A seller returned allowances that the reserve had delivered for it.
+    75 TonnesReturned { account: u64, instrument: Instrument, owed: i64, }
+    /// The registry's own money was paid out of the market.
+    76 PaidOut { document: String, }
+    /// An account paid the fees for its trades up to and including the day `through`.
+    77 TradingFeesCharged { account: u64, through: Date, fen: i64, }
+    /// The notice of an auction was entered or replaced.
+    78 AuctionAnnounced { auction: u64, notice: AuctionNotice, }
+    /// The previous close was set for an instrument that resumes trading after a gap, as the base
+    /// of its price limits.
+    79 PreviousCloseSet { date: Date, instrument: Instrument, price_fen: i64, document: String, }
+    /// The trading totals from before the registry's first day were recorded.
+    80 EarlierTotalsSet { totals: EarlierTotals, }
+    /// A holder offered to lock allowances for a clearing house.
+    81 LockOffered { parties: LockParties, instrument: Instrument, tonnes: i64, reference: String, }
+    /// The clearing house accepted a lock.
+    82 LockAccepted { parties: LockParties, }
+    /// Locked allowances were returned to the holder.
+    83 LockReleased { parties: LockParties, left: i64, }
+    /// The clearing house took locked allowances.
+    84 LockTaken { parties: LockParties, left: i64, document: String, }
+    /// A firm allowed a bank to see its obligations until a date, or withdrew that consent.
+    85 ConsentSet { account: u64, bank: u64, until: Option<Date>, }
+    /// An account was assigned to a province.
+    90 ProvinceAssigned { account: u64, province: u8, document: String, }
+    /// A province allocated allowances to a firm, or allowances were recalled.
+    91 Allocated { allocation: u64, province: u8, allocated: AllocationKind, document: String, }
+    /// A firm's verified emissions were recorded.
+    92 EmissionsRecorded {
+        emissions: u64, account: u64, year: u64, tonnes: i64, report_sha256: [u8; 32],
+    }
+    /// A record of verified emissions was replaced by a corrected record.
+    93 EmissionsCorrected {
+        emissions: u64, corrects: u64, account: u64, tonnes: i64, report_sha256: [u8; 32],
+        document: String,
+    }
+    /// A firm applied to surrender, and the units were set aside.
+    94 SurrenderApplied { surrender: u64, province: u8, year: u64, }
+    /// A surrender was approved, and the units were retired.
+    95 SurrenderApproved { surrender: u64, }
+    /// A surrender was declined, and the units were returned to the firm.
+    96 SurrenderDeclined { surrender: u64, reason: String, }
+    /// Allowances of an older vintage were carried over into a later vintage.
+    97 CarriedOver {
+        carry_over: u64, sold_from: Date, sold_to: Date, net_sold: i64, document: String,
+    }
+    /// A holder permanently cancelled units.
+    98 UnitsCancelled { cancellation: u64, beneficiary: String, reason: String, }
+    /// Allowances were transferred without a trade.
+    99 Transferred { cause: TransferCause, document: String, document_sha256: [u8; 32], }
+    /// Frozen allowances were transferred on a court's order.
+    100 FreezeExecuted { freeze: u64, account: u64, document: String, document_sha256: [u8; 32], }
+    /// A firm asked another holder to surrender allowances on its behalf.
+    101 HelpAsked {
+        surrender: u64, account: u64, helper: u64, province: u8, year: u64,
+        instrument: Instrument, tonnes: i64,
+    }
+    /// The helper agreed, and its allowances were set aside for the surrender.
+    102 HelpGiven { surrender: u64, account: u64, }
+    /// The helper's allowances were surrendered for the firm.
+    103 HelpApproved { surrender: u64, account: u64, }
+    /// The firm, its helper or its province declined the assisted surrender.
+    104 HelpDeclined { surrender: u64, account: u64, helper: u64, reason: String, }
+    /// A province surrendered, from its own account, allowances that it had withheld from a firm.
+    105 SurrenderEntrusted {
+        surrender: u64, account: u64, province: u8, year: u64, instrument: Instrument,
+        tonnes: i64, allocation: u64, document: String,
+    }
+    /// The CCER registry reported that it has frozen an item for use as an offset.
+    106 OffsetReceived { offset: u64, item: OffsetItem, refusal: Option<OffsetRefusal>, }
+    /// A firm applied to surrender tonnes of an offset.
+    107 OffsetApplied {
+        surrender: u64, offset: u64, account: u64, province: u8, year: u64, tonnes: i64,
+    }
+    /// The CCER registry was instructed to cancel or release reductions.
+    108 OffsetInstructed {
+        instruction: u64, offset: u64, account: Option<u64>, part: u64, kind: InstructionKind,
+        tonnes: i64, surrender: Option<u64>, reason: String,
+    }
+    /// The CCER registry executed an instruction, or refused it permanently.
+    109 OffsetAnswered { instruction: u64, account: Option<u64>, refused: bool, answer: String, }
+    /// A firm's carry-over limit was set.
+    110 CarryOverLimitFixed { limit: CarryOverLimit, }
+    /// A firm applied for a carry-over, and the allowances were set aside.
+    111 CarryOverApplied {
+        application: u64, account: u64, from: Instrument, to: Instrument, tonnes: i64,
+    }
+    /// A carry-over application was processed, and the allowances became the later vintage.
+    112 CarryOverProcessed { application: u64, carry_over: u64, document: String, }
+    /// A carry-over application was declined, and the allowances were returned to the firm.
+    113 CarryOverDeclined { application: u64, reason: String, }
+    /// A platform was granted additional quota for inclusive credits.
+    120 InclusiveQuotaGranted { platform: u64, name: String, grams: i64, document: String, }
+    /// Inclusive accounts were opened for persons.
+    121 InclusiveAccountsOpened { platform: u64, first: u64, count: u64, owners_sha256: [u8; 32], }
+    /// Persons received inclusive credits.
+    122 InclusiveCredited {
+        platform: u64, batch: u64, count: u64, grams: i64, lines_sha256: [u8; 32],
+    }
+    /// Inclusive credits were exchanged for a voucher.
+    123 VoucherIssued {
+        voucher: u64, account: u64, platform: u64, bank: u64, grams: i64, fen: i64,
+        expires_at_ms: i64,
+    }
+    /// A voucher was redeemed by its bank.
+    124 VoucherRedeemed { voucher: u64, bank: u64, }
+    /// Vouchers expired.
+    125 VouchersExpired { vouchers: Vec<u64>, }
+    /// A seller offered a repo.
+    130 RepoProposed { repo: u64, terms: RepoTerms, expires_at_ms: i64, }
+    /// The buyer accepted, and the opening leg was delivered.
+    131 RepoOpened { repo: u64, seller: u64, buyer: u64, }
+    /// A party declined a repo before its opening.
+    132 RepoDeclined { repo: u64, seller: u64, buyer: u64, reason: String, }
+    /// The return leg was delivered.
+    133 RepoReturned { repo: u64, seller: u64, buyer: u64, }
+    /// The return leg fell due and could not be delivered.
+    134 RepoReturnMissed { repo: u64, seller: u64, buyer: u64, reason: Shortage, }
+    /// A repo failed, because its grace period ended without the return leg.
+    135 RepoFailed { repo: u64, seller: u64, buyer: u64, reason: Shortage, }
+    /// A repo offer expired without a response from the buyer.
+    136 RepoExpired { repo: u64, seller: u64, buyer: u64, }
+    /// The cluster changed.
+    140 ClusterChanged {
+        change: ClusterChange, node_id: u64, city: String, recovery_epoch: u64, note: String,
+    }
+    /// The registry was restored from another cluster's backup.
+    141 Restored {
+        source_cluster_id: String, source_recovery_epoch: u64, log_index: u64, term: u64,
+        state_digest: [u8; 32], root_sha256: [u8; 32], cluster_id: String,
+    }
+    /// The policy that governs the signing of log checkpoints was set.
+    150 PolicySet { policy: String, }
+    /// A proof certificate of a pledge's current state was issued.
+    151 PledgeCertified {
+        parties: PledgeParties, version: u32, state: PledgeState, instrument: Instrument,
+        tonnes: i64, stays: u64, filing_reference: String, activated_log_index: u64,
+        pledgor_uscc: String, pledgor_name: String, pledgee_name: String,
+    }
+    /// A new policy's event was signed under the previous policy.
+    152 PolicyHandedOver { policy_event: u64, checkpoint: String, }
+    /// A proof certificate was issued that a firm has met a year's obligation.
+    153 ComplianceCertified {
+        account: u64, uscc: String, name: String, year: u64, verified: i64,
+        surrendered: Vec<(Instrument, i64)>, in_time: i64,
+    }
+    /// A proof certificate of a cancellation was issued.
+    154 CancellationCertified {
+        account: u64, uscc: String, name: String, cancellation: u64, instrument: Instrument,
+        tonnes: i64, beneficiary: String, reason: String, cancelled_at_ms: i64,
+    }
+    /// A proof certificate of a surrender was issued.
+    155 SurrenderCertified {
+        account: u64, uscc: String, name: String, surrender: u64, year: u64,
+        instrument: Instrument, tonnes: i64, approved_at_ms: i64,
+    }
+    /// A proof certificate of an account's statement for a period was issued.
+    156 StatementCertified { account: u64, uscc: String, name: String, figures: StatementFigures, }
+    /// A participant's signing key was registered.
+    157 SigningKeyRegistered { holder: String, key: [u8; 32], document: String, }
+    /// A participant's signing key was revoked.
+    158 SigningKeyRevoked { holder: String, key: [u8; 32], document: String, }
+    /// Signatures were made mandatory for a role from a date, or the requirement was removed.
+    159 SignaturesDemanded { role: SigningRole, from: Option<Date>, document: String, }
+    /// The actor signed the request that produced the following events.
+    160 RequestSigned {
+        operation: u32, request: Vec<u8>, request_sha256: [u8; 32], key: [u8; 32],
+        signature: [u8; 64],
+    }
+    /// An earlier deposit, fee or issuance was reversed with the opposite postings.
+    170 Reversed { reversed: u64, document: String, }
+    /// Allowances surrendered in excess of the corrected emissions were returned.
+    171 ExcessReturned { surrender: u64, account: u64, document: String, }
+    /// The allowances of a trade that the reserve paid for were locked as security.
+    172 CoverSecured { date: Date, trade: u64, account: u64, bank: u64, repay_by: Date, }
+    /// A debt to the reserve was repaid, and its security was unlocked.
+    173 SecurityReleased { account: u64, bank: u64, }
+    /// The reserve's account took the security for an overdue debt.
+    174 SecurityTaken { account: u64, bank: u64, claim_fen: i64, document: String, }
+    /// A day's top-up window was shortened.
+    175 TopupsShortened { date: Date, deadline_ms: i64, parties: Vec<u64>, document: String, }
+    /// A pledge's maximum secured amount was set.
+    176 PledgeCeilingSet { parties: PledgeParties, ceiling_fen: i64, document: String, }
+    /// A final day's prices for margin calls were set.
+    177 MarginPricesSet { date: Date, prices: Vec<(Instrument, i64)>, }
+    /// A firm's sectors were recorded.
+    178 SectorsSet { account: u64, sectors: Vec<Sector>, document: String, }
+    /// The complete list of one person's identities was recorded.
+    179 PersonRegistered { person: String, identities: Vec<String>, document: String, }
+    /// A freeze's expiry date was set. The document is empty if the original freeze order states
+    /// the date.
+    180 FreezeExpirySet { freeze: u64, account: u64, expires_on: Date, document: String, }
+    /// A freeze was queued for allowances or money that other freezes hold.
+    181 FreezeQueued { freeze: u64, account: u64, tonnes: i64, fen: i64, }
+    /// A queued freeze took allowances or money that another freeze released.
+    182 FreezeAdvanced { freeze: u64, account: u64, }
+    /// A freeze ended because its expiry date passed.
+    183 FreezeExpired { freeze: u64, account: u64, stayed: Vec<PledgeParties>, }
+    /// Frozen money left the market on a court's order.
+    184 FrozenMoneyPaid {
+        freeze: u64, account: u64, payee: String, document: String, document_sha256: [u8; 32],
+    }
+    /// The bank must not pay an open withdrawal, because the account is frozen.
+    185 WithdrawalHeld { withdrawal: u64, account: u64, bank: u64, }
+    /// The bank can pay a withdrawal again, because the account is no longer frozen.
+    186 WithdrawalResumed { withdrawal: u64, account: u64, bank: u64, }
+    /// A settled trade was reversed, and its allowances and money were returned.
+    187 TradeReversed { date: Date, trade: u64, document: String, }
+    /// The proceeds of allowances that the reserve lent were locked as security.
+    188 ProceedsLocked {
+        date: Date, trade: u64, account: u64, bank: u64, instrument: Instrument, repay_by: Date,
+    }
+    /// A debt of allowances was settled, and its security was unlocked.
+    189 ProceedsUnlocked { account: u64, bank: u64, instrument: Instrument, }
+    /// The reserve took locked proceeds for an overdue debt of allowances.
+    190 LockedProceedsTaken {
+        account: u64, bank: u64, instrument: Instrument, owed: i64, document: String,
+    }
+    /// The quantity still to be recalled from an account was set. Zero ends the claim.
+    191 PendingRecallSet { account: u64, instrument: Instrument, tonnes: i64, document: String, }
+}

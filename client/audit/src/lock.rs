@@ -1,0 +1,136 @@
+//! Audits locks. The holder controls a lock until the clearing house accepts it, and then only the
+//! clearing house does.
+
+use std::collections::BTreeMap;
+
+use crate::books::Books;
+use crate::compliance::goods::passed;
+use crate::controls::actors::{by_firm, is_of_firm, is_officer};
+use crate::finding::{CheckResult, Violation, between, same};
+use crate::journal::code::{HolderKind, Instrument, PositionPart};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::journal::terms::LockParties;
+use crate::postings::check_net_postings;
+use crate::state::stored_books::kept;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Locks {
+    offered: u64,
+    /// The locks that still hold allowances, by number.
+    standing: BTreeMap<u64, Lock>,
+}
+
+kept!(Locks: offered, standing);
+
+#[derive(Clone, Copy, Debug)]
+struct Lock {
+    parties: LockParties,
+    instrument: Instrument,
+    tonnes: i64,
+    is_accepted: bool,
+}
+
+kept!(Lock: parties, instrument, tonnes, is_accepted);
+
+impl Locks {
+    pub(crate) fn take(&mut self, event: &Event, books: &Books) -> CheckResult {
+        match event.what {
+            EventKind::LockOffered { parties, instrument, tonnes, .. } => {
+                let LockParties { lock, holder, house } = parties;
+                same("number of a new lock", self.offered + 1, lock)?;
+                by_firm(event, holder)?;
+                books.must_be_of_kind(house, HolderKind::Institution)?;
+                books.must_not_be_frozen(holder)?;
+                between("tonnes of a lock", (1, i64::MAX), tonnes)?;
+                self.offered = lock;
+                self.standing
+                    .insert(lock, Lock { parties, instrument, tonnes, is_accepted: false });
+                let (from, to) =
+                    ((holder, PositionPart::Registered), (holder, PositionPart::PendingOut));
+                check_net_postings(event, &passed(instrument, from, to, tonnes))
+            }
+            EventKind::LockAccepted { parties } => {
+                by_house(event, parties)?;
+                books.must_not_be_frozen(parties.holder)?;
+                let lock = self.get(parties)?;
+                lock.must_be_accepted(false)?;
+                lock.is_accepted = true;
+                Ok(())
+            }
+            EventKind::LockReleased { parties, left } => {
+                let is_offer = !self.get(parties)?.is_accepted;
+                let may_take_back =
+                    is_officer(&event.actor) || is_of_firm(&event.actor, parties.holder);
+                if !(is_offer && left == 0 && may_take_back) {
+                    by_house(event, parties)?;
+                }
+                self.give(event, parties, left, parties.holder)
+            }
+            EventKind::LockTaken { parties, left, .. } => {
+                by_house(event, parties)?;
+                books.must_not_be_frozen(parties.holder)?;
+                self.get(parties)?.must_be_accepted(true)?;
+                let mut accounts = event.postings.iter().filter_map(Posting::account);
+                let none = || {
+                    Violation::new(
+                        "receiver of the tonnes of a lock",
+                        "an account other than the holder",
+                        "none",
+                    )
+                };
+                let receiver =
+                    accounts.find(|account| *account != parties.holder).ok_or_else(none)?;
+                self.give(event, parties, left, receiver)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns whether any lock holds allowances for this clearing house.
+    pub(crate) fn has_for(&self, house: u64) -> bool {
+        self.standing.values().any(|lock| lock.parties.house == house)
+    }
+
+    /// Returns the holder, instrument and tonnes of each lock.
+    pub(crate) fn held(&self) -> impl Iterator<Item = (u64, Instrument, i64)> {
+        self.standing.values().map(|lock| (lock.parties.holder, lock.instrument, lock.tonnes))
+    }
+
+    fn get(&mut self, parties: LockParties) -> CheckResult<&mut Lock> {
+        let found = self.standing.get_mut(&parties.lock).filter(|lock| lock.parties == parties);
+        found.ok_or_else(|| {
+            Violation::new("lock", "one of these parties that holds tonnes", format!("{parties:?}"))
+        })
+    }
+
+    /// Moves all of a lock's tonnes except `left` to the receiver's registered part.
+    fn give(
+        &mut self,
+        event: &Event,
+        parties: LockParties,
+        left: i64,
+        receiver: u64,
+    ) -> CheckResult {
+        let lock = self.get(parties)?;
+        between(format!("tonnes left of lock {}", parties.lock), (0, lock.tonnes - 1), left)?;
+        let (from, to) =
+            ((parties.holder, PositionPart::PendingOut), (receiver, PositionPart::Registered));
+        check_net_postings(event, &passed(lock.instrument, from, to, lock.tonnes - left))?;
+        lock.tonnes = left;
+        if left == 0 {
+            self.standing.remove(&parties.lock);
+        }
+        Ok(())
+    }
+}
+
+impl Lock {
+    fn must_be_accepted(&self, expected: bool) -> CheckResult {
+        same(format!("whether lock {} is accepted", self.parties.lock), expected, self.is_accepted)
+    }
+}
+
+fn by_house(event: &Event, parties: LockParties) -> CheckResult {
+    same("actor", &format!("clearing/{}", parties.house), &event.actor)
+}

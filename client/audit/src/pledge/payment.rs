@@ -1,0 +1,39 @@
+//! Audits the pledgor's payments on a claim. Full payment releases all collateral.
+
+use super::{Pledges, Stage, check_not_stayed, holds, must_post, unfrozen};
+use crate::books::Books;
+use crate::controls::awaited::Awaited;
+use crate::finding::{CheckResult, same};
+use crate::journal::code::{CashPart, CashPot};
+use crate::journal::event::Event;
+use crate::journal::posting::Posting;
+use crate::journal::terms::PledgeParties;
+
+impl Pledges {
+    pub(super) fn pay_claim(
+        &mut self,
+        event: &Event,
+        parties: &PledgeParties,
+        (fen, left_fen): (i64, i64),
+        books: &Books,
+    ) -> CheckResult<Vec<Awaited>> {
+        let pledge = self.in_stage(parties, &[Stage::Defaulted, Stage::Enforcing])?;
+        check_not_stayed(pledge)?;
+        unfrozen(books, parties.pledgor)?;
+        holds("a payment within the claim", (1..=pledge.due_fen()).contains(&fen))?;
+        pledge.proceeds_fen += fen;
+        same("fen still claimed", pledge.due_fen(), left_fen)?;
+        must_post(event, &to_pledgee(parties, fen))?;
+        Ok(if left_fen == 0 { vec![Awaited::Release { pledge: parties.pledge }] } else { vec![] })
+    }
+}
+
+/// Returns the postings that move the pledgor's money at the pledgee bank into that bank's
+/// proceeds.
+pub(super) fn to_pledgee(parties: &PledgeParties, fen: i64) -> Vec<Posting> {
+    let (account, bank) = (parties.pledgor, parties.pledgee);
+    vec![
+        Posting::Cash { account, bank, part: CashPart::Available, fen: -fen },
+        Posting::CashPot { bank, pot: CashPot::Proceeds, fen },
+    ]
+}

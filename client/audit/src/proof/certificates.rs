@@ -1,0 +1,267 @@
+//! Checks that the content of each proof certificate matches the state derived from the events
+//! before it.
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+
+use registry_proto::registry::SurrenderState;
+
+use crate::auditor::Auditor;
+use crate::cluster::FINANCIAL_CONTROLS;
+use crate::compliance::in_force;
+use crate::finding::{CheckResult, Violation, same};
+use crate::journal::code::{Instrument, PledgeState, beijing_days};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::posting::Posting;
+use crate::journal::terms::{Movement, StatementFigures};
+use crate::pledge::Stage;
+use crate::state::stored_books::kept;
+
+/// The cancellations, by number. Books saved by an older release are missing the earliest
+/// cancellations.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Cancellations {
+    all: BTreeMap<u64, Cancelled>,
+}
+
+kept!(Cancellations: all);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Cancelled {
+    account: u64,
+    instrument: Instrument,
+    tonnes: i64,
+    beneficiary: String,
+    reason: String,
+    at_ms: i64,
+}
+
+kept!(Cancelled: account, instrument, tonnes, beneficiary, reason, at_ms);
+
+impl Cancellations {
+    pub(crate) fn note(&mut self, event: &Event) {
+        let EventKind::UnitsCancelled { cancellation, beneficiary, reason } = &event.what else {
+            return;
+        };
+        for posting in &event.postings {
+            if let Posting::Goods { account, instrument, tonnes, .. } = *posting {
+                let (beneficiary, reason) = (beneficiary.clone(), reason.clone());
+                let (tonnes, at_ms) = (tonnes.saturating_neg(), event.ledger_time_ms);
+                let row = Cancelled { account, instrument, tonnes, beneficiary, reason, at_ms };
+                self.all.insert(*cancellation, row);
+            }
+        }
+    }
+}
+
+fn equal<T: PartialEq + Debug>(what: &str, expected: &T, found: &T) -> CheckResult {
+    match expected == found {
+        true => Ok(()),
+        false => Err(Violation::new(what, format!("{expected:?}"), format!("{found:?}"))),
+    }
+}
+
+fn state_of(stage: Stage) -> PledgeState {
+    match stage {
+        Stage::Proposed => PledgeState::Proposed,
+        Stage::Accepted => PledgeState::Accepted,
+        Stage::Active => PledgeState::Active,
+        Stage::MarginCall => PledgeState::MarginCall,
+        Stage::Defaulted => PledgeState::Defaulted,
+        Stage::Enforcing => PledgeState::Enforcing,
+        Stage::Disposed => PledgeState::Disposed,
+        Stage::Released => PledgeState::Released,
+        Stage::Declined => PledgeState::Declined,
+        Stage::Expired => PledgeState::Expired,
+    }
+}
+
+impl Auditor {
+    pub(crate) fn check_certificate(&self, event: &Event) -> CheckResult {
+        match &event.what {
+            EventKind::PledgeCertified { parties, pledgor_uscc, pledgor_name, .. } => {
+                self.check_certified_holder(parties.pledgor, pledgor_uscc, pledgor_name)?;
+                self.check_certified_pledge(&event.what)
+            }
+            EventKind::ComplianceCertified { account, uscc, name, .. } => {
+                self.check_certified_holder(*account, uscc, name)?;
+                self.check_certified_year(event)
+            }
+            EventKind::CancellationCertified { account, uscc, name, .. } => {
+                self.check_certified_holder(*account, uscc, name)?;
+                self.check_certified_cancellation(&event.what)
+            }
+            EventKind::SurrenderCertified { account, uscc, name, .. } => {
+                self.check_certified_holder(*account, uscc, name)?;
+                self.check_certified_surrender(&event.what)
+            }
+            EventKind::StatementCertified { account, uscc, name, figures } => {
+                self.check_certified_holder(*account, uscc, name)?;
+                self.check_certified_period(*account, figures, event.number)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks the certified credit code and name. Skipped for imported accounts, for which the
+    /// events carry only a hash.
+    fn check_certified_holder(&self, account: u64, uscc: &str, name: &str) -> CheckResult {
+        let Some(holder) = &self.books.account(account)?.holder else { return Ok(()) };
+        equal("certified holder", &holder.called, &(uscc.to_owned(), name.to_owned()))
+    }
+
+    fn check_certified_pledge(&self, what: &EventKind) -> CheckResult {
+        let EventKind::PledgeCertified { parties, pledgor_uscc, pledgor_name, .. } = what else {
+            return Ok(());
+        };
+        let pledge = self.pledges.get(parties.pledge)?;
+        let bank = self.books.banks.get(&pledge.parties.pledgee);
+        let expected = EventKind::PledgeCertified {
+            parties: pledge.parties,
+            version: pledge.version,
+            state: state_of(pledge.stage),
+            instrument: pledge.instrument,
+            tonnes: pledge.tonnes,
+            stays: pledge.stays,
+            filing_reference: pledge.filing_reference.clone(),
+            activated_log_index: pledge.activated_log_index,
+            pledgor_uscc: pledgor_uscc.clone(),
+            pledgor_name: pledgor_name.clone(),
+            pledgee_name: bank.map(|bank| bank.name.clone()).unwrap_or_default(),
+        };
+        equal("certified pledge", &expected, what)
+    }
+
+    fn check_certified_year(&self, event: &Event) -> CheckResult {
+        let EventKind::ComplianceCertified {
+            account,
+            year,
+            verified,
+            ref surrendered,
+            in_time,
+            ..
+        } = event.what
+        else {
+            return Ok(());
+        };
+        let total: i128 = surrendered.iter().map(|(_, tonnes)| i128::from(*tonnes)).sum();
+        let owed = self.compliance.verified_and_surrendered(account, year);
+        equal("certified tonnes verified and surrendered", &owed, &Some((verified, total)))?;
+        same("whether the obligation is met", true, total >= verified.into())?;
+        let deadline = self.parameters.surrender_deadline(year, beijing_days(event.ledger_time_ms));
+        let (mut by_instrument, mut timely) = (BTreeMap::new(), 0);
+        for row in self.lists.surrenders().filter(|row| {
+            (row.account_id, row.year.into(), row.state())
+                == (account, year, SurrenderState::Approved)
+        }) {
+            *by_instrument.entry(row.instrument.clone()).or_default() +=
+                i128::from(row.quantity_tco2e);
+            if deadline.is_none_or(|last| beijing_days(row.applied_at_ms) <= last) {
+                timely += i128::from(row.quantity_tco2e);
+            }
+        }
+        // Books saved by an older release are missing some rows, so the details cannot be checked.
+        if by_instrument.values().sum::<i128>() != total {
+            return Ok(());
+        }
+        let said = surrendered.iter().map(|(of, tonnes)| (of.to_string(), i128::from(*tonnes)));
+        equal("certified surrenders", &by_instrument, &said.collect())?;
+        if self.cluster.rules_version() >= FINANCIAL_CONTROLS {
+            match self.compliance.was_late(account, year, in_force!(self, event)) {
+                Some(true) => {}
+                Some(false) => timely = total,
+                None => return Ok(()),
+            }
+        }
+        deadline.map_or(Ok(()), |_| same("certified tonnes in time", timely, in_time.into()))
+    }
+
+    fn check_certified_cancellation(&self, what: &EventKind) -> CheckResult {
+        let EventKind::CancellationCertified {
+            account,
+            cancellation,
+            instrument,
+            tonnes,
+            beneficiary,
+            reason,
+            cancelled_at_ms: at_ms,
+            ..
+        } = what.clone()
+        else {
+            return Ok(());
+        };
+        let has_been = (1..=self.events_of(&["UnitsCancelled"])).contains(&cancellation);
+        same("whether there is such a cancellation", true, has_been)?;
+        let said = Cancelled { account, instrument, tonnes, beneficiary, reason, at_ms };
+        let row = self.cancellations.all.get(&cancellation);
+        row.map_or(Ok(()), |row| equal("certified cancellation", row, &said))
+    }
+
+    fn check_certified_surrender(&self, what: &EventKind) -> CheckResult {
+        let EventKind::SurrenderCertified {
+            account,
+            surrender,
+            year,
+            instrument,
+            tonnes,
+            approved_at_ms,
+            ..
+        } = *what
+        else {
+            return Ok(());
+        };
+        same("whether there is such a surrender", true, self.compliance.has_surrender(surrender))?;
+        let Some(row) = self.lists.surrender(surrender) else { return Ok(()) };
+        equal(
+            "certified surrender",
+            &(
+                row.state(),
+                row.account_id,
+                row.year.into(),
+                &row.instrument,
+                row.quantity_tco2e,
+                row.decided_at_ms,
+            ),
+            &(
+                SurrenderState::Approved,
+                account,
+                year,
+                &instrument.to_string(),
+                tonnes,
+                approved_at_ms,
+            ),
+        )
+    }
+
+    /// Checks a certified statement. The books have no history, so its closing balances are
+    /// compared with them only if the period ends at the current event.
+    fn check_certified_period(
+        &self,
+        account: u64,
+        figures: &StatementFigures,
+        now: u64,
+    ) -> CheckResult {
+        let StatementFigures { from, to, after_event, through_event, goods, cash, .. } = figures;
+        let is_in_order = from <= to && after_event <= through_event && *through_event < now;
+        same("whether the period is over, and ends after it begins", true, is_in_order)?;
+        for sum in goods.iter().map(|(_, sum)| sum).chain(cash.iter().map(|(_, sum)| sum)) {
+            let [opening, added, taken] = [sum.opening, sum.added, sum.taken].map(i128::from);
+            same("certified closing balance", opening + added - taken, sum.closing.into())?;
+        }
+        if through_event + 1 < now {
+            return Ok(());
+        }
+        let books = self.books.account(account)?;
+        equal("certified tonnes", &totals(&books.holdings), &closings(goods))?;
+        equal("certified money", &totals(&books.cash), &closings(cash))
+    }
+}
+
+fn totals<K: Copy + Ord, const N: usize>(parts: &BTreeMap<K, [i64; N]>) -> BTreeMap<K, i64> {
+    let sums = parts.iter().map(|(of, parts)| (*of, parts.iter().sum()));
+    sums.filter(|(_, sum)| *sum != 0).collect()
+}
+
+fn closings<K: Copy + Ord>(lines: &[(K, Movement)]) -> BTreeMap<K, i64> {
+    lines.iter().map(|(of, sum)| (*of, sum.closing)).filter(|(_, sum)| *sum != 0).collect()
+}

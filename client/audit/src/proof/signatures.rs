@@ -1,0 +1,209 @@
+//! Audits participants' signatures.
+//!
+//! A signature must use a key that was valid for its holder at that point in the log, and must
+//! cover exactly the operation performed. A binding operation of a role that must sign needs a
+//! signature.
+
+use std::collections::BTreeMap;
+
+use prost::Message;
+use registry_core::amount::parse_fen;
+use registry_proof::PublicKey;
+use registry_proof::request::{Operation, RequestSignature};
+use registry_proto::registry as proto;
+
+use crate::controls::proposals::Proposals;
+use crate::finding::{CheckResult, Violation, same, same_hash};
+use crate::journal::code::{Date, SigningRole, beijing_days};
+use crate::journal::event::{Event, EventKind};
+use crate::pledge::Pledges;
+use crate::state::stored_books::kept;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Signatures {
+    /// The holder of each key, or `None` once the key is revoked.
+    keys: BTreeMap<[u8; 32], Option<String>>,
+    demands: BTreeMap<SigningRole, Date>,
+    /// A change to the signature requirements. It takes effect after its own approval has been
+    /// checked.
+    demanded: Option<(SigningRole, Option<Date>)>,
+    signed: Option<Signed>,
+}
+
+kept!(Signatures: keys, demands; without demanded, signed);
+
+/// A signed request whose event is still to come.
+#[derive(Clone, Debug)]
+struct Signed {
+    log_index: u64,
+    actor: String,
+    operation: Operation,
+    request: Vec<u8>,
+}
+
+/// Returns the operation that produces this event, if the event binds its actor and so can require
+/// a signature.
+fn operation_of(event: &Event) -> Option<Operation> {
+    Some(match event.what {
+        EventKind::TradesAccepted { .. } => Operation::SubmitTrades,
+        EventKind::DayClosed { .. } => Operation::SubmitManifest,
+        EventKind::Approved { .. } => Operation::Approve,
+        EventKind::PledgeAccepted { .. } => Operation::AcceptPledge,
+        EventKind::PledgeReleased { .. } if event.actor.starts_with("bank/") => {
+            Operation::ReleasePledge
+        }
+        EventKind::Substituted { .. } => Operation::AcceptSubstitution,
+        EventKind::PledgeDefaulted { .. } => Operation::DeclareDefault,
+        _ => return None,
+    })
+}
+
+impl Signatures {
+    /// Checks the signature of an event, before the event is booked.
+    pub(crate) fn take(
+        &mut self,
+        event: &Event,
+        cluster_id: &str,
+        books: (&Pledges, &Proposals),
+    ) -> CheckResult {
+        if let Some(signed) = &self.signed {
+            let goes_on = (signed.log_index, &signed.actor) == (event.log_index, &event.actor)
+                && !matches!(event.what, EventKind::RequestSigned { .. });
+            same("whether the request signed before was executed", true, goes_on)?;
+        }
+        match &event.what {
+            EventKind::SigningKeyRegistered { holder, key, .. } => {
+                let is_new = self.keys.insert(*key, Some(holder.clone())).is_none();
+                same("whether the key is new", true, is_new)
+            }
+            EventKind::SigningKeyRevoked { holder, key, .. } => {
+                self.check_holder(key, holder)?;
+                self.keys.insert(*key, None);
+                Ok(())
+            }
+            EventKind::SignaturesDemanded { role, from, .. } => {
+                self.demanded = Some((*role, *from));
+                Ok(())
+            }
+            EventKind::RequestSigned { .. } => self.take_signature(event, cluster_id, books.0),
+            _ => operation_of(event)
+                .map_or(Ok(()), |it| self.check_signed_operation(event, it, books.1)),
+        }
+    }
+
+    fn check_holder(&self, key: &[u8; 32], actor: &str) -> CheckResult {
+        let holder = self.keys.get(key).and_then(Option::as_deref);
+        same("holder of the key", holder.unwrap_or("nobody"), actor)
+    }
+
+    fn take_signature(
+        &mut self,
+        event: &Event,
+        cluster_id: &str,
+        pledges: &Pledges,
+    ) -> CheckResult {
+        let EventKind::RequestSigned { operation, request, request_sha256, key, signature } =
+            &event.what
+        else {
+            return Ok(());
+        };
+        self.check_holder(key, &event.actor)?;
+        let unknown = || Violation::new("operation", "one that is signed", operation);
+        let operation = Operation::of_number(*operation).ok_or_else(unknown)?;
+        // A chunk's bytes are only in the Raft log. The manifest's signature covers its trades
+        // again.
+        if operation != Operation::SubmitTrades {
+            same_hash("hash of the request", &operation.digest(request), request_sha256)?;
+        }
+        let signature = RequestSignature { key: PublicKey(*key), signature: *signature };
+        same("whether the signature is valid", true, signature.fits(cluster_id, request_sha256))?;
+        let is_seen = names_current_version(operation, request, pledges);
+        same("whether this is what was signed", true, is_seen)?;
+        let (log_index, actor, request) = (event.log_index, event.actor.clone(), request.clone());
+        self.signed = Some(Signed { log_index, actor, operation, request });
+        Ok(())
+    }
+
+    fn check_signed_operation(
+        &mut self,
+        event: &Event,
+        operation: Operation,
+        proposals: &Proposals,
+    ) -> CheckResult {
+        let demanded = self.demanded.take();
+        if let Some(signed) = self.signed.take() {
+            let is_done =
+                signed.operation == operation && request_matches(&signed.request, event, proposals);
+            same("whether this is what was signed", true, is_done)?;
+        } else if demanded != Some((SigningRole::Registry, None)) {
+            let role = event.actor.split('/').next().unwrap_or_default();
+            let from = self.demands.iter().find(|(of, _)| of.to_string() == role);
+            let must =
+                from.is_some_and(|(_, from)| from.days() <= beijing_days(event.ledger_time_ms));
+            same("whether a signature that is demanded is missing", false, must)?;
+        }
+        match demanded {
+            Some((role, Some(from))) => drop(self.demands.insert(role, from)),
+            Some((role, None)) => drop(self.demands.remove(&role)),
+            None => {}
+        }
+        Ok(())
+    }
+}
+
+fn says<M: Message + Default>(request: &[u8], holds: impl FnOnce(M) -> bool) -> bool {
+    M::decode(request).is_ok_and(holds)
+}
+
+/// Returns whether a request names its pledge's current version. This is checked at the signature,
+/// because the request's first events may change the version before its main event.
+fn names_current_version(operation: Operation, request: &[u8], pledges: &Pledges) -> bool {
+    let now = |number| pledges.get(number).ok().map(|pledge| pledge.version);
+    match operation {
+        Operation::AcceptPledge | Operation::AcceptSubstitution => {
+            says(request, |it: proto::PledgeRequest| now(it.pledge_id) == Some(it.version))
+        }
+        Operation::ReleasePledge => {
+            says(request, |it: proto::ReleasePledgeRequest| now(it.pledge_id) == Some(it.version))
+        }
+        // An older version is accepted, so that the pledgor cannot delay a default by changing the
+        // pledge.
+        Operation::DeclareDefault => {
+            says(request, |it: proto::DeclareDefaultRequest| now(it.pledge_id) >= Some(it.version))
+        }
+        _ => true,
+    }
+}
+
+/// Returns whether the signed request matches everything that the event does. The request is known
+/// to be for the event's operation.
+fn request_matches(request: &[u8], event: &Event, proposals: &Proposals) -> bool {
+    match &event.what {
+        EventKind::DayClosed { date, trades_sha256, .. } => {
+            says(request, |it: proto::SubmitManifestRequest| {
+                it.date == date.to_string() && it.trades_sha256[..] == trades_sha256[..]
+            })
+        }
+        EventKind::Approved { proposal, .. } => says(request, |it: proto::ApproveRequest| {
+            let proposed = proposals.content_sha256(*proposal);
+            it.proposal_id == *proposal && proposed.is_none_or(|hash| it.content_sha256[..] == hash)
+        }),
+        EventKind::PledgeAccepted { parties } | EventKind::Substituted { parties, .. } => {
+            says(request, |it: proto::PledgeRequest| it.pledge_id == parties.pledge)
+        }
+        EventKind::PledgeReleased { parties, tonnes, left, .. } => {
+            says(request, |it: proto::ReleasePledgeRequest| {
+                it.pledge_id == parties.pledge
+                    && (it.quantity_tco2e == *tonnes || (it.quantity_tco2e, *left) == (0, 0))
+            })
+        }
+        EventKind::PledgeDefaulted { parties, claim_fen, evidence_sha256 } => {
+            says(request, |it: proto::DeclareDefaultRequest| {
+                it.pledge_id == parties.pledge
+                    && parse_fen(&it.claim_yuan).is_ok_and(|claim| claim == *claim_fen)
+                    && it.evidence_sha256[..] == evidence_sha256[..]
+            })
+        }
+        _ => request.is_empty(),
+    }
+}

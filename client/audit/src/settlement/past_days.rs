@@ -1,0 +1,158 @@
+//! Tracks the facts about final days that later checks need: objections, and gaps in trading.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::auditor::Auditor;
+use crate::cluster::RULES_V9;
+use crate::finding::{CheckResult, Violation, between, same};
+use crate::journal::code::{Date, Instrument, TradeStatus, TradeWay};
+use crate::journal::event::{Event, EventKind};
+use crate::journal::terms::EarlierTotals;
+use crate::settlement::day::{Day, State};
+use crate::state::stored_books::kept;
+
+/// Maximum number of objections by one account to one day.
+const MAX_OBJECTIONS: u64 = 3;
+
+/// Facts about final days. Books saved by an older release have none, and the checks that need them
+/// are then skipped.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PastDays {
+    /// The first day that was opened.
+    pub(crate) first: Option<Date>,
+    finals: BTreeSet<Date>,
+    /// The accounts that traded on the last final day.
+    traders: Option<BTreeSet<u64>>,
+    /// The instruments that had listed trades on the last final day.
+    listed: BTreeSet<Instrument>,
+    /// Number of objections to the last opened day, by account.
+    objections: BTreeMap<u64, u64>,
+    /// Accounts with an unresolved objection to the last final day.
+    unanswered: BTreeSet<u64>,
+}
+
+kept!(PastDays: first, finals, traders, listed, objections, unanswered);
+
+impl PastDays {
+    pub(crate) fn open(&mut self, date: Date, is_first: bool) -> CheckResult {
+        let what = format!("objections without an answer when {date} opens");
+        same(what, 0, self.unanswered.len())?;
+        self.objections.clear();
+        if is_first {
+            self.first = Some(date);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn finish(&mut self, day: &Day) {
+        let mut traders = BTreeSet::new();
+        self.listed.clear();
+        for trade in day.trades(|mark| mark != TradeStatus::Voided) {
+            traders.extend([trade.buyer, trade.seller]);
+            if trade.way == TradeWay::Listed {
+                self.listed.insert(trade.instrument);
+            }
+        }
+        self.traders = Some(traders);
+        self.finals.insert(day.date);
+    }
+
+    /// Checks that earlier trading totals are not negative and end before the registry's first day.
+    pub(crate) fn check_totals(&self, totals: &EarlierTotals) -> CheckResult {
+        for (tonnes, fen) in [totals.listed, totals.block, totals.auction] {
+            between("earlier tonnes and fen", (0, i64::MAX), tonnes.min(fen))?;
+        }
+        match self.first.filter(|first| *first <= totals.through) {
+            None => Ok(()),
+            Some(first) => Err(Violation::new(
+                "last day of earlier totals",
+                format!("one before {first}"),
+                totals.through,
+            )),
+        }
+    }
+}
+
+impl Auditor {
+    /// Audits an objection or its resolution.
+    pub(crate) fn objection(&mut self, date: Date, account: u64, is_raised: bool) -> CheckResult {
+        let goes_on = self.cluster.rules_version() >= RULES_V9;
+        let what = format!("objections of account {account}");
+        if goes_on && self.day.is_none() && self.last_date == Some(date) {
+            let past = &mut self.past_days;
+            if !is_raised {
+                return same(
+                    format!("whether one of the {what} is open"),
+                    true,
+                    past.unanswered.remove(&account),
+                );
+            }
+            if past.traders.as_ref().is_some_and(|traders| !traders.contains(&account)) {
+                return Err(Violation::new("objection", "of an account that traded", account));
+            }
+            if !past.unanswered.insert(account) {
+                return Err(Violation::new(what, "at most one unresolved", "two"));
+            }
+        } else if is_raised {
+            self.day(date)?.object(account)?;
+        } else {
+            return self.day(date)?.answer(account);
+        }
+        let raised = self.past_days.objections.entry(account).or_default();
+        *raised += 1;
+        if goes_on { between(what, (1, MAX_OBJECTIONS), *raised) } else { Ok(()) }
+    }
+
+    pub(crate) fn must_be_final(&self, date: Date) -> CheckResult {
+        let PastDays { first, finals, .. } = &self.past_days;
+        let is_unknown = first.is_none()
+            && self.last_date.is_some_and(|last| date <= last)
+            && finals.first().is_none_or(|known| date < *known)
+            && self.day.as_ref().is_none_or(|day| date < day.date);
+        same(format!("whether {date} is a final day"), true, finals.contains(&date) || is_unknown)
+    }
+
+    /// Returns whether any day from `first` to `last` is a trading day in the current calendar.
+    pub(crate) fn has_trading_day(&self, first: i64, last: i64) -> bool {
+        let is_closed =
+            |date: Date| self.holidays.contains(&date) || self.parameters.is_closed(date);
+        // 1970-01-01 was a Thursday.
+        let is_weekend = |day: i64| matches!(day.rem_euclid(7), 2 | 3);
+        (first..=last).any(|day| !is_weekend(day) && !Date::from_days(day).is_some_and(is_closed))
+    }
+
+    pub(crate) fn can_open_one_of(&self, from: Date, to: Date) -> bool {
+        let first = self.last_date.map_or(from.days(), |last| from.days().max(last.days() + 1));
+        self.has_trading_day(first, to.days())
+    }
+
+    /// Checks that none of the days whose sales count for a carry-over can still be opened.
+    pub(crate) fn check_sold_days(&self, from: Date, to: Date) -> CheckResult {
+        same(
+            format!("whether a day up to {to} can still be opened"),
+            false,
+            self.can_open_one_of(from, to),
+        )
+    }
+
+    /// Sets the previous close for the open day only. The instrument's last close does not change.
+    pub(crate) fn set_previous_close(&mut self, event: &Event) -> CheckResult {
+        let EventKind::PreviousCloseSet { date, instrument, price_fen, .. } = event.what else {
+            return Ok(());
+        };
+        let past = &self.past_days;
+        let has_gap = !past.listed.contains(&instrument)
+            || past
+                .finals
+                .last()
+                .is_none_or(|last| self.has_trading_day(last.days() + 1, date.days() - 1));
+        let day = self.day(date)?;
+        day.must_be(&[State::Open])?;
+        let is_traded = day.trades(|_| true).any(|trade| trade.instrument == instrument);
+        same(format!("whether {instrument} returns after a gap"), true, has_gap && !is_traded)?;
+        between("previous close, fen", (1, i64::MAX), price_fen)?;
+        let unknown = || Violation::new("instrument", "one that was registered", instrument);
+        *day.last_closes_fen.get_mut(&instrument).ok_or_else(unknown)? = price_fen;
+        Ok(())
+    }
+}

@@ -1,0 +1,205 @@
+//! Serializes an audit's books, so that the next audit can resume from them.
+//!
+//! Each struct begins with a format tag computed from its name and fields. A release accepts its
+//! own tags and the tags that its structs had before fields were added, and rejects all others.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::journal::bytes::{DecodeError, Reader, Wire};
+
+/// Implements `Wire` for a struct of the books: its format tag, then the listed fields.
+///
+/// Keywords separate the groups of fields:
+///
+/// - `added`: missing in books from before version 9 of the rules. A struct that gains its first
+///   new fields later also starts with `added`.
+/// - `then`: added after the `added` fields.
+/// - `lastly`: added with version 11.
+/// - `newest`: added with version 12.
+/// - `without`: not saved, because they have their default values between two log entries.
+///
+/// A missing field gets its default value, so that default must never cause a false finding.
+macro_rules! kept {
+    ($name:ident: $($field:ident),+ $(; without $($other:ident),+)?) => {
+        impl $crate::journal::bytes::Wire for $name {
+            fn read(
+                from: &mut $crate::journal::bytes::Reader<'_>,
+            ) -> Result<Self, $crate::journal::bytes::DecodeError> {
+                $crate::state::stored_books::Mark::of(stringify!($name $($field)+)).expect_in(from)?;
+                Ok(Self { $($field: from.read()?,)+ $($($other: Default::default(),)+)? })
+            }
+            fn put(&self, to: &mut Vec<u8>) {
+                $crate::state::stored_books::Mark::of(stringify!($name $($field)+)).put(to);
+                $(self.$field.put(to);)+
+            }
+        }
+    };
+    (
+        $name:ident: $($field:ident),+; added $($added:ident),+ $(; then $($later:ident),+)?
+        $(; lastly $($last:ident),+)? $(; newest $($new:ident),+)? $(; without $($other:ident),+)?
+    ) => {
+        impl $crate::journal::bytes::Wire for $name {
+            fn read(
+                from: &mut $crate::journal::bytes::Reader<'_>,
+            ) -> Result<Self, $crate::journal::bytes::DecodeError> {
+                use $crate::state::stored_books::Mark;
+                let first = Mark::of(stringify!($name $($field)+));
+                let second = Mark::of(stringify!($name $($field)+ $($added)+));
+                let third = Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)?));
+                let fourth = stringify!($name $($field)+ $($added)+ $($($later)+)? $($($last)+)?);
+                let fourth = Mark::of(fourth);
+                let whole = Mark::of(stringify!(
+                    $name $($field)+ $($added)+ $($($later)+)? $($($last)+)? $($($new)+)?
+                ));
+                let mark = Mark::one_of(&[first, second, third, fourth, whole], from)?;
+                Ok(Self {
+                    $($field: from.read()?,)+
+                    $($added: if mark != first { from.read()? } else { Default::default() },)+
+                    $($($later: match [third, fourth, whole].contains(&mark) {
+                        true => from.read()?,
+                        false => Default::default(),
+                    },)+)?
+                    $($($last: match [fourth, whole].contains(&mark) {
+                        true => from.read()?,
+                        false => Default::default(),
+                    },)+)?
+                    $($($new: if mark == whole { from.read()? } else { Default::default() },)+)?
+                    $($($other: Default::default(),)+)?
+                })
+            }
+            fn put(&self, to: &mut Vec<u8>) {
+                let whole = stringify!(
+                    $name $($field)+ $($added)+ $($($later)+)? $($($last)+)? $($($new)+)?
+                );
+                $crate::state::stored_books::Mark::of(whole).put(to);
+                $(self.$field.put(to);)+
+                $(self.$added.put(to);)+
+                $($(self.$later.put(to);)+)?
+                $($(self.$last.put(to);)+)?
+                $($(self.$new.put(to);)+)?
+            }
+        }
+    };
+}
+
+/// Implements `Wire` for an enum without fields, as the format tag of the variant's name.
+macro_rules! kept_variants {
+    ($name:ident: $($variant:ident),+) => {
+        impl $crate::journal::bytes::Wire for $name {
+            fn read(
+                from: &mut $crate::journal::bytes::Reader<'_>,
+            ) -> Result<Self, $crate::journal::bytes::DecodeError> {
+                use $crate::state::stored_books::Mark;
+                match from.read::<Mark>()? {
+                    $(mark if mark == Mark::of(stringify!($variant)) => Ok(Self::$variant),)+
+                    _ => from.bad(concat!("no ", stringify!($name), " that this program knows")),
+                }
+            }
+            fn put(&self, to: &mut Vec<u8>) {
+                use $crate::state::stored_books::Mark;
+                match self { $(Self::$variant => Mark::of(stringify!($variant)).put(to),)+ }
+            }
+        }
+    };
+}
+
+pub(crate) use {kept, kept_variants};
+
+/// A format tag: a short hash of a struct's name and fields, or of a variant's name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Mark([u8; 4]);
+
+impl Mark {
+    /// Hashes `names` with 32-bit FNV-1a.
+    pub(crate) fn of(names: &str) -> Self {
+        let add = |hash: u32, byte: u8| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193);
+        Self(names.bytes().fold(0x811c_9dc5, add).to_be_bytes())
+    }
+
+    pub(crate) fn expect_in(self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
+        Self::one_of(&[self], from).map(drop)
+    }
+
+    /// Reads a tag, and fails unless it is one of `known`.
+    pub(crate) fn one_of(known: &[Self], from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        match from.read::<Self>()? {
+            mark if known.contains(&mark) => Ok(mark),
+            _ => from.bad("the saved books have fields that this release does not know"),
+        }
+    }
+}
+
+impl Wire for Mark {
+    fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Ok(Self(from.read()?))
+    }
+    fn put(&self, to: &mut Vec<u8>) {
+        self.0.put(to);
+    }
+}
+
+/// 16 bytes, big-endian.
+impl Wire for i128 {
+    fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Ok(Self::from_be_bytes(from.read()?))
+    }
+    fn put(&self, to: &mut Vec<u8>) {
+        self.to_be_bytes().put(to);
+    }
+}
+
+macro_rules! arrays {
+    ($($of:ty)+) => {$(
+        /// A fixed number of items, without a count.
+        impl<const N: usize> Wire for [$of; N] {
+            fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+                let mut items = [0; N];
+                for item in &mut items {
+                    *item = from.read()?;
+                }
+                Ok(items)
+            }
+            fn put(&self, to: &mut Vec<u8>) {
+                self.iter().for_each(|item| item.put(to));
+            }
+        }
+    )+};
+}
+
+arrays! { u64 i64 i128 }
+
+impl<A: Wire, B: Wire, C: Wire> Wire for (A, B, C) {
+    fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Ok((from.read()?, from.read()?, from.read()?))
+    }
+    fn put(&self, to: &mut Vec<u8>) {
+        self.0.put(to);
+        self.1.put(to);
+        self.2.put(to);
+    }
+}
+
+/// The number of items, followed by the items in order.
+impl<T: Wire + Ord> Wire for BTreeSet<T> {
+    fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Ok(from.read::<Vec<T>>()?.into_iter().collect())
+    }
+    fn put(&self, to: &mut Vec<u8>) {
+        (self.len() as u64).put(to);
+        self.iter().for_each(|item| item.put(to));
+    }
+}
+
+/// The number of entries, followed by each key and its value.
+impl<K: Wire + Ord, V: Wire> Wire for BTreeMap<K, V> {
+    fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Ok(from.read::<Vec<(K, V)>>()?.into_iter().collect())
+    }
+    fn put(&self, to: &mut Vec<u8>) {
+        (self.len() as u64).put(to);
+        for (key, value) in self {
+            key.put(to);
+            value.put(to);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! `bank import`: books the incoming payments of bank statements.
+//!
+//! The command works in four steps, and only the last step writes:
+//!
+//! 1. `file` reads each file into the types of `statement`, through `table` or `camt`.
+//! 2. `continuity` checks the balances, and `plan` decides what to do with each entry.
+//! 3. `history` compares the plan with the bank's events in the journal.
+//! 4. `booking` sends the deposits and the closing balance.
+//!
+//! The ledger books a bank reference only once. That makes every write idempotent, so the command
+//! stores no progress and needs no stable request ids. See `docs/market/bank-statements.md`.
+
+mod booking;
+mod camt;
+mod continuity;
+mod file;
+mod history;
+mod outcome;
+mod payee;
+mod plan;
+mod report;
+mod running_balance;
+mod statement;
+mod table;
+#[cfg(test)]
+mod tests;
+mod xml;
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::Args;
+
+use self::booking::Booker;
+use self::history::History;
+use crate::args::Global;
+use crate::output::Page;
+use crate::own;
+
+/// How to continue after an interruption or an unknown outcome.
+pub(crate) const RESUME_ADVICE: &str = "run the same import again, which books only the missing \
+    payments. Do not book them by hand";
+
+/// Why the command refuses `--request-id`.
+pub(crate) const NEEDS_NO_REQUEST_ID: &str =
+    "an import needs no request id, because each payment is booked once under its bank reference";
+
+#[derive(Debug, Args)]
+pub(crate) struct Import {
+    /// Statements of one bank, in any order: CSV, xlsx or camt XML.
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Three-digit code of the bank that issued the statements. A bank can leave it out.
+    #[arg(long)]
+    bank: Option<u32>,
+    /// Leave out the entry with this bank reference, such as an interbank settlement. Repeatable.
+    #[arg(long, value_name = "BANK_REFERENCE")]
+    skip: Vec<String>,
+    /// Import a statement even if it does not follow the previous statement or reported balance.
+    #[arg(long)]
+    accept_gap: bool,
+    /// Only show how the file is parsed; nothing is sent.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+impl Import {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let (mut statements, mut notes) = file::read_all(&self.files)?;
+        continuity::sort(&mut statements);
+        self.tolerate(continuity::gaps(&statements), &mut notes)?;
+        let mut items = plan::decide(&statements, &self.skip)?;
+        if self.dry_run {
+            return Ok(report::dry_run(&statements, &items, &notes));
+        }
+
+        let bank = own::bank(self.bank, global)?;
+        statements.iter().try_for_each(|statement| statement.check_issuer(bank))?;
+        let mut history = History::read(global.reads()?, bank, &items).await?;
+        let gap = continuity::gap_after_report(&statements, history.reported);
+        self.tolerate(gap, &mut notes)?;
+        history.apply(&mut items);
+
+        let mut booker = Booker::new(global, bank)?;
+        booker.book(&mut items, &mut history).await?;
+        let is_the_bank = global.holder()?.is_some_and(|holder| holder.role == "bank");
+        let balance = match continuity::closing_to_report(&statements, history.reported) {
+            Some(closing) if is_the_bank => Some(booker.report(closing).await?),
+            _ => None,
+        };
+        let page = report::imported(bank, &statements, &items, balance.as_ref(), &notes);
+        Ok(page.stamp(crate::views::stamp(booker.stamp.or(history.stamp))))
+    }
+
+    /// Refuses the first gap, or turns all gaps into notes under `--accept-gap`.
+    fn tolerate(
+        &self,
+        gaps: impl IntoIterator<Item = continuity::Gap>,
+        notes: &mut Vec<String>,
+    ) -> Result<()> {
+        for gap in gaps {
+            if !self.accept_gap {
+                return Err(gap.into_error());
+            }
+            crate::commands::common::notes::tell(&gap.cause);
+            notes.push(gap.cause);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,188 @@
+//! A bank statement, independent of the file format that it came in.
+
+use std::sync::Arc;
+
+use anyhow::{Error, Result};
+use registry_client::amount::parse_signed_fen;
+use time::Date;
+
+use crate::commands::common::files;
+use crate::date::narrow;
+use crate::exit::{Advice, Place};
+use crate::output;
+
+/// The only currency that the registry books.
+pub(super) const CNY: &str = "CNY";
+/// Maximum number of entries in one run, counted after batches are split.
+pub(super) const ENTRY_LIMIT: usize = 20_000;
+/// Upper bound of an amount: one trillion yuan. `ENTRY_LIMIT` amounts below it add up without
+/// overflow.
+const AMOUNT_LIMIT_FEN: i64 = 100_000_000_000_000;
+/// The ledger's limit for a normalised bank reference.
+const REFERENCE_LIMIT_BYTES: usize = 64;
+/// Placeholders that banks write when an entry has no reference. Booking under such a placeholder
+/// would make every later payment look like a duplicate.
+const REFERENCE_PLACEHOLDERS: [&str; 7] =
+    ["NONREF", "NOTPROVIDED", "N/A", "NA", "NULL", "NONE", "无"];
+/// Words with which a bank marks a reversed or returned payment in an entry's text.
+const REVERSAL_WORDS: [&str; 9] =
+    ["冲正", "冲账", "冲销", "抹账", "红冲", "退汇", "退票", "REVERSAL", "REVERSED"];
+
+/// Where a value is in a file.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Position {
+    /// The path, and the sheet of a workbook.
+    pub(super) file: Arc<str>,
+    pub(super) line: Option<u64>,
+    /// A table's heading or an XML file's character number. Empty for a whole line.
+    pub(super) column: String,
+}
+
+impl Position {
+    pub(super) fn place(&self) -> Place {
+        files::place(&self.file, self.line, &self.column)
+    }
+
+    /// The error that refuses the input at this position.
+    pub(super) fn refuse(&self, cause: impl Into<String>, remedy: &str) -> Error {
+        Error::msg(cause.into()).context(Advice(remedy.to_owned())).context(self.place())
+    }
+}
+
+/// The entries of one period, or of one notification.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Statement {
+    pub(super) position: Position,
+    /// The number of the account at the bank, if the file states it.
+    pub(super) bank_account: Option<String>,
+    /// The three-digit code of the issuing bank, if the file states it.
+    pub(super) issuer: Option<u32>,
+    /// The bank's running number of its statements.
+    pub(super) sequence: Option<u64>,
+    /// The period and its balances. Absent in a notification, and in a table without a balance
+    /// column.
+    pub(super) balances: Option<Balances>,
+    pub(super) entries: Vec<Entry>,
+}
+
+/// A statement's period and balances. The readers have checked them against the entries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Balances {
+    pub(super) from: Date,
+    pub(super) to: Date,
+    pub(super) opening_fen: i64,
+    pub(super) closing_fen: i64,
+    /// Whether the statement continues on another page.
+    pub(super) is_partial: bool,
+}
+
+/// One movement of money. A batch has one `Entry` for each of its transactions.
+#[derive(Clone, Debug)]
+pub(super) struct Entry {
+    pub(super) position: Position,
+    pub(super) date: Date,
+    /// Positive for a credit, negative for a debit.
+    pub(super) fen: i64,
+    pub(super) currency: String,
+    /// Whether the bank has booked the entry. Pending and failed entries are not final.
+    pub(super) is_final: bool,
+    pub(super) is_reversal: bool,
+    /// Whether the entry is the total of a batch whose transactions the file does not list.
+    pub(super) is_unsplit_batch: bool,
+    /// The bank's reference, normalised as the ledger compares it.
+    pub(super) reference: Option<String>,
+    /// Another reference under which a different file may list the same money: the reference of
+    /// the enclosing batch, or of a single entry's only transaction.
+    pub(super) related_reference: Option<String>,
+    pub(super) counterparty: String,
+    /// The cell of the column `registry_account`.
+    pub(super) account: String,
+    /// Remittance information and the bank's own remarks.
+    pub(super) texts: Vec<String>,
+}
+
+impl Entry {
+    /// The entry's effect on the balance in CNY.
+    pub(super) fn movement_fen(&self) -> i64 {
+        if self.is_final && self.currency == CNY { self.fen } else { 0 }
+    }
+}
+
+impl Statement {
+    /// Refuses another bank's statement. References are unique per bank, so the ledger would book
+    /// its payments a second time.
+    pub(super) fn check_issuer(&self, bank: u32) -> Result<()> {
+        match self.issuer {
+            Some(issuer) if issuer != bank => Err(self.position.refuse(
+                format!("the statement was issued by bank {issuer}, not by bank {bank}"),
+                "check the file and --bank",
+            )),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Parses a signed amount that has a point before its decimals and no other separators.
+pub(super) fn parse_amount(text: &str, position: impl Fn() -> Position) -> Result<i64> {
+    let number = text.strip_prefix('+').unwrap_or(text);
+    // XML amounts may have up to five decimals.
+    let number = match number.contains('.') {
+        true => number.trim_end_matches('0').trim_end_matches('.'),
+        false => number,
+    };
+    let number = match text.starts_with('.') && text.len() > 1 {
+        true => format!("0{number}"),
+        false => number.to_owned(),
+    };
+    parse_signed_fen(&number).ok().filter(|fen| fen.abs() < AMOUNT_LIMIT_FEN).ok_or_else(|| {
+        position().refuse(
+            format!("{:?} is not a valid amount", excerpt(text)),
+            "an amount has at most 12 digits before the point and 2 after it, such as 1200.50",
+        )
+    })
+}
+
+/// Removes spaces and converts to narrow capitals, as the ledger does with references.
+pub(super) fn normalise(text: &str) -> String {
+    let letters = text.chars().filter(|letter| !letter.is_whitespace());
+    letters.map(|letter| narrow(letter).to_ascii_uppercase()).collect()
+}
+
+/// Whether a text marks its entry as a reversed or returned payment.
+pub(super) fn mentions_reversal(text: &str) -> bool {
+    let text = text.to_ascii_uppercase();
+    REVERSAL_WORDS.iter().any(|word| text.contains(word))
+}
+
+/// Returns the normalised reference, or `None` for an empty value or a placeholder.
+pub(super) fn parse_reference(
+    text: &str,
+    position: impl Fn() -> Position,
+) -> Result<Option<String>> {
+    let reference = normalise(text);
+    if reference.len() > REFERENCE_LIMIT_BYTES || output::plain(&reference) != reference {
+        return Err(position().refuse(
+            format!("{:?} is not a valid bank reference", excerpt(text)),
+            "a bank reference has at most 64 bytes and no invisible characters",
+        ));
+    }
+    let is_placeholder = REFERENCE_PLACEHOLDERS.contains(&reference.as_str())
+        || reference.chars().all(|letter| letter == '0' || !letter.is_alphanumeric());
+    Ok((!is_placeholder).then_some(reference))
+}
+
+/// Refuses the entry that brings a run to `count` entries, if that is too many.
+pub(super) fn check_entry_count(count: usize, position: &Position) -> Result<()> {
+    if count <= ENTRY_LIMIT {
+        return Ok(());
+    }
+    Err(position.refuse(
+        format!("one import can have at most {ENTRY_LIMIT} entries"),
+        "import fewer files at a time, or export a shorter period",
+    ))
+}
+
+/// The start of a value that is short enough for an error message.
+pub(super) fn excerpt(text: &str) -> &str {
+    &text[..text.floor_char_boundary(80)]
+}

@@ -1,0 +1,615 @@
+//! Money movements outside trades: withdrawals, fees, suspense, the reserve and banks' balances.
+
+use anyhow::Result;
+use clap::{Args, Subcommand, ValueEnum};
+use registry_client::amount::parse_signed_fen;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::firm_order::Order;
+use registry_client::proto::officer_order::Order as OfficersOrder;
+use registry_client::proto::{
+    AllocateSuspenseRequest, ChargeFeeRequest, ConfirmWithdrawalRequest, DepositToSuspenseRequest,
+    FundReserveRequest, GetReconciliationRequest, ListWithdrawalsRequest, Payout, PotsReply,
+    RejectWithdrawalRequest, RepayReserveRequest, ReportBalanceRequest, RequestWithdrawalRequest,
+    ReserveUse, ReturnSuspenseRequest, ReturnTonnesRequest, WithdrawalReply,
+};
+
+use super::bank::in_yuan;
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::commands::compliance::Tonnes;
+use crate::commands::controls::control;
+use crate::commands::controls::correction;
+use crate::commands::controls::officer_order::propose_if_needed;
+use crate::commands::holder::order::{self, SecondPerson};
+use crate::date::Day;
+use crate::later;
+use crate::output::{self};
+use crate::output::{Format, Page, Record};
+use crate::views::{account, cash, stamp};
+
+/// An account and an amount at one of its banks.
+#[derive(Debug, Args)]
+pub(crate) struct AccountMoney {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    #[command(flatten)]
+    money: BankMoney,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Withdraw {
+    #[command(flatten)]
+    from: AccountMoney,
+    #[command(flatten)]
+    second: SecondPerson,
+}
+
+/// A bank and an amount.
+#[derive(Debug, Args)]
+pub(crate) struct BankMoney {
+    /// Code of the settlement bank, three digits, as `bank list` shows it.
+    #[arg(long)]
+    bank: u32,
+    /// Yuan with at most two decimals, such as 1200.50.
+    #[arg(long, allow_hyphen_values = true)]
+    amount: String,
+}
+
+/// The withdrawal that a bank confirms or rejects.
+#[derive(Debug, Args)]
+pub(crate) struct WithdrawalRef {
+    /// Code of your own bank, as `whoami` shows it.
+    #[arg(long)]
+    bank: u32,
+    /// Number of the withdrawal, as `cash withdrawals` shows it.
+    #[arg(long)]
+    withdrawal: u64,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Reject {
+    #[command(flatten)]
+    answer: WithdrawalRef,
+    /// Reason, which stays in the record.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    reason: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Withdrawals {
+    /// Only this bank. A bank must give its own code.
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    bank: u32,
+    /// Only this account. A firm must give its own account number.
+    #[arg(long, default_value_t, hide_default_value = true)]
+    account: AccountArg,
+    /// For the next page: the number at the end of the previous page.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Withdrawals per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Fee {
+    #[command(flatten)]
+    money: AccountMoney,
+    /// Reference of the tariff or the bill, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct PayOut {
+    /// The registry's fund from which the money is paid.
+    #[arg(long, value_enum)]
+    from: OwnMoney,
+    #[command(flatten)]
+    money: BankMoney,
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum OwnMoney {
+    /// The fees that the registry has collected.
+    Fees,
+    /// The settlement risk reserve.
+    Reserve,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ReturnTonnes {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    #[command(flatten)]
+    tonnes: Tonnes,
+}
+
+/// Money in suspense, whose owner is unknown.
+#[derive(Debug, Subcommand)]
+pub(crate) enum SuspenseCommand {
+    /// Book money whose owner is not known yet.
+    Deposit(SuspenseDeposit),
+    /// Allocate money in suspense to its owner's account.
+    Allocate(Allocate),
+    /// Return money in suspense to its sender.
+    Return(SuspenseReturnArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SuspenseDeposit {
+    #[command(flatten)]
+    money: BankMoney,
+    /// The bank's description of the payment, such as the sender's name.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    reference: String,
+    #[command(flatten)]
+    payment: NewPayment,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Allocate {
+    #[command(flatten)]
+    money: AccountMoney,
+    /// Reference of the document that proves who owns the money, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+    #[command(flatten)]
+    payment: SuspendedPayment,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SuspenseReturnArgs {
+    #[command(flatten)]
+    money: BankMoney,
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+    #[command(flatten)]
+    payment: SuspendedPayment,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Fund {
+    #[command(flatten)]
+    money: BankMoney,
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+    #[command(flatten)]
+    payment: NewPayment,
+}
+
+/// The bank reference of an incoming payment.
+#[derive(Debug, Args)]
+struct NewPayment {
+    /// Reference of the payment in the bank's statement. Each reference can be booked only once, by
+    /// any user.
+    #[arg(long)]
+    bank_reference: Option<String>,
+}
+
+/// The bank reference of a payment that is already in suspense.
+#[derive(Debug, Args)]
+struct SuspendedPayment {
+    /// Bank reference of the original payment. The amount must not exceed the part of that payment
+    /// that is still in suspense.
+    #[arg(long)]
+    bank_reference: Option<String>,
+}
+
+/// Warns that a booking without a bank reference can be duplicated. Prints only with table output,
+/// so that scripts are not affected.
+pub(in crate::commands) fn note_missing(bank_reference: Option<&String>, global: &Global) {
+    if bank_reference.is_none() && global.output == Format::Table {
+        output::note(
+            "note: booked without --bank-reference, so nothing prevents another officer from \
+             booking the same payment again",
+        );
+    }
+}
+
+/// The settlement risk reserve (结算风险准备金).
+#[derive(Debug, Subcommand)]
+pub(crate) enum ReserveCommand {
+    /// Pay money into the reserve at a bank (registry, bank).
+    Fund(Fund),
+    /// Repay money that the reserve paid for an account (registry, firm).
+    ///
+    /// `cash reconciliation` lists the accounts' debts.
+    Repay(AccountMoney),
+    /// Propose to cover a buyer's missing money from the reserve (registry).
+    ///
+    /// The trade is delivered, and the buyer owes the reserve the amount covered.
+    ///
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
+    Use(Cover),
+    /// Propose to take the security for an overdue debt (registry).
+    ///
+    /// Allowances worth the debt at the last close move to the reserve's account, and the rest is
+    /// unlocked. With --instrument, the reserve takes a seller's locked proceeds instead.
+    ///
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
+    TakeSecurity(correction::TakeSecurity),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Cover {
+    /// Settlement day, YYYY-MM-DD.
+    #[arg(long)]
+    date: Day,
+    /// Number of the trade, as `day held` shows it.
+    #[arg(long)]
+    trade: u64,
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Report {
+    /// Code of the settlement bank, three digits, as `bank list` shows it.
+    #[arg(long)]
+    bank: u32,
+    /// Date of the closing balance, YYYY-MM-DD.
+    #[arg(long)]
+    date: Day,
+    /// Balance at the end of that day, in yuan with at most two decimals.
+    #[arg(long, allow_hyphen_values = true)]
+    balance: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Reconciliation {
+    /// Only this bank. A bank must give its own code.
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    bank: u32,
+}
+
+impl Withdraw {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let AccountMoney { account, money } = &self.from;
+        let request = RequestWithdrawalRequest {
+            request_id: self.second.request_id(global),
+            account_id: account.number(global).await?,
+            bank_id: money.bank,
+            amount_yuan: money.amount.clone(),
+        };
+        if self.second.propose {
+            return order::propose(global, request.account_id, Order::Withdrawal(request)).await;
+        }
+        let reply = global.registry()?.request_withdrawal(request).await;
+        Ok(withdrawal_page(&reply.map_err(|error| money.told(error))?, "ASKED"))
+    }
+}
+
+impl AccountMoney {
+    async fn repay(&self, global: &Global) -> Result<Page> {
+        let account_id = self.account.number(global).await?;
+        let request = RepayReserveRequest {
+            request_id: global.write_id(),
+            account_id,
+            bank_id: self.money.bank,
+            amount_yuan: self.money.amount.clone(),
+        };
+        let reply = global.registry()?.repay_reserve(request).await;
+        let reply = reply.map_err(|error| self.money.told(error))?;
+        let record = Record::default()
+            .with("account_id", account_id)
+            .and(account::cash(&reply.balance.unwrap_or_default()))
+            .with("claim_yuan", reply.claim_yuan);
+        Ok(Page::default().one(record).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl BankMoney {
+    /// Rewrites a rejection of the amount to quote it as typed, in yuan. Nodes report amounts in
+    /// fen.
+    fn told(&self, error: registry_client::ClientError) -> registry_client::ClientError {
+        in_yuan(error, "--amount", &self.amount)
+    }
+}
+
+impl WithdrawalRef {
+    pub(in crate::commands) async fn confirm(&self, global: &Global) -> Result<Page> {
+        let request = ConfirmWithdrawalRequest {
+            request_id: global.write_id(),
+            bank_id: self.bank,
+            withdrawal_id: self.withdrawal,
+        };
+        Ok(withdrawal_page(&global.bank()?.confirm_withdrawal(request).await?, "PAID"))
+    }
+}
+
+impl Reject {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = RejectWithdrawalRequest {
+            request_id: global.write_id(),
+            bank_id: self.answer.bank,
+            withdrawal_id: self.answer.withdrawal,
+            reason: self.reason.clone(),
+        };
+        Ok(withdrawal_page(&global.bank()?.reject_withdrawal(request).await?, "REFUSED"))
+    }
+}
+
+/// Shows the withdrawal after this step. `status` is one of the withdrawal states in
+/// `docs/market/overview.md`.
+fn withdrawal_page(reply: &WithdrawalReply, status: &'static str) -> Page {
+    let balance = reply.balance.clone().unwrap_or_default();
+    let withdrawal = reply.withdrawal.clone().unwrap_or_default();
+    let record = cash::withdrawal(&withdrawal)
+        .with("status", status)
+        .with("available_yuan", balance.available_yuan)
+        .with("pending_out_yuan", balance.pending_out_yuan);
+    let page = Page::default().one(record).stamp(stamp(reply.stamp));
+    match status {
+        "ASKED" => page.with_headline(cash::set_aside(withdrawal.bank_id)),
+        _ => page,
+    }
+}
+
+impl Withdrawals {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListWithdrawalsRequest {
+            bank_id: self.bank,
+            account_id: self.account.number(global).await?,
+            after_withdrawal_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_withdrawals(request).await?;
+        let next = reply.next_after_withdrawal_id;
+        let frozen = &reply.frozen_withdrawal_ids;
+        let mut page = Page::default()
+            .list("withdrawals", &reply.withdrawals, |withdrawal| {
+                let is_frozen = frozen.contains(&withdrawal.withdrawal_id);
+                cash::withdrawal(withdrawal).with("account_frozen", is_frozen)
+            })
+            .one(Record::default().with("next_after_withdrawal_id", next));
+        if !frozen.is_empty() {
+            page = page.with_notice(
+                "Do not pay a withdrawal from a frozen account. If it is already paid, confirm it \
+                 and inform the registry.",
+            );
+        }
+        Ok(page.stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Fee {
+    pub(in crate::commands) async fn charge(&self, global: &Global) -> Result<Page> {
+        let AccountMoney { account, money } = &self.money;
+        let account_id = account.number(global).await?;
+        let request = ChargeFeeRequest {
+            request_id: global.write_id(),
+            account_id,
+            bank_id: money.bank,
+            amount_yuan: money.amount.clone(),
+            document: self.document.clone(),
+        };
+        let reply = global.registry()?.charge_fee(request.clone()).await;
+        if let Some(page) = propose_if_needed(global, &reply, OfficersOrder::Fee(request)).await? {
+            return Ok(page);
+        }
+        let reply = reply.map_err(|error| money.told(error))?;
+        let balance = account::cash(&reply.balance.unwrap_or_default());
+        let record = Record::default().with("account_id", account_id).and(balance);
+        Ok(Page::default().one(record).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl PayOut {
+    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+        let payout = Payout {
+            bank_id: self.money.bank,
+            from_reserve: self.from == OwnMoney::Reserve,
+            amount_yuan: self.money.amount.clone(),
+            document: self.document.clone(),
+        };
+        control::propose(global, Command::Payout(payout)).await
+    }
+}
+
+impl ReturnTonnes {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let account_id = self.account.number(global).await?;
+        let request = ReturnTonnesRequest {
+            request_id: global.write_id(),
+            account_id,
+            instrument: self.tonnes.instrument.clone(),
+            quantity_tco2e: self.tonnes.quantity,
+        };
+        let reply = global.firm()?.return_tonnes(request).await;
+        let reply = reply.map_err(later::call_of(global, later::HOLDERS))?;
+        let record = Record::default()
+            .with("account_id", account_id)
+            .with("instrument", self.tonnes.instrument.as_str())
+            .with("owed_tco2e", reply.owed_tco2e.to_string());
+        Ok(Page::default().one(record).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Allocate {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let AccountMoney { account, money } = &self.money;
+        let account_id = account.number(global).await?;
+        let request = AllocateSuspenseRequest {
+            request_id: global.write_id(),
+            bank_id: money.bank,
+            account_id,
+            amount_yuan: money.amount.clone(),
+            document: self.document.clone(),
+            bank_reference: self.payment.bank_reference.clone().unwrap_or_default(),
+        };
+        let reply = global.registry()?.allocate_suspense(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::SuspenseAllocation(request)).await?
+        {
+            return Ok(page);
+        }
+        let reply = reply.map_err(|error| money.told(error))?;
+        let balance = account::cash(&reply.balance.unwrap_or_default());
+        let record = Record::default().with("account_id", account_id).and(balance);
+        Ok(Page::default().one(record).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl SuspenseCommand {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::Deposit(deposit) => deposit.run(global).await,
+            Self::Allocate(allocate) => allocate.run(global).await,
+            Self::Return(back) => back.run(global).await,
+        }
+    }
+}
+
+impl ReserveCommand {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::Fund(fund) => fund.run(global).await,
+            Self::Repay(money) => money.repay(global).await,
+            Self::TakeSecurity(take) => take.propose(global).await,
+            Self::Use(cover) => {
+                let cover = ReserveUse {
+                    date: cover.date.to_string(),
+                    trade_number: cover.trade,
+                    document: cover.document.clone(),
+                };
+                control::propose(global, Command::ReserveUse(cover)).await
+            }
+        }
+    }
+}
+
+impl SuspenseDeposit {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = DepositToSuspenseRequest {
+            request_id: global.write_id(),
+            bank_id: self.money.bank,
+            amount_yuan: self.money.amount.clone(),
+            reference: self.reference.clone(),
+            bank_reference: self.payment.bank_reference.clone().unwrap_or_default(),
+        };
+        let reply = global.registry()?.deposit_to_suspense(request).await;
+        let page = pots_page(&reply.map_err(|error| self.money.told(error))?);
+        note_missing(self.payment.bank_reference.as_ref(), global);
+        Ok(page)
+    }
+}
+
+impl SuspenseReturnArgs {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ReturnSuspenseRequest {
+            request_id: global.write_id(),
+            bank_id: self.money.bank,
+            amount_yuan: self.money.amount.clone(),
+            document: self.document.clone(),
+            bank_reference: self.payment.bank_reference.clone().unwrap_or_default(),
+        };
+        let reply = global.registry()?.return_suspense(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::SuspenseReturn(request)).await?
+        {
+            return Ok(page);
+        }
+        Ok(pots_page(&reply.map_err(|error| self.money.told(error))?))
+    }
+}
+
+impl Fund {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = FundReserveRequest {
+            request_id: global.write_id(),
+            bank_id: self.money.bank,
+            amount_yuan: self.money.amount.clone(),
+            document: self.document.clone(),
+            bank_reference: self.payment.bank_reference.clone().unwrap_or_default(),
+        };
+        let reply = global.registry()?.fund_reserve(request).await;
+        let page = pots_page(&reply.map_err(|error| self.money.told(error))?);
+        note_missing(self.payment.bank_reference.as_ref(), global);
+        Ok(page)
+    }
+}
+
+fn pots_page(reply: &PotsReply) -> Page {
+    let pots = cash::pots(&reply.pots.clone().unwrap_or_default());
+    Page::default().one(pots).stamp(stamp(reply.stamp))
+}
+
+impl Report {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ReportBalanceRequest {
+            request_id: global.write_id(),
+            bank_id: self.bank,
+            as_of_date: self.date.to_string(),
+            balance_yuan: self.balance.clone(),
+        };
+        let reply = global.bank()?.report_balance(request).await?;
+        let record = Record::default()
+            .with("bank_id", reply.bank_id)
+            .with("expected_yuan", reply.expected_yuan)
+            .with("reported_yuan", reply.reported_yuan)
+            .with("difference_yuan", reply.difference_yuan.as_str());
+        let page = Page::default().one(record).stamp(stamp(reply.stamp));
+        Ok(match parse_signed_fen(&reply.difference_yuan) {
+            Ok(0) => page,
+            _ => page.with_headline(format!(
+                "recorded, but the balance differs from the expected balance by {} yuan: see \
+                 `cash reconciliation` for details",
+                reply.difference_yuan
+            )),
+        })
+    }
+}
+
+impl Reconciliation {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let consistency = global.consistency();
+        let bank_id = self.bank;
+        let request = GetReconciliationRequest { bank_id, consistency, ..Default::default() };
+        let reply = global.reads()?.whole_reconciliation(request).await?;
+        Ok(Page::default()
+            .list("banks", &reply.banks, cash::reconciliation)
+            .list("claims", &reply.claims, cash::claim)
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_answered_withdrawal_tells_what_became_of_it() {
+        let told = withdrawal_page(&WithdrawalReply::default(), "PAID").json();
+        assert_eq!((&told["status"], told.get("verdict")), (&"PAID".into(), None));
+        let told = withdrawal_page(&WithdrawalReply::default(), "ASKED").json();
+        assert!(told["verdict"].as_str().is_some_and(|told| told.contains("not paid out yet")));
+    }
+}

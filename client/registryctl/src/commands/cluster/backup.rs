@@ -1,0 +1,445 @@
+//! `backup`: full backups of the registry, and archives of the Raft log that follows them.
+
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use anyhow::{Result, bail};
+use clap::{Args, Subcommand};
+use registry_client::backup::archive::{ArchiveReport, ArchiveWriter, verify_archive};
+use registry_client::backup::{
+    BackupClient, BackupError, CreateOptions, FollowOptions, RestoreOptions, VerifiedBackup,
+    create, follow, read_manifest, restore, verify_folder, verify_join,
+};
+use registry_client::proto::{BackupManifest, GetStatusReply};
+use registry_client::signed::PeerAuthority;
+use registry_client::{hex, is_superseded};
+
+use crate::args::Global;
+use crate::commands::common::progress::bar;
+use crate::commands::common::stop::stop_asked;
+use crate::exit::{Advice, Usage};
+use crate::language::titled;
+use crate::output::{Page, Record};
+
+/// Full backups of the registry, and archives of the Raft log that follows them.
+#[derive(Debug, Subcommand)]
+pub(crate) enum BackupCommand {
+    /// Back up the whole registry from a running node into a new folder (operator).
+    ///
+    /// After an interruption, run the same command again to resume.
+    Create(Create),
+    /// Verify a backup, a log archive, or both together. No node is contacted.
+    ///
+    /// Exit code 7 means that the backup or archive must not be used for a restore.
+    Verify(Verify),
+    /// Archive the Raft log continuously, until interrupted (operator).
+    ///
+    /// If both cities are lost, all entries after the end of the archive are lost too. Keep this
+    /// command running at all times.
+    Follow(Follow),
+    /// Restore a backup into a data folder for a new cluster. No node is contacted.
+    ///
+    /// Next: start every node of the new cluster, then send `cluster bootstrap` to the node that
+    /// has the restored data.
+    Restore(Restore),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Create {
+    /// Folder to create. An interrupted download is stored under the same name with the suffix
+    /// `.partial`.
+    #[arg(long, value_name = "FOLDER")]
+    out: PathBuf,
+    /// Name of the node to back up, such as sh-2. Default: the most up-to-date follower.
+    #[arg(long, value_name = "NAME")]
+    node: Option<String>,
+    /// Rate limit in megabytes per second, 1 to 100000.
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 100,
+        value_parser = clap::value_parser!(u64).range(1..=100_000)
+    )]
+    limit_mb_per_s: u64,
+    /// PEM file of the nodes' peer CA, to verify the signature immediately.
+    #[arg(long, value_name = "FILE")]
+    peer_ca: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Verify {
+    /// Folder that `backup create` made.
+    #[arg(required_unless_present = "archive", requires = "peer_ca")]
+    folder: Option<PathBuf>,
+    /// PEM file of the nodes' peer CA, `tls.peer_ca` in their configuration.
+    #[arg(long, value_name = "FILE", requires = "folder")]
+    peer_ca: Option<PathBuf>,
+    /// Folder that `backup follow` made. If a backup is also given, the archive must continue it
+    /// without a gap.
+    #[arg(long, value_name = "FOLDER")]
+    archive: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Follow {
+    /// Folder of the archive. An existing archive is continued.
+    #[arg(long, value_name = "FOLDER")]
+    out: PathBuf,
+    /// Folder of the backup after which a new archive starts. Default: start at the first log
+    /// entry.
+    #[arg(long, value_name = "FOLDER")]
+    from_backup: Option<PathBuf>,
+    /// Exit when all entries that existed at the start are archived.
+    #[arg(long)]
+    once: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Restore {
+    /// Folder that `backup create` made.
+    #[arg(long, value_name = "FOLDER")]
+    from: PathBuf,
+    /// PEM file of the original cluster's peer CA, to verify the backup's signature.
+    #[arg(long, value_name = "FILE")]
+    peer_ca: PathBuf,
+    /// Folder that `backup follow` made. Its entries after the backup are restored too.
+    #[arg(long, value_name = "FOLDER")]
+    archive: Option<PathBuf>,
+    /// Last log index of the old cluster to restore. Default: the end of the archive.
+    #[arg(long, value_name = "N", requires = "archive")]
+    to_position: Option<u64>,
+    /// Configuration file of the new cluster's node that receives the data. It needs a new
+    /// `cluster_id`, TLS certificates from new CAs and an empty `data_dir`.
+    #[arg(long, value_name = "FILE")]
+    node_config: PathBuf,
+    /// Path of the registry-node binary. Default: found in the directory of registryctl or in PATH.
+    #[arg(long, value_name = "FILE")]
+    node_program: Option<PathBuf>,
+}
+
+/// The fields that `registry-node` reports after a restore, in display order.
+const RESTORE_REPORT_FIELDS: [&str; 19] = [
+    titled("cluster_id"),
+    titled("node_name"),
+    titled("data_dir"),
+    titled("source_cluster_id"),
+    titled("source_recovery_epoch"),
+    titled("backup_log_index"),
+    titled("entries_applied"),
+    titled("log_index"),
+    titled("term"),
+    titled("state_digest"),
+    titled("events"),
+    titled("root_sha256"),
+    titled("chain_sha256"),
+    titled("archive_ends_within_record"),
+    titled("signed_by_node"),
+    titled("signed_at_ms"),
+    titled("restored_state_digest"),
+    titled("restored_log_index"),
+    titled("former_cluster_ids"),
+];
+
+const MB: u64 = 1_000_000;
+const NO_ACTIVE_NODE: &str =
+    "no active node responds; to back up a superseded node, name it with --node";
+
+impl BackupCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let outcome = match self {
+            Self::Create(create) => Box::pin(create.run(global)).await,
+            Self::Verify(verify) => verify.run(),
+            Self::Follow(follow) => Box::pin(follow.run(global)).await,
+            Self::Restore(restore) => restore.run().await,
+        };
+        outcome.map_err(advise_on_unknown_file)
+    }
+}
+
+/// Replaces the advice when a backup contains an unknown file. The usual advice, to discard the
+/// backup, would be wrong.
+fn advise_on_unknown_file(error: anyhow::Error) -> anyhow::Error {
+    let advice = "move this file out of the folder and run the command again; the other files may \
+                  be intact";
+    match error.downcast_ref().is_some_and(BackupError::is_unknown_file) {
+        true => error.context(Advice(advice.to_owned())),
+        false => error,
+    }
+}
+
+impl Create {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let authority = self.peer_ca.as_deref().map(authority).transpose()?;
+        let signed = authority.is_some();
+        let node = self.choose(global).await?;
+        let options = CreateOptions {
+            out: self.out.clone(),
+            limit_bytes_per_s: self.limit_mb_per_s.saturating_mul(MB),
+            authority,
+        };
+        let client = BackupClient::new(global.connector()?);
+        let progress = bar("MB");
+        let created = create(&client, &node.endpoint, &options, |done, total| {
+            progress.set_length(total / MB);
+            progress.set_position(done / MB);
+        });
+        let created = Box::pin(created).await?;
+        progress.finish();
+        let record = manifest_record(&created.manifest)
+            .with("folder", self.out.display().to_string())
+            .with("bytes", created.bytes)
+            .with("resumed_bytes", created.resumed_bytes)
+            .with("signature_checked", signed);
+        let next = "verify it at its storage location: backup verify FOLDER --peer-ca FILE";
+        let role = match node.leads {
+            true => "; this node is the leader, so the backup shared its disk with settlement",
+            false => "",
+        };
+        let name = &created.manifest.node_name;
+        Ok(Page::default().with_headline(format!("backup of {name}{role}; {next}")).one(record))
+    }
+
+    /// Chooses the node named by `--node`, or else the most up-to-date follower.
+    async fn choose(&self, global: &Global) -> Result<Chosen> {
+        let operator = global.operator()?;
+        let statuses = operator.statuses_of_all(0).await;
+        let mut answering: Vec<(&str, &GetStatusReply)> = statuses
+            .iter()
+            .filter_map(|node| Some((node.endpoint.as_str(), node.status.as_ref().ok()?)))
+            // A node that a failover has superseded is backed up only if `--node` names it.
+            .filter(|(_, status)| self.node.is_some() || !is_superseded(status))
+            .collect();
+        if self.node.is_none() {
+            retain_latest_epoch(&mut answering);
+        }
+        let Some(newest) = answering.iter().map(|(_, status)| status.applied_log_index).max()
+        else {
+            let error = statuses.into_iter().find_map(|node| node.status.err());
+            return Err(error.map_or_else(|| Usage(NO_ACTIVE_NODE.to_owned()).into(), Into::into));
+        };
+        if let Some(name) = &self.node {
+            let names: Vec<&str> = answering.iter().map(|(_, of)| of.node_name.as_str()).collect();
+            let names = names.join(", ");
+            answering.retain(|(_, status)| status.node_name == *name);
+            if answering.is_empty() {
+                bail!(Usage(format!(
+                    "--node {name}: no node of this name responds; responding nodes: {names}"
+                )));
+            }
+        }
+        // Prefer the leader to a follower that lags far behind, whose backup would be outdated.
+        let rank = |status: &GetStatusReply| {
+            let lags = newest - status.applied_log_index > 1_000;
+            (lags, status.raft_state == "leader", newest - status.applied_log_index)
+        };
+        answering.sort_by_key(|(_, status)| rank(status));
+        let (endpoint, status) = answering[0];
+        Ok(Chosen { endpoint: endpoint.to_owned(), leads: status.raft_state == "leader" })
+    }
+}
+
+/// Drops the nodes of a lost city that have started again. Until they reach a survivor, they do
+/// not know that they are superseded, and their log index may even be the highest.
+fn retain_latest_epoch(nodes: &mut Vec<(&str, &GetStatusReply)>) {
+    let latest = nodes.iter().map(|(_, status)| status.recovery_epoch).max();
+    nodes.retain(|(_, status)| Some(status.recovery_epoch) == latest);
+}
+
+/// The node to back up.
+struct Chosen {
+    endpoint: String,
+    leads: bool,
+}
+
+impl Verify {
+    fn run(&self) -> Result<Page> {
+        let backup = match (&self.folder, &self.peer_ca) {
+            (Some(folder), Some(authority)) => {
+                let authority = self::authority(authority)?;
+                let progress = bar("MB");
+                let verified = verify_folder(folder, &authority, |done, total| {
+                    progress.set_length(total / MB);
+                    progress.set_position(done / MB);
+                })?;
+                progress.finish();
+                Some(verified)
+            }
+            _ => None,
+        };
+        let archive = match &self.archive {
+            None => None,
+            Some(folder) => {
+                let progress = bar("archive MB");
+                let shown = |done: u64, total: u64| {
+                    progress.set_length(total / MB);
+                    progress.set_position(done / MB);
+                };
+                let report = match &backup {
+                    Some(backup) => verify_join(&backup.manifest, folder, shown)?,
+                    None => verify_archive(folder, None, shown)?,
+                };
+                progress.finish();
+                Some(report)
+            }
+        };
+        Ok(self.page(backup.as_ref(), archive.as_ref()))
+    }
+
+    fn page(&self, backup: Option<&VerifiedBackup>, archive: Option<&ArchiveReport>) -> Page {
+        let mut record = Record::default();
+        if let Some(backup) = backup {
+            record = manifest_record(&backup.manifest)
+                .with("bytes", backup.bytes)
+                .with("signed_by_node", backup.signer.node_id)
+                .with("signed_at_ms", backup.signer.signed_at_ms);
+        }
+        if let Some(archive) = archive {
+            record = with_archive_fields(record, archive);
+        }
+        let headline = match (backup, archive) {
+            (Some(backup), None) => format!(
+                "the backup is exactly as node {} signed it; only an audit shows whether its \
+                 ledger is correct",
+                backup.manifest.node_name
+            ),
+            (Some(backup), Some(archive)) => format!(
+                "the backup is exactly as node {} signed it, and the archive has every later \
+                 log entry up to {}; only an audit shows whether its ledger is correct",
+                backup.manifest.node_name,
+                archive.next_index.saturating_sub(1)
+            ),
+            (None, _) => {
+                "the archive is intact and has no gaps; compare the last chain_sha256 with a \
+                 copy stored elsewhere"
+                    .to_owned()
+            }
+        };
+        let page = Page::default().with_headline(headline).one(record);
+        match (&self.folder, backup) {
+            (Some(folder), Some(_)) => {
+                let folder = folder.display();
+                let serve = format!("registry-node --config NODE.toml --serve-copy {folder}");
+                let audit = "registryctl --endpoints … --identity … --stale-ok audit";
+                page.one(Record::default().with("to_audit", format!("{serve} & {audit}")))
+            }
+            _ => page,
+        }
+    }
+}
+
+impl Follow {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let backup = self.from_backup.as_deref().map(read_manifest).transpose()?;
+        let options = FollowOptions {
+            out: self.out.clone(),
+            from_backup: backup.map(|(manifest, _)| manifest),
+            once: self.once,
+            segment_bytes: ArchiveWriter::SEGMENT_BYTES,
+        };
+        let client = BackupClient::new(global.connector()?);
+        let progress = bar("log entries");
+        let stop = async {
+            // If the signal handler cannot be installed, run until the process is killed.
+            if stop_asked().await.is_err() {
+                std::future::pending::<()>().await;
+            }
+        };
+        let followed = follow(&client, &options, stop, |next_index, applied| {
+            progress.set_length(applied);
+            progress.set_position(next_index.saturating_sub(1));
+        });
+        let report = Box::pin(followed).await?;
+        progress.finish();
+        let record = Record::default()
+            .with("archive", self.out.display().to_string())
+            .with("cluster_id", report.cluster_id)
+            .with("entries_added", report.entries)
+            .with("next_log_index", report.next_index)
+            .with("chain_sha256", hex(&report.chain_sha256))
+            .with("resumptions", report.resumptions);
+        Ok(Page::default().one(record))
+    }
+}
+
+impl Restore {
+    async fn run(&self) -> Result<Page> {
+        let options = RestoreOptions {
+            from: self.from.clone(),
+            peer_ca: self.peer_ca.clone(),
+            archive: self.archive.clone(),
+            to_position: self.to_position,
+            node_config: self.node_config.clone(),
+            node_program: self.node_program.clone(),
+        };
+        let began = Instant::now();
+        let restored = restore(&options).await?;
+        let text = |key: &str| restored[key].as_str().unwrap_or_default().to_owned();
+        let mut record = Record::default();
+        for key in RESTORE_REPORT_FIELDS {
+            record = record.with(key, restored[key].clone());
+        }
+        let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let headline = format!(
+            "{} now holds the registry of {} as of log index {}; start every node of {}, \
+             including this node, then send this node the command: cluster bootstrap",
+            text("node_name"),
+            text("source_cluster_id"),
+            restored["log_index"],
+            text("cluster_id"),
+        );
+        let record = record.with("took_ms", took_ms);
+        Ok(Page::default().with_headline(headline).one(record))
+    }
+}
+
+fn authority(path: &Path) -> Result<PeerAuthority> {
+    let authority = PeerAuthority::from_file(path);
+    authority.map_err(|error| Usage(format!("--peer-ca: {error}")).into())
+}
+
+fn manifest_record(manifest: &BackupManifest) -> Record {
+    Record::default()
+        .with("cluster_id", manifest.cluster_id.as_str())
+        .with("recovery_epoch", manifest.recovery_epoch)
+        .with("layout", manifest.layout.as_str())
+        .with("node_name", manifest.node_name.as_str())
+        .with("city", manifest.city.as_str())
+        .with("log_index", manifest.log_index)
+        .with("term", manifest.term)
+        .with("ledger_time_ms", manifest.ledger_time_ms)
+        .with("state_digest", hex(&manifest.state_digest))
+        .with("events", manifest.event_count)
+        .with("root_sha256", hex(&manifest.root_sha256))
+        .with("software_version", manifest.software_version.as_str())
+        .with("files", manifest.files.len())
+}
+
+fn with_archive_fields(record: Record, archive: &ArchiveReport) -> Record {
+    let last = archive.next_index.checked_sub(1).filter(|_| archive.last.is_some());
+    record
+        .with("archive_cluster_id", archive.cluster_id.as_str())
+        .with("archive_first_index", archive.first_index)
+        .with("archive_last_index", last)
+        .with("archive_bytes", archive.bytes)
+        .with("archive_segments", archive.segments)
+        .with("archive_ends_within_record", archive.ends_within_record)
+        .with("chain_sha256", hex(&archive.chain_sha256))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_returning_node_of_the_lost_city_is_not_backed_up() {
+        let node = |recovery_epoch, applied_log_index| GetStatusReply {
+            recovery_epoch,
+            applied_log_index,
+            ..Default::default()
+        };
+        let (returned, survivor) = (node(0, 90), node(1, 80));
+        let mut nodes = vec![("sh-1", &returned), ("wh-1", &survivor)];
+        retain_latest_epoch(&mut nodes);
+        assert_eq!(nodes, [("wh-1", &survivor)]);
+    }
+}

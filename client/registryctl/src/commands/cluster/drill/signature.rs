@@ -1,0 +1,256 @@
+//! Signs and verifies drill reports. A node signs the report's hash together with its state digest
+//! at the end of the drill, so the report cannot be changed without the node's key.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use prost::Message as _;
+use registry_client::attestation::verify_attestation;
+use registry_client::proto::SignedDocument;
+use registry_client::signed::PeerAuthority;
+use registry_client::{hex, unhex};
+use serde::{Deserialize, Serialize, Serializer};
+use serde_json::Value;
+use sha2::{Digest as _, Sha256};
+
+use super::conditions::date_and_time;
+use super::target::Target;
+
+/// The JSON key of the signature in a report. All other keys are signed.
+const KEY: &str = "signature";
+/// The target name of temporary local clusters, whose CA is deleted after the drill.
+pub(super) const LOCAL: &str = "local";
+/// Timeout for one node to sign.
+const SIGNING_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A node's signature of a report. All fields except the last two are derived from `document`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Signature {
+    pub(super) node: String,
+    pub(super) signed_at: String,
+    cluster_id: String,
+    pub(super) log_index: u64,
+    /// The node's state digest at `log_index`.
+    pub(super) state_sha256: String,
+    /// The hash of the report without its signature, as specified in `docs/formats.md`.
+    report_sha256: String,
+    /// An encoded `registry.v1.SignedDocument`.
+    document: String,
+    /// The certificate of the CA that certified the node, in PEM format.
+    peer_authority: String,
+}
+
+impl Signature {
+    /// Asks the members in turn until one signs. The node also attests its state digest at
+    /// `log_index`, or at the end of its log if `log_index` is 0.
+    pub(super) async fn ask(
+        report: &impl Serialize,
+        target: &Target,
+        log_index: u64,
+    ) -> Result<Self> {
+        let sha256 = report_sha256(&serde_json::to_value(report)?)?;
+        let path = target.peer_authority();
+        let pem = std::fs::read_to_string(&path);
+        let pem = pem.with_context(|| format!("reading {}", path.display()))?;
+        let operator = target.watcher()?.with_timeout(SIGNING_TIMEOUT);
+        let mut refused = Vec::new();
+        for node in target.members() {
+            match operator.attest(&node.endpoint, sha256, log_index).await {
+                Ok(Some(document)) => {
+                    let authority =
+                        PeerAuthority::from_pem(path.display().to_string(), pem.as_bytes())?;
+                    return Self::read(&document, &authority, &pem);
+                }
+                Ok(None) => refused.push(format!(
+                    "{} does not remember its state at log index {log_index}",
+                    node.name
+                )),
+                Err(error) => refused.push(format!("{}: {error}", node.name)),
+            }
+        }
+        bail!("no node signed it: {}", refused.join("; "))
+    }
+
+    fn read(document: &SignedDocument, authority: &PeerAuthority, pem: &str) -> Result<Self> {
+        let said = verify_attestation(document, authority)?;
+        Ok(Self {
+            node: said.node_name,
+            signed_at: date_and_time(document.signed_at_ms),
+            cluster_id: said.cluster_id,
+            log_index: said.log_index,
+            state_sha256: hex(&said.state_digest),
+            report_sha256: hex(&said.document_sha256),
+            document: hex(&document.encode_to_vec()),
+            peer_authority: pem.to_owned(),
+        })
+    }
+}
+
+/// Returns whether a report is signed, and fails if its signature is invalid.
+///
+/// The signer must be certified by the CA `authority`. Without `authority`, and for a local
+/// cluster, the CA included in the report is used.
+pub(super) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result<bool> {
+    let Some(told) = report.get(KEY) else { return Ok(false) };
+    let told: Signature = serde_json::from_value(told.clone()).context("its signature")?;
+    let pem = &told.peer_authority;
+    let authority = match authority.filter(|_| report["target"] != LOCAL) {
+        Some(given) => given.clone(),
+        None => PeerAuthority::from_pem("that the report names".to_owned(), pem.as_bytes())?,
+    };
+    let document = unhex(&told.document).and_then(|of| SignedDocument::decode(&of[..]).ok());
+    let document = document.context("its signature is not a valid signed document")?;
+    let signed = Signature::read(&document, &authority, pem)?;
+    ensure!(signed == told, "{} signed something else than the report shows", signed.node);
+    let sha256 = hex(&report_sha256(report)?);
+    ensure!(
+        signed.report_sha256 == sha256,
+        "{} signed a report with the hash {}, this one has {sha256}",
+        signed.node,
+        signed.report_sha256
+    );
+    let sessions = report["sessions"].as_array().and_then(|sessions| sessions.last());
+    let states = sessions.and_then(|last| last["digests"].as_array()).into_iter().flatten();
+    for state in states.filter(|state| state["log_index"] == signed.log_index) {
+        ensure!(
+            state["state_sha256"] == *signed.state_sha256,
+            "the state that {} signed differs from the state that the report shows for {}",
+            signed.node,
+            state["node"]
+        );
+    }
+    Ok(true)
+}
+
+/// Hashes the report without its signature. The hash does not depend on key order or whitespace.
+fn report_sha256(report: &Value) -> Result<[u8; 32]> {
+    let mut unsigned = report.as_object().context("the report is not a JSON object")?.clone();
+    unsigned.remove(KEY);
+    let bytes = serde_json::to_vec(&Sorted(&Value::Object(unsigned)))?;
+    Ok(Sha256::digest(bytes).into())
+}
+
+/// Serializes a JSON value with its keys sorted bytewise.
+struct Sorted<'a>(&'a Value);
+
+impl Serialize for Sorted<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self.0 {
+            Value::Object(fields) => {
+                let fields: BTreeMap<&String, &Value> = fields.iter().collect();
+                serializer.collect_map(fields.into_iter().map(|(key, of)| (key, Sorted(of))))
+            }
+            Value::Array(items) => serializer.collect_seq(items.iter().map(Sorted)),
+            other => other.serialize(serializer),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use registry_client::attestation::ATTESTATION_PURPOSE;
+    use registry_client::pki;
+    use registry_client::proto::Attestation;
+    use rustls::SignatureScheme;
+    use rustls::crypto::ring::sign::any_supported_type;
+    use rustls::pki_types::pem::PemObject as _;
+    use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+    use serde_json::json;
+
+    use super::*;
+
+    const STATE: [u8; 32] = [0xaa; 32];
+
+    fn authority(pki: &Path) -> PeerAuthority {
+        PeerAuthority::from_file(&pki.join("peer-ca.pem")).expect("an authority")
+    }
+
+    /// Builds the attestation that node sh-1 would return, according to `docs/formats.md`.
+    fn attested(pki: &Path, document_sha256: [u8; 32]) -> SignedDocument {
+        let said = Attestation {
+            format: 1,
+            node_id: 11,
+            node_name: "sh-1".to_owned(),
+            log_index: 7,
+            state_digest: STATE.to_vec().into(),
+            document_sha256: document_sha256.to_vec().into(),
+            ..Attestation::default()
+        };
+        let (node, content) = (pki.join("nodes/sh-1"), said.encode_to_vec());
+        let key = PrivateKeyDer::from_pem_file(node.join("peer.key")).expect("a key");
+        let key = any_supported_type(&key).expect("of a known kind");
+        let schemes = [SignatureScheme::ECDSA_NISTP256_SHA256, SignatureScheme::ED25519];
+        let signer = key.choose_scheme(&schemes).expect("a scheme");
+        let certificate = CertificateDer::from_pem_file(node.join("peer.pem")).expect("one");
+        let signed_at_ms = crate::commands::cluster::drill::session::now_ms();
+        let mut bytes = b"twin-city-registry/attestation/v1\n".to_vec();
+        bytes.extend(signed_at_ms.to_be_bytes());
+        bytes.extend(&content);
+        SignedDocument {
+            purpose: ATTESTATION_PURPOSE.to_owned(),
+            content: content.into(),
+            signed_at_ms,
+            scheme: u16::from(signer.scheme()).into(),
+            signature: signer.sign(&bytes).expect("signed").into(),
+            certificates: vec![certificate.to_vec().into()],
+        }
+    }
+
+    /// Returns the directory of the CA that certified the node, and a signed report.
+    fn signed(target: &str, state_sha256: &str) -> (tempfile::TempDir, Value) {
+        let folder = tempfile::tempdir().expect("a folder");
+        let pki = folder.path().join("pki");
+        pki::init(&pki, &pki::Layout::dual_city()).expect("certificates");
+        let digest = json!({ "node": "wh-1", "log_index": 7, "state_sha256": state_sha256 });
+        let mut report = json!({
+            "target": target, "rto_ms_p99": 900, "sessions": [{ "digests": [digest] }],
+        });
+        let document = attested(&pki, report_sha256(&report).expect("an object"));
+        let pem = std::fs::read_to_string(pki.join("peer-ca.pem")).expect("an authority");
+        let signature = Signature::read(&document, &authority(&pki), &pem).expect("its node");
+        report[KEY] = serde_json::to_value(signature).expect("encoded");
+        (folder, report)
+    }
+
+    fn refused(report: &Value, authority: Option<&PeerAuthority>) -> String {
+        format!("{:#}", check(report, authority).expect_err("it does not fit"))
+    }
+
+    #[test]
+    fn whoever_changes_a_report_lacks_the_node_s_key() {
+        let (folder, report) = signed("staging", &hex(&STATE));
+        let given = authority(&folder.path().join("pki"));
+        assert!(check(&report, None).expect("as it was") && check(&report, Some(&given)).is_ok());
+        let changed = |key: &str, value: Value| {
+            let mut report = report.clone();
+            *report.pointer_mut(key).expect("a key") = value;
+            refused(&report, None)
+        };
+        assert!(changed("/rto_ms_p99", 1.into()).contains("signed a report with the hash"));
+        let later = changed("/signature/signed_at", "2030-01-01T00:00:00Z".into());
+        assert!(later.contains("signed something else"), "{later}");
+        assert!(changed("/signature/document", "00".into()).contains("no signed document"));
+        assert!(changed("/signature", json!({})).contains("its signature"));
+    }
+
+    #[test]
+    fn a_node_signs_no_other_state_than_its_own() {
+        let (_folder, report) = signed("staging", &hex(&[0xbb; 32]));
+        let told = refused(&report, None);
+        assert!(told.contains("held another state than the report says"), "{told}");
+    }
+
+    #[test]
+    fn another_authority_is_told_except_of_clusters_that_are_gone() {
+        let (other, local) = signed(LOCAL, &hex(&STATE));
+        let other = authority(&other.path().join("pki"));
+        let (folder, report) = signed("staging", &hex(&STATE));
+        let told = refused(&report, Some(&other));
+        assert!(told.contains("it is none of the authority"), "{told}");
+        assert!(check(&local, Some(&authority(&folder.path().join("pki")))).expect("its own"));
+        assert!(!check(&json!({ "target": "staging" }), Some(&other)).expect("not signed"));
+    }
+}

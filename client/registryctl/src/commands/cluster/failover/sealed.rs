@@ -1,0 +1,243 @@
+//! Sealed overrides. An override is a secret that is stored offline. The ledger records its hash,
+//! and nodes of both cities sign a statement that confirms this.
+
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, bail};
+use clap::Args;
+use prost::Message as _;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{RecoveryOverride, SignedDocument};
+use registry_client::recovery::SealedOverride;
+use registry_client::sealed_override::{OverrideError, verify_override};
+use registry_client::signed::PeerAuthority;
+use registry_client::{hex, unhex};
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+
+use crate::args::Global;
+use crate::commands::common::files::output_file::{self, Audience};
+use crate::commands::controls::control::{self, OpenProposals};
+use crate::exit::Usage;
+use crate::output::{self, Page, Record};
+
+const SECRET_BYTES: usize = 32;
+
+#[derive(Debug, Args)]
+pub(crate) struct Override {
+    /// City that may use the override, named as in `cluster record`, such as shanghai.
+    #[arg(long)]
+    city: String,
+    /// Reference number of the decision, stored for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+    /// File to create for the secret. Store it offline, in that city.
+    #[arg(long, value_name = "FILE", value_parser = crate::commands::common::files::plain_name)]
+    out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Seal {
+    /// File that `failover override` made.
+    file: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct VerifyOverride {
+    /// Override file that was signed with `failover seal`.
+    file: PathBuf,
+    /// PEM file of the peer CA, which is `tls.peer_ca` in the nodes' configuration.
+    #[arg(long, value_name = "FILE")]
+    peer_ca: PathBuf,
+}
+
+impl Override {
+    /// Creates the secret and proposes its hash, which another operator must then approve.
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let nodes = global.operator()?.statuses_of_all(0).await;
+        let known = nodes.iter().filter_map(|node| node.status.as_ref().ok());
+        let newest = known.max_by_key(|status| (status.recovery_epoch, status.applied_log_index));
+        let newest = newest.context("no node answers")?;
+        let description = json!({
+            "what": "sealed override: lets the city's survivors recover once in this recovery epoch",
+            "cluster_id": newest.cluster_id,
+            "recovery_epoch": newest.recovery_epoch,
+            "city": self.city,
+            "document": self.document,
+        });
+        let (secret, open) = match self.secret_of_earlier_run(&description) {
+            Some(secret) => (secret, OpenProposals::read(global).await?),
+            None => (self.create_secret(description)?, OpenProposals::default()),
+        };
+        let order = RecoveryOverride {
+            city: self.city.clone(),
+            secret_sha256: Sha256::digest(secret).to_vec().into(),
+            document: self.document.clone(),
+        };
+        let page =
+            control::propose_unless_open(global, Command::RecoveryOverride(order), &open).await?;
+        let file = output::word(&self.out.display().to_string());
+        let headline = format!(
+            "{file} is not usable yet: another operator must approve the proposal, then \
+             `failover seal {file}` has nodes of both cities sign it"
+        );
+        Ok(page.with_headline(headline))
+    }
+
+    /// Writes a new secret to a new file.
+    fn create_secret(&self, mut description: Value) -> Result<Vec<u8>> {
+        let secret = registry_client::random_bytes::<SECRET_BYTES>()?;
+        description["secret"] = hex(&secret).into();
+        let text = serde_json::to_string_pretty(&description)?;
+        output_file::create_new(&self.out, text.as_bytes(), Audience::Owner)?;
+        Ok(secret.to_vec())
+    }
+
+    /// Returns the secret that an interrupted run of the same command left in the file. A file that
+    /// another user could have written or read is not trusted, and a signed file is never reused.
+    fn secret_of_earlier_run(&self, description: &Value) -> Option<Vec<u8>> {
+        let file = std::fs::symlink_metadata(&self.out).ok()?;
+        let own_uid = tempfile::tempfile().ok()?.metadata().ok()?.uid();
+        let is_private = file.is_file() && file.uid() == own_uid && file.mode() & 0o077 == 0;
+        let mut earlier = is_private.then(|| SealedFile::read(&self.out))?.ok()?;
+        let secret = earlier.secret().ok()?;
+        earlier.content.as_object_mut()?.remove("secret");
+        (earlier.content == *description).then_some(secret)
+    }
+}
+
+/// The file of a sealed override, parsed but not yet validated.
+pub(super) struct SealedFile {
+    path: PathBuf,
+    content: Value,
+}
+
+impl Seal {
+    /// Has every responding node sign that its ledger contains the override. At least one node of
+    /// each main city must sign.
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let mut sealed = SealedFile::read(&self.file)?;
+        let secret_sha256: [u8; 32] = Sha256::digest(sealed.secret()?).into();
+        let operator = global.operator()?;
+        let nodes = operator.statuses_of_all(0).await;
+        let statuses = nodes.iter().filter_map(|node| node.status.as_ref().ok());
+        let newest =
+            statuses.max_by_key(|status| (status.recovery_epoch, status.applied_log_index));
+        let topology = newest.and_then(|status| status.topology.as_ref());
+        let topology = topology.context("no node of a formed cluster answers")?;
+        let (mut signed, mut cities) = (Vec::new(), Vec::new());
+        for node in &nodes {
+            let Ok(status) = &node.status else { continue };
+            let statement = operator.override_statement(&node.endpoint, secret_sha256).await?;
+            let Some(statement) = statement else { continue };
+            signed.push(hex(&statement.encode_to_vec()));
+            cities.push(status.city.as_str());
+        }
+        let leading = topology.cities.iter().filter(|of| !of.is_witness);
+        let silent = leading.filter(|of| !cities.contains(&of.city.as_str()));
+        let silent: Vec<&str> = silent.map(|of| of.city.as_str()).collect();
+        if !silent.is_empty() {
+            bail!(
+                "no node of {} signed: the override must be approved by a second operator and \
+                 belong to this recovery epoch, and a node of each city must respond; the file \
+                 is unchanged",
+                silent.join(" and ")
+            );
+        }
+        let count = signed.len();
+        sealed.content["signed"] = signed.into();
+        sealed.write()?;
+        let headline =
+            format!("sealed: {count} nodes of {} signed", distinct(&cities).join(" and "));
+        Ok(Page::default().with_headline(headline))
+    }
+}
+
+impl VerifyOverride {
+    pub(super) fn run(&self) -> Result<Page> {
+        let authority = PeerAuthority::from_file(&self.peer_ca);
+        let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
+        let sealed = SealedFile::read(&self.file)?;
+        let opened = sealed.opened()?;
+        let verified = verify_override(&opened.statements, &authority)?;
+        let said = &verified.statement;
+        let differs = |what: &str| OverrideError::Contradiction {
+            place: 1,
+            why: format!("the {what} in the file differs from the one that the nodes signed"),
+        };
+        let own: [u8; 32] = Sha256::digest(&opened.secret).into();
+        if own[..] != said.secret_sha256[..] {
+            bail!(differs("secret"));
+        }
+        let of = (&sealed.content["cluster_id"], &sealed.content["city"]);
+        if of != (&json!(said.cluster_id), &json!(said.city)) {
+            bail!(differs("cluster or city"));
+        }
+        if sealed.content["recovery_epoch"] != json!(said.recovery_epoch) {
+            bail!(differs("recovery epoch"));
+        }
+        let signed_by: Vec<String> = verified.signed_by.iter().map(u64::to_string).collect();
+        let cities: Vec<String> = verified.cities.iter().cloned().collect();
+        let record = Record::default()
+            .with("cluster_id", said.cluster_id.as_str())
+            .with("recovery_epoch", said.recovery_epoch)
+            .with("city", said.city.as_str())
+            .with("issued_at_ms", said.issued_at_ms)
+            .with("signed_by_nodes", signed_by.join(", "))
+            .with("signed_in", cities.join(", "));
+        let headline = format!(
+            "{} may recover once in recovery epoch {} of {}",
+            said.city, said.recovery_epoch, said.cluster_id
+        );
+        Ok(Page::default().with_headline(headline).one(record))
+    }
+}
+
+fn distinct<'a>(cities: &[&'a str]) -> Vec<&'a str> {
+    let mut distinct = cities.to_vec();
+    distinct.sort_unstable();
+    distinct.dedup();
+    distinct
+}
+
+impl SealedFile {
+    pub(super) fn read(path: &Path) -> Result<Self> {
+        let text = std::fs::read_to_string(path)
+            .with_context(|| format!("reading the override {}", path.display()))?;
+        let content = serde_json::from_str(&text).map_err(|error| {
+            Usage(format!("{} is not a valid sealed override: {error}", path.display()))
+        })?;
+        Ok(Self { path: path.to_owned(), content })
+    }
+
+    /// Returns the secret and the nodes' signed statements.
+    pub(super) fn opened(&self) -> Result<SealedOverride> {
+        let signed = self.content["signed"].as_array().map(Vec::as_slice).unwrap_or_default();
+        let documents =
+            signed.iter().map(|of| SignedDocument::decode(&unhex(of.as_str()?)?[..]).ok());
+        let statements: Option<Vec<SignedDocument>> = documents.collect();
+        let path = self.path.display();
+        let statements =
+            statements.ok_or_else(|| Usage(format!("{path} contains damaged signatures")))?;
+        Ok(SealedOverride { secret: self.secret()?, statements })
+    }
+
+    /// Replaces the file atomically.
+    fn write(&self) -> Result<()> {
+        let text = serde_json::to_string_pretty(&self.content)?;
+        output_file::replace(&self.path, text.as_bytes(), Audience::Owner)
+    }
+
+    fn secret(&self) -> Result<Vec<u8>> {
+        let digits = self.content["secret"].as_str().unwrap_or_default();
+        match unhex(digits).filter(|bytes| bytes.len() == SECRET_BYTES) {
+            Some(bytes) => Ok(bytes),
+            None => {
+                bail!(Usage(format!("the secret in {} is missing or damaged", self.path.display())))
+            }
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! `cluster rules`: activates a new version of the ledger's rules.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use registry_client::proto::RulesActivation;
+use registry_client::proto::controlled_command::Command;
+use registry_client::upgrade::check_activation;
+
+use super::failover::{check_lines, failed_checks};
+use crate::args::Global;
+use crate::commands::controls::{control, effect};
+use crate::lists::item;
+use crate::output::Page;
+
+/// Put a new version of the ledger's rules in force (registry).
+#[derive(Debug, Subcommand)]
+pub(crate) enum RulesCommand {
+    /// Check that every node knows the next version of the rules, then propose it (registry).
+    ///
+    /// This only creates a proposal. Another registry officer reviews it with `control show` and
+    /// executes it with `control approve`.
+    ///
+    /// The output lists the changes that affect callers. Use `--dry-run` to read the list first.
+    Activate(Activate),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Activate {
+    /// Version to put in force: one more than `cluster record` shows.
+    #[arg(long, value_name = "VERSION")]
+    to: u32,
+    /// Reference number of the decision, stored for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+    /// Comma-separated names of failed nodes to exclude from the check, such as sh-2,sh-3.
+    ///
+    /// If such a node returns with an older release, it stops until it is upgraded.
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = item::<String>)]
+    without: Vec<String>,
+    /// Only check, and propose nothing.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+impl RulesCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::Activate(activate) => activate.run(global).await,
+        }
+    }
+}
+
+impl Activate {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let nodes = global.operator()?.statuses_of_all(0).await;
+        let checks = check_activation(&nodes, self.to, &self.without);
+        let looked = Page::default().many("preflight", check_lines(&checks));
+        let hint = "see `registryctl runbook rolling-upgrade`";
+        if let Some(alarm) = failed_checks(&checks, "nothing was proposed", hint) {
+            let headline = "not proposed: a preflight check failed".to_owned();
+            return Ok(looked.with_headline(headline).with_alarm(alarm));
+        }
+        if self.dry_run {
+            let but = match &self.without[..] {
+                [] => String::new(),
+                without => format!(" but {}", without.join(", ")),
+            };
+            let headline = format!("every node{but} knows version {} of the rules", self.to);
+            let changes = effect::changes_for_callers(self.to);
+            return Ok(effect::listing(looked.with_headline(headline), changes));
+        }
+        let (rules_version, document) = (self.to, self.document.clone());
+        let activation = RulesActivation { rules_version, document };
+        control::propose(global, Command::RulesActivation(activation)).await
+    }
+}

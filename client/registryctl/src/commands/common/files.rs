@@ -1,0 +1,267 @@
+//! Reads and writes table files (CSV and workbooks), and adds the file name to errors.
+
+pub(crate) mod output_file;
+
+use std::fs::File;
+use std::io::{BufReader, Write};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Error, Result, bail};
+use registry_client::proto::Trade;
+use registry_client::sample::{
+    DayTrade, Population, SampleFileError, read_trade_table, write_day_trades,
+};
+use registry_client::workflow::wire_day_trade;
+use registry_tables::{Cell, Fault, Lines, Note, Sheet, Table, write_workbook};
+
+pub(in crate::commands) use self::output_file::must_be_new;
+use self::output_file::{Audience, OutputFile};
+use super::notes;
+use crate::exit::{Advice, Place};
+use crate::language::say;
+
+/// The columns that are written to a workbook as text rather than as numbers.
+const TEXT_COLUMNS: [&str; 5] = ["uscc", "name", "kind", "instrument", "traded_at"];
+
+/// Extensions of office formats that we cannot write. Office programs would fail to open our output
+/// under such a name.
+const UNSUPPORTED_EXTENSIONS: [&str; 7] = ["xls", "xlsm", "et", "ods", "doc", "docx", "pdf"];
+
+/// The rows of a file, with their line numbers.
+#[derive(Clone, Debug)]
+pub(crate) struct Rows<T> {
+    pub(crate) rows: Vec<T>,
+    pub(crate) lines: Lines,
+    /// The name of the file, including the sheet if it is a workbook.
+    pub(crate) file: String,
+    /// The notes about the file that were shown to the user.
+    pub(crate) notes: Vec<String>,
+}
+
+#[cfg(test)]
+impl<T> Rows<T> {
+    /// Wraps rows as if they came from a file with a single header line.
+    pub(crate) fn below_a_header(rows: Vec<T>, file: &str) -> Self {
+        let lines = (2..).take(rows.len()).collect();
+        Self { rows, lines, file: file.to_owned(), notes: Vec::new() }
+    }
+}
+
+/// Reads a table, and prints any notes about it.
+pub(crate) fn table<T>(
+    path: &Path,
+    read: impl FnOnce(File) -> Result<Table<T>, Fault>,
+) -> Result<Rows<T>> {
+    rows(path, read(opened(path)?))
+}
+
+/// Adds the file's name to a table that has been read, or to its fault, and prints its notes.
+pub(in crate::commands) fn rows<T>(path: &Path, table: Result<Table<T>, Fault>) -> Result<Rows<T>> {
+    let table = table.map_err(|fault| misread(fault, path))?;
+    let (file, notes) = (named(path, table.sheet.as_deref()), told(&table.notes, path));
+    Ok(Rows { rows: table.rows, lines: table.lines, file, notes })
+}
+
+fn told(notes: &[Note], path: &Path) -> Vec<String> {
+    let notes = notes.iter().map(|note| format!("{}: {note}", path.display()));
+    notes.inspect(|note| notes::tell(note)).collect()
+}
+
+/// Returns the name of a file for messages, including the sheet if it is a workbook.
+fn named(path: &Path, sheet: Option<&str>) -> String {
+    let path = path.display();
+    match sheet {
+        // Translate here, because messages never translate the file names in them.
+        Some(sheet) => say(&format!("{path}, sheet {sheet}")).into_owned(),
+        None => path.to_string(),
+    }
+}
+
+/// Converts a fault into an error that includes its location and the remedy.
+fn misread(mut fault: Fault, path: &Path) -> Error {
+    fault.place.file = Some(path.display().to_string());
+    let file = named(path, fault.place.sheet.as_deref());
+    let place = place(&file, fault.place.line, &fault.place.heading);
+    let advice = Advice(fault.remedy());
+    Error::new(fault).context(advice).context(place)
+}
+
+/// Names a file, one of its lines, or a cell if `heading` is not empty.
+pub(in crate::commands) fn place(file: &str, line: Option<u64>, heading: &str) -> Place {
+    Place(match line {
+        Some(line) if heading.is_empty() => format!("line {line} of {file}"),
+        Some(line) => format!("line {line}, column {heading} of {file}"),
+        None => file.to_owned(),
+    })
+}
+
+pub(crate) fn trade_table(path: &Path) -> Result<Rows<DayTrade>> {
+    table(path, read_trade_table)
+}
+
+pub(crate) fn trades(path: &Path) -> Result<Vec<DayTrade>> {
+    Ok(trade_table(path)?.rows)
+}
+
+/// Reads trades whose account numbers are already the registry's own.
+pub(crate) fn wire_trade_table(path: &Path) -> Result<Rows<Trade>> {
+    let Rows { rows, lines, file, notes } = trade_table(path)?;
+    Ok(Rows { rows: rows.iter().map(wire_day_trade).collect(), lines, file, notes })
+}
+
+/// Reads a file that must contain exactly one trade.
+pub(crate) fn single_trade(path: &Path) -> Result<Trade> {
+    match trades(path)?.as_slice() {
+        [trade] => Ok(wire_day_trade(trade)),
+        trades => bail!("{} holds {} trades, exactly one is needed", path.display(), trades.len()),
+    }
+}
+
+pub(crate) fn population(path: &Path) -> Result<Population> {
+    Ok(population_with_notes(path)?.0)
+}
+
+/// Reads the firms, and also returns the notes that were shown about the file.
+pub(crate) fn population_with_notes(path: &Path) -> Result<(Population, Vec<String>)> {
+    let read = Population::read_table(opened(path)?);
+    let (population, notes) = read.map_err(|fault| misread(fault, path))?;
+    Ok((population, told(&notes, path)))
+}
+
+pub(crate) fn write_population(path: &Path, population: &Population) -> Result<()> {
+    write_table(path, "firms", |output| population.write(output))
+}
+
+pub(crate) fn write_trade_file(path: &Path, trades: &[DayTrade]) -> Result<()> {
+    write_table(path, "trades", |output| write_day_trades(output, trades))
+}
+
+/// Writes a confidential document that must not replace an existing file.
+pub(in crate::commands) fn write_new(path: &Path, text: &str) -> Result<()> {
+    output_file::create_new(path, text.as_bytes(), Audience::Owner)
+}
+
+pub(in crate::commands) fn is_called(path: &Path, extension: &str) -> bool {
+    path.extension().is_some_and(|kind| kind.eq_ignore_ascii_case(extension))
+}
+
+/// Parses the name of an output file that cannot be a workbook.
+pub(in crate::commands) fn plain_name(text: &str) -> Result<PathBuf, String> {
+    match is_called(Path::new(text), "xlsx") {
+        true => Err("this command writes no workbook: choose a name without .xlsx".to_owned()),
+        false => table_name(text),
+    }
+}
+
+/// Parses the name of an output table, rejecting office formats that we cannot write.
+pub(in crate::commands) fn table_name(text: &str) -> Result<PathBuf, String> {
+    let path = PathBuf::from(text);
+    match UNSUPPORTED_EXTENSIONS.iter().find(|kind| is_called(&path, kind)) {
+        Some(kind) => Err(format!("this command writes no .{kind} file: choose another name")),
+        None => Ok(path),
+    }
+}
+
+/// Writes a table as CSV, or as a workbook if the file name ends in `.xlsx`.
+fn write_table(
+    path: &Path,
+    sheet: &str,
+    write: impl FnOnce(&mut dyn Write) -> Result<(), SampleFileError>,
+) -> Result<()> {
+    let named = || path.display().to_string();
+    if !is_called(path, "xlsx") {
+        let mut output = OutputFile::create(path, Audience::Owner)?;
+        write(&mut output).with_context(named)?;
+        return output.finish();
+    }
+    let mut csv = Vec::new();
+    write(&mut csv).with_context(named)?;
+    let book = workbook(&csv, sheet).with_context(named)?;
+    output_file::replace(path, &book, Audience::Owner)
+}
+
+/// Converts a CSV table to a workbook.
+fn workbook(csv: &[u8], sheet: &str) -> Result<Vec<u8>> {
+    let mut file = csv::Reader::from_reader(csv);
+    let header = file.headers()?.clone();
+    let records = file.records().collect::<Result<Vec<_>, _>>()?;
+    let cells = |record| {
+        let cells = header.iter().zip(record);
+        cells.map(|(column, cell): (_, &str)| match TEXT_COLUMNS.contains(&column) {
+            true => Cell::Text(cell.into()),
+            false => Cell::Number(cell.into()),
+        })
+    };
+    let rows = records.iter().map(|record| cells(record).collect()).collect();
+    Ok(write_workbook(&[Sheet { name: sheet, header: header.iter().collect(), rows }])?)
+}
+
+pub(in crate::commands) fn open(path: &Path) -> Result<BufReader<File>> {
+    Ok(BufReader::new(opened(path)?))
+}
+
+fn opened(path: &Path) -> Result<File> {
+    File::open(path).with_context(|| format!("cannot read {}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use registry_tables::Problem;
+
+    use super::*;
+    use crate::exit;
+
+    #[test]
+    fn a_file_called_xlsx_is_a_workbook_with_the_same_table() {
+        let trades = "trade_number,kind,instrument,buyer_account,seller_account,buyer_bank,\
+            seller_bank,quantity_tco2e,price_yuan,traded_at\n\
+            2021121600000010,listed,CEA-2020,17,4,102,308,500,43.65,2021-12-16T09:30:00.000+08:00\n";
+        let trades = read_trade_table(trades.as_bytes()).expect("trades").rows;
+        let folder = std::env::temp_dir().join(format!("written-tables-{}", std::process::id()));
+        std::fs::create_dir_all(&folder).expect("a folder");
+        let [book, csv] = ["day.XLSX", "day.csv"].map(|name| folder.join(name));
+        for path in [&book, &csv] {
+            write_trade_file(path, &trades).expect("written");
+            assert_eq!(self::trades(path).expect("trades"), trades);
+        }
+        let population = Population::generate(20, 1);
+        write_population(&book, &population).expect("written");
+        assert_eq!(self::population(&book).expect("firms"), population);
+        let begin = |path| std::fs::read(path).expect("a file")[..4].to_vec();
+        assert_eq!((begin(&book), begin(&csv)), (b"PK\x03\x04".to_vec(), b"trad".to_vec()));
+        std::fs::remove_dir_all(&folder).expect("removed");
+    }
+
+    #[test]
+    fn a_fault_is_told_with_its_place_and_what_to_do() {
+        let mut fault = Fault::of_file(Problem::DecimalComma);
+        fault.place.line = Some(3);
+        fault.place.sheet = Some("持仓".to_owned());
+        fault.place.heading = "成交价".to_owned();
+        let error = misread(fault, Path::new("day.xlsx"));
+        let place = error.downcast_ref::<Place>().expect("a place");
+        assert_eq!(place.0, "line 3, column 成交价 of day.xlsx, sheet 持仓");
+        let advice = error.downcast_ref::<Advice>().expect("advice");
+        assert!(advice.0.starts_with("write a point before decimals"), "{advice}");
+        assert!(error.downcast_ref::<Fault>().is_some() && exit::code(&error) == 1);
+        let asked =
+            crate::advice::AdviceContext { task: crate::task::Task::Read, role: String::new() };
+        let cell = &exit::as_json(&error, &asked)["cell"];
+        assert_eq!((&cell["file"], &cell["line"]), (&"day.xlsx".into(), &3.into()));
+        assert_eq!(cell["remedy"], advice.0);
+    }
+
+    #[test]
+    fn no_file_gets_the_name_of_a_kind_that_it_is_not() {
+        let cases = [
+            ("journal export --out j", "xlsx", "bin"),
+            ("failover report --out r", "XLSX", "json"),
+            ("generate-population --out p", "xls", "xlsx"),
+            ("cash instructions --out p", "pdf", "xlsx"),
+        ];
+        for (line, refused, taken) in cases {
+            let is_taken = |kind| crate::help::parse(format!("r {line}.{kind}").split(' ')).is_ok();
+            assert_eq!((is_taken(refused), is_taken(taken)), (false, true), "{line}");
+        }
+    }
+}

@@ -1,0 +1,22 @@
+//! The flags and the output of paginated lists.
+
+use clap::Args;
+use registry_client::proto::Stamp;
+
+use crate::output::Page;
+use crate::views::{next, stamp};
+
+#[derive(Debug, Args)]
+pub(crate) struct Paging {
+    /// For the next page: the number printed at the end of the previous page.
+    #[arg(long, default_value_t = 0)]
+    pub(in crate::commands) after: u64,
+    /// Lines per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    pub(in crate::commands) page_size: u32,
+}
+
+/// Adds the cursor of the next page and the response metadata to a list.
+pub(in crate::commands) fn paged(list: Page, next_after: u64, at: Option<Stamp>) -> Page {
+    list.one(next("next_after", next_after)).stamp(stamp(at))
+}

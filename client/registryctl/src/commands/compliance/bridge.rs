@@ -1,0 +1,120 @@
+//! `bridge run`: relays messages between this registry and the CCER registry.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use registry_client::bridge::{Bridge, BridgeReport, Notice, OtherRegistry, OtherTls};
+use registry_client::{BridgeClient, Identity};
+
+use crate::args::Global;
+use crate::commands::common::stop::stop_asked;
+use crate::exit::{self, Alarm};
+use crate::output::{self, Page, Record};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum BridgeCommand {
+    /// Relay frozen CCER and instructions between the two registries until stopped.
+    ///
+    /// The bridge fetches frozen CCER from the CCER registry and sends this registry's instructions
+    /// back. It stores no state, so it can be stopped at any time, and two bridges can run
+    /// concurrently.
+    Run(Run),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Run {
+    /// Address of the CCER registry. Without --other-ca, it must be a loopback address.
+    #[arg(long, value_name = "HOST:PORT")]
+    other: String,
+    /// PEM file of the CA that issued the CCER registry's TLS certificate.
+    #[arg(long, value_name = "FILE", requires_all = ["other_name", "other_cert", "other_key"])]
+    other_ca: Option<PathBuf>,
+    /// DNS name that the CCER registry's TLS certificate must contain.
+    #[arg(long, value_name = "NAME", requires = "other_ca")]
+    other_name: Option<String>,
+    /// PEM file of the TLS certificate that the bridge presents to the CCER registry.
+    #[arg(long, value_name = "FILE", requires = "other_ca")]
+    other_cert: Option<PathBuf>,
+    /// Key of --other-cert, PEM.
+    #[arg(long, value_name = "FILE", requires = "other_ca")]
+    other_key: Option<PathBuf>,
+    /// Timeout for one call to the CCER registry, in milliseconds.
+    #[arg(long, value_name = "MS", default_value_t = 10_000, value_parser = milliseconds())]
+    other_timeout_ms: u64,
+    /// Milliseconds between two rounds.
+    #[arg(long, value_name = "MS", default_value_t = 5_000, value_parser = milliseconds())]
+    pause_ms: u64,
+    /// Exit after one round. The exit code is 4 if a call got no response, or else 3 if a call was
+    /// rejected.
+    #[arg(long)]
+    once: bool,
+}
+
+fn milliseconds() -> clap::builder::RangedU64ValueParser {
+    clap::value_parser!(u64).range(10..=600_000)
+}
+
+impl BridgeCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let Self::Run(run) = self;
+        run.run(global).await
+    }
+}
+
+impl Run {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let timeout = Duration::from_millis(self.other_timeout_ms);
+        let other = OtherRegistry::new(&self.other, self.tls()?.as_ref(), timeout)?;
+        let mut bridge = Bridge::new(BridgeClient::new(global.connector()?), other);
+        let tell = |notice: &Notice| output::note(&notice.to_string());
+        if self.once {
+            bridge.round(tell).await?;
+        } else {
+            tokio::select! {
+                denied = bridge.run(Duration::from_millis(self.pause_ms), tell) => {
+                    return Err(denied.into());
+                }
+                // If the signal handler cannot be installed, run until the process is killed.
+                Ok(()) = stop_asked() => {}
+            }
+        }
+        let report = bridge.report();
+        let record = Record::default()
+            .with("items_recorded", report.recorded)
+            .with("instructions_answered", report.answered)
+            .with("calls_refused", report.refused)
+            .with("calls_unanswered", report.unanswered);
+        let page = Page::default().one(record);
+        Ok(match unfinished(report).filter(|_| self.once) {
+            Some(alarm) => page.with_alarm(alarm),
+            None => page,
+        })
+    }
+
+    fn tls(&self) -> Result<Option<OtherTls>> {
+        let (Some(ca), Some(name), Some(cert), Some(key)) =
+            (&self.other_ca, &self.other_name, &self.other_cert, &self.other_key)
+        else {
+            return Ok(None);
+        };
+        let identity = Identity::from_files(ca, cert, key)?;
+        Ok(Some(OtherTls { identity, server_name: name.clone() }))
+    }
+}
+
+fn unfinished(report: BridgeReport) -> Option<Alarm> {
+    let exit_code = match (report.unanswered, report.refused) {
+        (0, 0) => return None,
+        (0, _) => exit::REJECTED,
+        _ => exit::UNAVAILABLE,
+    };
+    Some(Alarm {
+        text: "some calls of this round did not succeed".to_owned(),
+        exit_code,
+        hint: "run the command again, which never repeats an operation; `registryctl runbook \
+             bridge-waits` explains each note"
+            .to_owned(),
+    })
+}

@@ -1,0 +1,210 @@
+//! The read-only subcommands of `compliance`.
+
+use anyhow::Result;
+use clap::Args;
+use registry_client::proto::{
+    GetObligationRequest, GetProvinceRequest, ListCancellationsRequest, ListCarryOversRequest,
+    ListComplianceRequest, ListObligationsRequest,
+};
+
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::output::{Page, Record};
+use crate::views::{account, compliance, next, stamp};
+
+#[derive(Debug, Args)]
+pub(crate) struct Province {
+    /// Province by the first two digits of its division code, such as 42 for Hubei.
+    #[arg(long)]
+    province: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Obligation {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    /// Year of the emissions, such as 2024.
+    #[arg(long)]
+    year: u32,
+    /// Code of your own province, such as 42. Only a province needs it.
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    province: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Shortfall {
+    /// Year of the emissions, such as 2024.
+    #[arg(long)]
+    year: u32,
+    /// Only this province. A province must give its own code.
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    province: u32,
+    /// Also list the firms that have surrendered in full.
+    #[arg(long)]
+    all: bool,
+    /// For the next page: the number at the end of the previous page.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Firms per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EntryList {
+    /// Only this account. A firm must give its own account number.
+    #[arg(long, default_value_t, hide_default_value = true)]
+    account: AccountArg,
+    /// Only this province. A province must give its own code.
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    province: u32,
+    /// For the next page: the number at the end of the previous page.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Entries per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CarryOversList {
+    /// Only this account. A firm must give its own account number.
+    #[arg(long, default_value_t, hide_default_value = true)]
+    account: AccountArg,
+    /// For the next page: the number at the end of the previous page.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Entries per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CancellationsList {
+    /// Only this account.
+    #[arg(long, default_value_t, hide_default_value = true)]
+    account: AccountArg,
+    /// For the next page: the number at the end of the previous page.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Entries per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+impl Province {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let request =
+            GetProvinceRequest { province: self.province, consistency: global.consistency() };
+        let reply = global.reads()?.get_province(request).await?;
+        let record = Record::default()
+            .with("province", reply.province)
+            .with("account_id", reply.account_id)
+            .with("firms", reply.firm_count);
+        Ok(Page::default()
+            .one(record)
+            .list("holdings", &reply.holdings, account::holding)
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Obligation {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = GetObligationRequest {
+            account_id: self.account.number(global).await?,
+            year: self.year,
+            province: self.province,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.get_obligation(request).await?;
+        let line = compliance::obligation(&reply.obligation.unwrap_or_default());
+        Ok(Page::default().one(line).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Shortfall {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListObligationsRequest {
+            year: self.year,
+            province: self.province,
+            only_short: !self.all,
+            after_account_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_obligations(request).await?;
+        Ok(Page::default()
+            .list("obligations", &reply.obligations, compliance::obligation)
+            .one(next("next_after_account_id", reply.next_after_account_id))
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+impl EntryList {
+    async fn request(&self, global: &Global) -> Result<ListComplianceRequest> {
+        Ok(ListComplianceRequest {
+            account_id: self.account.number(global).await?,
+            province: self.province,
+            after_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        })
+    }
+
+    pub(in crate::commands) async fn emissions(&self, global: &Global) -> Result<Page> {
+        let reply = global.reads()?.list_emissions(self.request(global).await?).await?;
+        Ok(Page::default()
+            .list("emissions", &reply.emissions, compliance::emissions)
+            .one(next("next_after_id", reply.next_after_id))
+            .stamp(stamp(reply.stamp)))
+    }
+
+    pub(in crate::commands) async fn surrenders(&self, global: &Global) -> Result<Page> {
+        let reply = global.reads()?.list_surrenders(self.request(global).await?).await?;
+        Ok(Page::default()
+            .list("surrenders", &reply.surrenders, compliance::surrender)
+            .one(next("next_after_id", reply.next_after_id))
+            .stamp(stamp(reply.stamp)))
+    }
+
+    pub(in crate::commands) async fn allocations(&self, global: &Global) -> Result<Page> {
+        let reply = global.reads()?.list_allocations(self.request(global).await?).await?;
+        Ok(Page::default()
+            .list("allocations", &reply.allocations, compliance::allocation)
+            .one(next("next_after_id", reply.next_after_id))
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+impl CarryOversList {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListCarryOversRequest {
+            account_id: self.account.number(global).await?,
+            after_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_carry_overs(request).await?;
+        Ok(Page::default()
+            .list("carry_overs", &reply.carry_overs, compliance::carry_over)
+            .one(next("next_after_id", reply.next_after_id))
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+impl CancellationsList {
+    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListCancellationsRequest {
+            account_id: self.account.number(global).await?,
+            after_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_cancellations(request).await?;
+        Ok(Page::default()
+            .list("cancellations", &reply.cancellations, compliance::cancellation)
+            .one(next("next_after_id", reply.next_after_id))
+            .stamp(stamp(reply.stamp)))
+    }
+}

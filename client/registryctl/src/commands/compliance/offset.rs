@@ -1,0 +1,153 @@
+//! `offset`: certified reductions (CCER) that the CCER registry has frozen for a firm's surrender.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use registry_client::proto::{
+    ListOffsetInstructionsRequest, ListOffsetsRequest, ReleaseOffsetRequest,
+};
+use registry_client::{ClientError, RejectedError};
+
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::commands::common::paging::{Paging, paged};
+use crate::output::Page;
+use crate::views::{offset, stamp};
+use crate::{later, own};
+
+/// The roles that may list offsets.
+const READERS: &[&str] = &["registry", "auditor", "firm", "province", "bridge"];
+
+/// Offsets (CCER 抵销).
+#[derive(Debug, Subcommand)]
+pub(crate) enum OffsetCommand {
+    /// List offsets and their unused quantity (registry, auditor, province, firm).
+    ///
+    /// A firm uses an offset with `compliance apply --offset`.
+    List(List),
+    /// List cancel and release instructions to the CCER registry (registry, auditor).
+    Instructions(Instructions),
+    /// Release the part of an offset that will not be used (registry, firm).
+    ///
+    /// The CCER registry then unfreezes that quantity for its holder.
+    Release(Release),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct List {
+    /// Only offsets of this account. Default: all offsets that you may see.
+    #[arg(long)]
+    account: Option<AccountArg>,
+    /// Code of your own province, such as 42. Only for provincial authorities.
+    #[arg(long, default_value_t = 0, hide_default_value = true, requires = "account")]
+    province: u32,
+    #[command(flatten)]
+    paging: Paging,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Instructions {
+    /// Only instructions that the CCER registry has not yet confirmed or refused.
+    #[arg(long)]
+    open: bool,
+    #[command(flatten)]
+    paging: Paging,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Release {
+    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    #[arg(long)]
+    account: AccountArg,
+    /// Number of the offset, as `offset list` shows it.
+    #[arg(long)]
+    offset: u64,
+    /// Quantity in whole tonnes of CO2 equivalent.
+    #[arg(long, allow_negative_numbers = true)]
+    quantity: i64,
+}
+
+impl OffsetCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::List(list) => list.run(global).await,
+            Self::Instructions(list) => list.run(global).await,
+            Self::Release(release) => release.run(global).await,
+        }
+    }
+}
+
+impl List {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListOffsetsRequest {
+            account_id: own::account_or_all(self.account.as_ref(), global).await?,
+            province: self.province,
+            after_id: self.paging.after,
+            page_size: self.paging.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_offsets(request).await;
+        let reply = reply.map_err(later::call_of(global, READERS))?;
+        let list = Page::default().list("offsets", &reply.offsets, offset::offset);
+        Ok(paged(list, reply.next_after_id, reply.stamp))
+    }
+}
+
+impl Instructions {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListOffsetInstructionsRequest {
+            only_open: self.open,
+            after_id: self.paging.after,
+            page_size: self.paging.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_offset_instructions(request).await;
+        let reply = reply.map_err(later::call_of(global, &["registry", "auditor", "bridge"]))?;
+        let list = Page::default().list("instructions", &reply.instructions, offset::instruction);
+        Ok(paged(list, reply.next_after_id, reply.stamp))
+    }
+}
+
+impl Release {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ReleaseOffsetRequest {
+            request_id: global.write_id(),
+            account_id: self.account.number(global).await?,
+            offset_id: self.offset,
+            quantity_tco2e: self.quantity,
+        };
+        let reply = global.firm()?.release_offset(request).await;
+        let reply = reply.map_err(later::call_of(global, later::HOLDERS))?;
+        let told =
+            "given back: the CCER are available again once the CCER registry has released them";
+        Ok(Page::default()
+            .with_headline(told.to_owned())
+            .one(offset::instruction(&reply.instruction.unwrap_or_default()))
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+/// Checks that the offset exists before it is used in an application.
+///
+/// A node of an older release would ignore the offset in an application, and use the CCER in the
+/// account's holdings instead. If the offset exists, no such node remains in the cluster.
+pub(in crate::commands) async fn require(
+    global: &Global,
+    account_id: u64,
+    offset_id: u64,
+) -> Result<()> {
+    let after_id = offset_id.saturating_sub(1);
+    let request = ListOffsetsRequest { account_id, after_id, page_size: 1, ..Default::default() };
+    let reply = global.reads()?.list_offsets(request).await;
+    let reply = reply.map_err(later::call_of(global, READERS))?;
+    if reply.offsets.first().is_some_and(|found| found.offset_id == offset_id) {
+        return Ok(());
+    }
+    Err(ClientError::Rejected(Box::new(RejectedError {
+        reason: "UNKNOWN_OFFSET".to_owned(),
+        field: "offset_id".to_owned(),
+        message: format!("account {account_id} has no offset {offset_id}"),
+        code: tonic::Code::NotFound,
+        metadata: Default::default(),
+    }))
+    .into())
+}

@@ -1,0 +1,460 @@
+//! `control`: commands under maker-checker.
+
+use std::collections::HashMap;
+use std::path::PathBuf;
+
+use anyhow::{Result, bail};
+use clap::{Args, Subcommand};
+use futures::future::join_all;
+use prost::Message as _;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{
+    ApproveRequest, ControlledCommand, DeclineRequest, FirmOrder, ListProposalsRequest, Proposal,
+    ProposeReply, ProposeRequest, WithdrawRequest,
+};
+use registry_client::{
+    ClientError, RegistryClient, RejectedError, TwoOfficers, hex, new_request_id, unhex,
+};
+use sha2::{Digest as _, Sha256};
+
+use super::effect::{present_name, with_effects};
+use crate::args::Global;
+use crate::commands::controls::correction;
+use crate::exit::{Advice, Usage};
+use crate::interrupt;
+use crate::output::{Page, Record};
+use crate::views::approval::approved;
+use crate::views::{carry_over, order, pledge, proposal, proposal_words, stamp};
+
+/// Minimum number of hexadecimal digits of the content's hash that a checker must give.
+const FEWEST_DIGITS: usize = 16;
+/// Number of proposals that one request reads during a search.
+const PAGE_SIZE: u32 = 100;
+
+/// Proposals that await a checker's approval.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ControlCommand {
+    /// List the proposals that await approval, oldest first.
+    ///
+    /// Registry officers, operators and auditors see the proposals that they may decide or review.
+    /// A province and the exchange see their own proposals. A firm sees the orders for its account.
+    ///
+    /// A proposal expires if it is not approved in time. The default is one day, unless the maker
+    /// chose another period.
+    List(List),
+    /// Show a proposal's full content and its hash.
+    Show(ProposalRef),
+    /// Approve another person's proposal, which executes it immediately.
+    ///
+    /// Review it with `control show` first. A registry officer approves proposals from another
+    /// officer, a province or the exchange. An operator approves proposals from another operator. A
+    /// firm's representative approves proposals from another representative of that firm.
+    Approve(Approve),
+    /// Decline another person's proposal, so that it can no longer be approved.
+    Decline(Decline),
+    /// Withdraw your own proposal.
+    Withdraw(ProposalRef),
+    /// Propose to record which identities belong to one person (registry).
+    ///
+    /// These identities then cannot approve each other's proposals.
+    ///
+    /// This command only creates a proposal. Another registry officer reviews it with `control
+    /// show` and approves it with `control approve`.
+    Person(correction::Person),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct List {
+    /// For the next page: the number at the end of the previous page.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Proposals per page, 1 to 100.
+    #[arg(long, default_value_t = 20)]
+    page_size: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ProposalRef {
+    /// Number of the proposal, as `control list` shows it.
+    #[arg(long)]
+    proposal: u64,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Approve {
+    /// Number of the proposal, as `control list` shows it.
+    #[arg(long)]
+    proposal: u64,
+    /// Hash of the content that you reviewed, as `control show` prints it. The first 16 digits are
+    /// enough.
+    #[arg(long)]
+    sha256: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Decline {
+    /// Number of the proposal, as `control list` shows it.
+    #[arg(long)]
+    proposal: u64,
+    /// Reason, which stays in the record.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    reason: String,
+}
+
+/// Options of batch commands that act as both maker and checker, except in a dry run.
+#[derive(Debug, Args)]
+pub(crate) struct Checker {
+    /// Identity of the second officer, who approves: DIR/USER like --identity, but another person.
+    #[arg(long, env = "REGISTRY_CHECKER_IDENTITY", required_unless_present = "dry_run")]
+    checker_identity: Option<PathBuf>,
+    /// Only show how the file is parsed; nothing is sent.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+impl Checker {
+    pub(crate) fn officers(&self, global: &Global) -> Result<TwoOfficers> {
+        let Some(checker_identity) = &self.checker_identity else {
+            bail!(Usage(
+                "--checker-identity is missing: a second officer must approve this".to_owned()
+            ));
+        };
+        let maker = global.own_identity()?.holder();
+        let checker = global.identity_of(checker_identity)?.holder();
+        // The node rejects a certificate without a role, so that is not checked here.
+        if let (Ok(maker), Ok(checker)) = (maker, checker)
+            && (&maker.role, &maker.name) == (&checker.role, &checker.name)
+        {
+            bail!(Usage(format!(
+                "--checker-identity is also {}/{}: the second officer must be another person",
+                checker.role, checker.name
+            )));
+        }
+        let checker = RegistryClient::new(global.connector_of(checker_identity)?);
+        Ok(TwoOfficers::new(global.registry()?, checker))
+    }
+}
+
+/// Proposes a command. Returns a page with the details that the checker needs.
+pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
+    propose_unless_open(global, command, &OpenProposals::default()).await
+}
+
+/// Proposes a command under a request id other than the command line's.
+pub(in crate::commands) async fn propose_as(
+    global: &Global,
+    command: Command,
+    request_id: String,
+) -> Result<Page> {
+    propose_and_show(global, command, &OpenProposals::default(), request_id).await
+}
+
+/// The caller's proposals that wait for approval, by the SHA-256 of their content. A command that
+/// is run again after an interruption finds its earlier proposals here.
+#[derive(Default)]
+pub(in crate::commands) struct OpenProposals(HashMap<Vec<u8>, ProposeReply>);
+
+impl OpenProposals {
+    pub(in crate::commands) async fn read(global: &Global) -> Result<Self> {
+        let caller = global.holder()?.map(|of| format!("{}/{}", of.role, of.name));
+        let (reads, mut open) = (global.reads()?, HashMap::new());
+        let mut request = ListProposalsRequest { page_size: PAGE_SIZE, ..Default::default() };
+        loop {
+            let page = reads.list_proposals(request).await?;
+            for proposal in page.proposals {
+                if !proposal.expired && Some(&proposal.maker) == caller.as_ref() {
+                    let Proposal { proposal_id, content_sha256, expires_at_ms, .. } = proposal;
+                    let (key, stamp) = (content_sha256.to_vec(), page.stamp);
+                    let reply = ProposeReply { stamp, proposal_id, content_sha256, expires_at_ms };
+                    open.insert(key, reply);
+                }
+            }
+            if page.next_after_proposal_id == 0 {
+                return Ok(Self(open));
+            }
+            request.after_proposal_id = page.next_after_proposal_id;
+        }
+    }
+}
+
+/// Proposes a command unless it is among the open proposals. Returns a page with the details that
+/// the checker needs.
+pub(in crate::commands) async fn propose_unless_open(
+    global: &Global,
+    command: Command,
+    open: &OpenProposals,
+) -> Result<Page> {
+    propose_and_show(global, command, open, global.write_id()).await
+}
+
+async fn propose_and_show(
+    global: &Global,
+    command: Command,
+    open: &OpenProposals,
+    request_id: String,
+) -> Result<Page> {
+    let name = Box::pin(present_name(global, &command)).await;
+    let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
+    let does = proposal_words::does_to(&command, name.as_deref());
+    let command = ControlledCommand { command: Some(command) };
+    let (reply, record) = send(global, &command, open, request_id).await?;
+    let headline = match is_firm {
+        true => format!(
+            "proposal {} waits for another representative; it would {does}",
+            reply.proposal_id
+        ),
+        false => {
+            format!("proposal {} waits for another officer; it would {does}", reply.proposal_id)
+        }
+    };
+    let page = Page::default().with_headline(headline).one(record);
+    Ok(with_effects_of(page, global, &command).await.stamp(stamp(reply.stamp)))
+}
+
+/// Proposes each of the commands into which a large job was split, and appends the proposals to
+/// `page`.
+pub(in crate::commands) async fn propose_each(
+    global: &Global,
+    page: Page,
+    orders: Vec<Command>,
+) -> Result<Page> {
+    const RESUME: &str = "run the same command again: it keeps the proposals that are already \
+                          waiting (`control list`) and makes the remaining ones";
+    if orders.len() > 1 && global.request_id.is_some() {
+        bail!(Usage(
+            "--request-id cannot be used here: this command creates several proposals".to_owned()
+        ));
+    }
+    let (count, mut proposals, mut at) = (orders.len(), Vec::new(), None);
+    let mut open = OpenProposals::default();
+    if count > 1 {
+        interrupt::set_resume_advice(RESUME.to_owned());
+        open = OpenProposals::read(global).await?;
+    }
+    for order in orders {
+        let command = ControlledCommand { command: Some(order) };
+        let (reply, record) = match send(global, &command, &open, global.write_id()).await {
+            Err(error) if count > 1 => return Err(error.context(Advice(RESUME.to_owned()))),
+            sent => sent?,
+        };
+        proposals.push(record);
+        at = reply.stamp;
+    }
+    let headline = format!("proposals that wait for another officer: {count}");
+    Ok(page.with_headline(headline).many("proposals", proposals).stamp(stamp(at)))
+}
+
+async fn send(
+    global: &Global,
+    command: &ControlledCommand,
+    open: &OpenProposals,
+    request_id: String,
+) -> Result<(ProposeReply, Record)> {
+    let request = ProposeRequest {
+        request_id,
+        content: command.encode_to_vec().into(),
+        ..Default::default()
+    };
+    let reply = match open.0.get(&Sha256::digest(&request.content)[..]) {
+        Some(reply) => reply.clone(),
+        None => global.registry()?.propose(request).await?,
+    };
+    let record = Record::default()
+        .with("proposal_id", reply.proposal_id)
+        .with("content_sha256", hex(&reply.content_sha256))
+        .with("expires_at_ms", reply.expires_at_ms);
+    Ok((reply, record))
+}
+
+async fn with_effects_of(page: Page, global: &Global, command: &ControlledCommand) -> Page {
+    match &command.command {
+        Some(command) => with_notice(with_effects(page, global, command).await, command),
+        None => page,
+    }
+}
+
+fn with_notice(page: Page, command: &Command) -> Page {
+    if pledge::concerns_pledge(command) { page.with_notice(pledge::NOTICE) } else { page }
+}
+
+impl ControlCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::List(list) => list.run(global).await,
+            Self::Show(which) => {
+                let found = find(global, which.proposal).await?;
+                let page = Page::default().one(proposal::line(&found));
+                let page = match proposal::command(&found) {
+                    Some(order @ Command::FirmOrder(_)) => {
+                        let does = proposal_words::does(&order);
+                        page.with_headline(format!(
+                            "once a second person approves this order, it would {does}"
+                        ))
+                    }
+                    _ => page,
+                };
+                let page = page.one(proposal::content(&found)?);
+                let page = match proposal::command(&found) {
+                    Some(Command::CarryOverLimits(of)) => {
+                        page.list("firms", &of.firms, carry_over::figures)
+                    }
+                    _ => page,
+                };
+                let command = ControlledCommand::decode(&found.content[..])?;
+                Ok(with_effects_of(page, global, &command).await)
+            }
+            Self::Person(person) => person.propose(global).await,
+            Self::Approve(approve) => approve.run(global).await,
+            Self::Decline(decline) => {
+                let request = DeclineRequest {
+                    request_id: global.write_id(),
+                    proposal_id: decline.proposal,
+                    reason: decline.reason.clone(),
+                };
+                let reply = global.registry()?.decline(request).await?;
+                Ok(Page::default().stamp(stamp(reply.stamp)))
+            }
+            Self::Withdraw(which) => {
+                let request =
+                    WithdrawRequest { request_id: global.write_id(), proposal_id: which.proposal };
+                let reply = global.registry()?.withdraw(request).await?;
+                Ok(Page::default().stamp(stamp(reply.stamp)))
+            }
+        }
+    }
+}
+
+impl List {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListProposalsRequest {
+            after_proposal_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_proposals(request).await?;
+        let caller = global.holder()?;
+        let caller = caller.map(|of| format!("{}/{}", of.role, of.name)).unwrap_or_default();
+        let commands: Vec<_> = reply.proposals.iter().map(proposal::command).collect();
+        let names =
+            commands.iter().map(async |command| present_name(global, command.as_ref()?).await);
+        let waiting = reply.proposals.iter().zip(join_all(names).await);
+        let waiting = waiting.map(|(open, name)| proposal::waiting(open, &caller, name.as_deref()));
+        let page = Page::default();
+        let page = match reply.proposals.is_empty() {
+            true => page.note("no proposal is waiting for approval".to_owned()),
+            false => page.note("proposals waiting for approval (Beijing time):".to_owned()),
+        };
+        let next = reply.next_after_proposal_id;
+        let page = page
+            .told("proposals", waiting.collect())
+            .one(Record::default().with("next_after", next));
+        let page = commands.iter().flatten().fold(page, with_notice);
+        Ok(page.stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Approve {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let seen = self.sha256.to_ascii_lowercase();
+        if seen.len() < FEWEST_DIGITS || !seen.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+            bail!(Usage(format!(
+                "--sha256 must be at least {FEWEST_DIGITS} hexadecimal digits of the content's hash"
+            )));
+        }
+        let found = match find(global, self.proposal).await {
+            // An earlier attempt with this request id may have approved it. The node then returns
+            // the stored response.
+            Err(error) if global.request_id.is_some() && is_not_open(&error) => {
+                return self.repeat(global, &seen, error).await;
+            }
+            found => found?,
+        };
+        let content_sha256 = Sha256::digest(&found.content);
+        if !hex(&content_sha256).starts_with(&seen) {
+            bail!(Usage(format!(
+                "the content of proposal {} has a different hash, {}: review it again",
+                self.proposal,
+                hex(&content_sha256)
+            )));
+        }
+        let request_id = global.request_id.clone().map_or_else(new_request_id, Ok)?;
+        // An approved proposal can no longer be read, so a repetition needs the whole hash.
+        let sha256 = hex(&content_sha256);
+        interrupt::set_resume_advice(format!(
+            "repeat the command with --request-id {request_id} and --sha256 {sha256}"
+        ));
+        let request = ApproveRequest {
+            request_id,
+            proposal_id: self.proposal,
+            content_sha256: content_sha256.to_vec().into(),
+        };
+        let reply = match global.registry()?.approve(request).await {
+            Err(unknown @ ClientError::Unknown { .. }) => {
+                let how = format!("to repeat this approval, give the full hash --sha256 {sha256}");
+                return Err(anyhow::Error::from(unknown).context(how));
+            }
+            reply => reply?,
+        };
+        let done = Page::default().note(format!("proposal {} is approved", self.proposal));
+        let waits_for = match proposal::command(&found) {
+            Some(Command::FirmOrder(FirmOrder { order: Some(of), .. })) => order::waits_for(&of),
+            _ => None,
+        };
+        let done = waits_for.into_iter().fold(done, Page::with_headline);
+        Ok(approved(done.one(proposal::line(&found)), &reply))
+    }
+
+    /// Repeats an earlier approval request without reading the proposal, which is no longer open.
+    async fn repeat(&self, global: &Global, seen: &str, not_open: anyhow::Error) -> Result<Page> {
+        let Some(content_sha256) = unhex(seen).filter(|hash| hash.len() == 32) else {
+            return Err(not_open.context("to repeat an approval, give all 64 digits of --sha256"));
+        };
+        let request = ApproveRequest {
+            request_id: global.write_id(),
+            proposal_id: self.proposal,
+            content_sha256: content_sha256.into(),
+        };
+        Ok(approved(Page::default(), &global.registry()?.approve(request).await?))
+    }
+}
+
+/// Returns the open proposal with this id.
+async fn find(global: &Global, id: u64) -> Result<Proposal> {
+    let request = ListProposalsRequest {
+        after_proposal_id: id.saturating_sub(1),
+        page_size: PAGE_SIZE,
+        consistency: global.consistency(),
+    };
+    let reply = global.reads()?.list_proposals(request).await?;
+    let first = reply.proposals.into_iter().next();
+    Ok(first.filter(|open| open.proposal_id == id).ok_or_else(|| not_open(id))?)
+}
+
+/// Builds the rejection that a node would return for a proposal that is not open.
+fn not_open(id: u64) -> ClientError {
+    ClientError::Rejected(Box::new(RejectedError {
+        reason: "UNKNOWN_PROPOSAL".to_owned(),
+        field: "proposal_id".to_owned(),
+        message: format!("proposal {id} is not open"),
+        code: tonic::Code::NotFound,
+        metadata: Default::default(),
+    }))
+}
+
+fn is_not_open(error: &anyhow::Error) -> bool {
+    let rejected = error.downcast_ref::<ClientError>();
+    matches!(rejected, Some(ClientError::Rejected(why)) if why.reason == "UNKNOWN_PROPOSAL")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::exit;
+
+    #[test]
+    fn a_proposal_that_is_not_open_is_a_rejection() {
+        assert_eq!(exit::code(&not_open(7).into()), exit::REJECTED);
+    }
+}

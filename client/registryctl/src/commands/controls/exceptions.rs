@@ -1,0 +1,132 @@
+//! `exceptions`: the daily report of the items that a controller must review.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use clap::Args;
+use registry_client::journal::exceptions::{Report, ReportState, ReportStateError, read_report};
+use registry_client::journal::{AuditError, Date};
+use registry_client::proto::Stamp;
+use tokio::sync::Mutex;
+
+use crate::args::Global;
+use crate::commands::common::files;
+use crate::commands::common::files::output_file::{self, Audience};
+use crate::commands::common::progress::bar;
+use crate::date::Day;
+use crate::exit::{Coded, Usage};
+use crate::output::{Page, Record};
+use crate::views::{exceptions, stamp};
+
+const CACHED_STATES_LIMIT: usize = 8;
+
+/// The states of this process's latest reports, the newest last. A console computes the report
+/// repeatedly, and so reads the events of earlier days only once. The lock also keeps several
+/// browser tabs from reading the journal concurrently.
+static CACHED_STATES: Mutex<Vec<ReportState>> = Mutex::const_new(Vec::new());
+
+/// List a day's exceptions for a controller to review (registry, auditor).
+///
+/// The report lists unconfirmed deposits, differences to bank balances, draws on the reserve,
+/// reversals, overrides, parameter changes, trades and repos far from the close, and everything
+/// that one person did alone. It is computed from the journal, independently of the ledger.
+///
+/// The exit code is 0 whether or not the report lists anything. Use `audit` to check that the rules
+/// were followed.
+#[derive(Debug, Args)]
+pub(crate) struct Exceptions {
+    /// Calendar day in Beijing on which the events were recorded, YYYY-MM-DD.
+    #[arg(long, default_value = "today")]
+    date: Day,
+    /// Write the exceptions to this CSV file instead of showing them.
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
+    out: Option<PathBuf>,
+    /// File that stores the facts of earlier days, so that the next report skips their events.
+    ///
+    /// Protect it like the state of an audit. Anybody who can write to it can hide exceptions.
+    #[arg(long, value_name = "FILE")]
+    state: Option<PathBuf>,
+}
+
+impl Exceptions {
+    pub(crate) fn writes_a_file(&self) -> bool {
+        self.out.is_some()
+    }
+
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let date = self.date.replace('-', "").parse().ok().and_then(Date::from_number);
+        let date =
+            date.ok_or_else(|| Usage("--date needs a day, such as 2026-10-14".to_owned()))?;
+        if self.out.is_some() && self.out == self.state {
+            return Err(Usage("--out and --state must be different files".to_owned()).into());
+        }
+        let (report, position) = match &self.state {
+            Some(path) => with_state_file(global, date, path).await?,
+            None => with_cached_state(global, date).await?,
+        };
+        let is_over = self.date < "today".parse()?;
+        let page = exceptions::summary(&self.date, &report, is_over);
+        let page = match &self.out {
+            None => exceptions::with_lines(page, &report),
+            Some(path) => {
+                let sheet = exceptions::with_lines(Page::default(), &report).into_sheet(None)?;
+                output_file::replace(path, sheet.as_bytes(), Audience::Owner)?;
+                page.one(Record::default().with("file", path.display().to_string()))
+            }
+        };
+        Ok(page.stamp(stamp(Some(position))))
+    }
+}
+
+async fn with_state_file(global: &Global, date: Date, path: &Path) -> Result<(Report, Stamp)> {
+    let saved = match path.exists() {
+        true => ReportState::read(files::open(path)?).map_err(|error| unusable(error, path))?,
+        false => ReportState::default(),
+    };
+    // A report of an earlier day must not move the file back.
+    let is_resumed = saved.precedes(date);
+    let (report, state, position) = compute(global, date, saved).await?;
+    if is_resumed {
+        output_file::replace(path, &state.to_bytes(), Audience::Owner)?;
+    }
+    Ok((report, position))
+}
+
+fn unusable(error: ReportStateError, path: &Path) -> anyhow::Error {
+    Coded { reason: "FILE", text: format!("{}: {error}", path.display()), hint: "" }.into()
+}
+
+async fn with_cached_state(global: &Global, date: Date) -> Result<(Report, Stamp)> {
+    let mut cached = CACHED_STATES.lock().await;
+    let usable = cached.iter().filter(|state| state.precedes(date));
+    let start = usable.max_by_key(|state| state.event_count()).cloned().unwrap_or_default();
+    let (report, state, position) = match compute(global, date, start).await {
+        // The registry was restored from a backup since the state was cached.
+        Err(error) if matches!(error.downcast_ref(), Some(AuditError::OtherRoot { .. })) => {
+            cached.clear();
+            compute(global, date, ReportState::default()).await?
+        }
+        outcome => outcome?,
+    };
+    cached.retain(|other| other.event_count() != state.event_count());
+    if cached.len() == CACHED_STATES_LIMIT {
+        cached.remove(0);
+    }
+    cached.push(state);
+    Ok((report, position))
+}
+
+async fn compute(
+    global: &Global,
+    date: Date,
+    state: ReportState,
+) -> Result<(Report, ReportState, Stamp)> {
+    let (reads, progress) = (global.reads()?, bar("events"));
+    let report = read_report(&reads, global.freshness(), date, state, |done, total| {
+        progress.set_length(total);
+        progress.set_position(done);
+    });
+    let outcome = Box::pin(report).await;
+    progress.finish_and_clear();
+    Ok(outcome?)
+}

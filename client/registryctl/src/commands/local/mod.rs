@@ -1,0 +1,8 @@
+//! Commands about the program itself and the caller's own settings.
+
+pub(crate) mod completion;
+pub(crate) mod context;
+pub(crate) mod explain;
+pub(crate) mod man;
+pub(crate) mod runbook;
+pub(super) mod whoami;

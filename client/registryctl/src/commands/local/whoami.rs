@@ -1,0 +1,100 @@
+//! `whoami`: shows the identity in the caller's TLS certificate, and the source of each connection
+//! setting. It contacts no node.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::Result;
+use registry_client::Identity;
+use serde_json::Value;
+
+use crate::account_arg::own_account;
+use crate::args::Global;
+use crate::context::{Caller, Source};
+use crate::language::titled;
+use crate::output::{Page, Record};
+
+pub(crate) fn run(global: &Global) -> Result<Page> {
+    let connection = &global.connection;
+    let (source, caller) = connection.caller()?;
+    let identity = caller.identity()?;
+    let record = whose(&identity)?;
+    let record = match own_account(&identity.holder()?) {
+        Some(account) => record.followed_by(Record::default().with("account_id", account)),
+        None => record,
+    };
+    let endpoints = connection.endpoints();
+    let endpoints = endpoints.map(|found| found.map(|(source, all)| (source, all.into())));
+    let cluster_id = connection.cluster_id();
+    let cluster_id = cluster_id.map(|found| found.map(|(source, id)| (source, id.into())));
+    let context = connection.context().ok().flatten().map(|(name, _)| name);
+    let record = record.with("context", context);
+    let record = said(
+        record,
+        [titled("identity"), titled("identity_source")],
+        Ok(Some((source, shown(&caller)))),
+    );
+    let record = said(record, [titled("endpoints"), titled("endpoints_source")], endpoints);
+    let record = said(record, [titled("cluster_id"), titled("cluster_id_source")], cluster_id);
+    let language = connection.language().map(|language| language.code());
+    Ok(Page::default().one(record.with("language", language)))
+}
+
+/// Describes the holder of a TLS certificate.
+pub(in crate::commands) fn whose(identity: &Identity) -> Result<Record> {
+    let holder = identity.holder()?;
+    let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
+    let expired = u128::try_from(holder.expires_at_ms).is_ok_and(|end| end < now.as_millis());
+    Ok(Record::default()
+        .with("role", holder.role)
+        .with("name", holder.name)
+        .with("issuer", holder.issuer)
+        .with("expires_at_ms", holder.expires_at_ms)
+        .with("expired", expired))
+}
+
+fn shown(caller: &Caller) -> Value {
+    let path = match caller {
+        Caller::User(identity) => identity,
+        Caller::Files { cert, .. } => cert,
+    };
+    path.display().to_string().into()
+}
+
+/// Adds a setting and its source to the record, or the error that prevents resolving it.
+fn said(
+    record: Record,
+    [key, source_key]: [&'static str; 2],
+    found: Result<Option<(Source, Value)>>,
+) -> Record {
+    let (value, source, words) = match found {
+        Ok(Some((source, value))) => (value, source.code().into(), source.words()),
+        Ok(None) => (Value::Null, Value::Null, String::new()),
+        Err(error) => (Value::Null, Value::Null, format!("{error:#}")),
+    };
+    record.with(key, value).with_words(source_key, source, words)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+    use registry_client::pki::{self, Layout};
+
+    use super::*;
+    use crate::args::{Cli, Command};
+
+    #[test]
+    fn a_representative_is_issued_a_certificate_and_finds_its_account() {
+        let dir = tempfile::tempdir().expect("a folder");
+        pki::init(dir.path(), &Layout { nodes: Vec::new(), users: Vec::new() })
+            .expect("authorities");
+        let (folder, cli) = (dir.path().display(), |line: String| Cli::parse_from(line.split(' ')));
+        for verb in ["issue", "renew"] {
+            let line = format!("registryctl pki {verb} --dir {folder} --role firm --name 17-a");
+            let Command::Pki(command) = cli(line).command else { panic!("no pki") };
+            command.run().expect(verb);
+        }
+        let global = cli(format!("registryctl whoami --identity {folder}/firm-17-a")).global;
+        let told = run(&global).expect("an answer").json();
+        assert_eq!((&told["name"], &told["account_id"]), (&"17-a".into(), &17.into()));
+    }
+}

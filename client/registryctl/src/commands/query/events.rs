@@ -1,0 +1,151 @@
+//! `events`: lists the events of the journal, or prints them as they occur.
+
+use std::error::Error;
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use registry_client::proto::event_filter::About;
+use registry_client::proto::{Consistency, Event, EventFilter, TradeKey};
+
+use super::feed::{self, OnReply};
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::date::Day;
+use crate::instrument_arg::instrument;
+use crate::output::{self, Lines, Page};
+use crate::views::event;
+
+/// The subcommands of `events`, which print one event per line.
+#[derive(Debug, Subcommand)]
+pub(crate) enum EventsCommand {
+    /// List events, oldest first (registry, auditor, a firm or a bank its own).
+    List(List),
+    /// Print events as they happen, until interrupted (registry, auditor, firm, bank).
+    ///
+    /// If the node fails or is silent for ten seconds, the command continues at another node. No
+    /// event is missed or repeated. A message on standard error says when the feed is cut off and
+    /// when it is current again. In JSON, it has the keys `feed` (`CUT_OFF`, `CURRENT`) and
+    /// `through_event`.
+    Watch(Watch),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct List {
+    #[command(flatten)]
+    about: EventFilterArgs,
+    /// Start after the event with this number; 0 starts with the first event.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Maximum number of events.
+    #[arg(long, default_value_t = 100)]
+    limit: u64,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Watch {
+    #[command(flatten)]
+    about: EventFilterArgs,
+    /// Start after the event with this number; 0 starts with the first event.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+}
+
+/// An optional filter that selects the events of one subject. Without it, all events are shown.
+#[derive(Debug, Args)]
+#[group(multiple = false)]
+pub(crate) struct EventFilterArgs {
+    /// Only events of this account, by its number. Its trades are listed under their settlement
+    /// day: use --date.
+    #[arg(long)]
+    account: Option<AccountArg>,
+    /// Only events of this instrument, such as CEA-2020.
+    #[arg(long, value_parser = instrument)]
+    instrument: Option<String>,
+    /// Only events of this bank, by its code, such as 102.
+    #[arg(long)]
+    bank: Option<u32>,
+    /// Only events of this settlement day, YYYY-MM-DD.
+    #[arg(long)]
+    date: Option<Day>,
+    /// Only events of this pledge, by its number.
+    #[arg(long)]
+    pledge: Option<u64>,
+    /// Only events of this trade: its day, a colon and its number, such as 2021-12-16:7.
+    #[arg(long, value_parser = trade_key)]
+    trade: Option<TradeKey>,
+    /// Only events of this platform, by its number in `inclusive platforms`.
+    #[arg(long)]
+    platform: Option<u32>,
+    /// Only events of this repo, by its number.
+    #[arg(long)]
+    repo: Option<u64>,
+}
+
+fn trade_key(text: &str) -> Result<TradeKey, Box<dyn Error + Send + Sync>> {
+    let parts = text.split_once(':').and_then(|(date, number)| Some((date, number.parse().ok()?)));
+    let (date, trade_number) = parts.ok_or("must be a date, a colon and the trade's number")?;
+    Ok(TradeKey { date: date.parse::<Day>()?.into(), trade_number })
+}
+
+impl EventFilterArgs {
+    async fn filter(&self, global: &Global) -> Result<Option<EventFilter>> {
+        let account = match &self.account {
+            Some(account) => Some(account.number(global).await?),
+            None => None,
+        };
+        if self.pledge.is_some() {
+            crate::commands::common::notes::tell(crate::views::pledge::NOTICE);
+        }
+        let about = (account.map(About::AccountId))
+            .or_else(|| self.instrument.clone().map(About::Instrument))
+            .or_else(|| self.bank.map(About::BankId))
+            .or_else(|| self.date.as_ref().map(|date| About::Date(date.to_string())))
+            .or_else(|| self.pledge.map(About::PledgeId))
+            .or_else(|| self.trade.clone().map(About::Trade))
+            .or_else(|| self.platform.map(About::PlatformId))
+            .or_else(|| self.repo.map(About::RepoId));
+        Ok(about.map(|about| EventFilter { about: Some(about) }))
+    }
+}
+
+impl EventsCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::List(list) => list.run(global).await?,
+            Self::Watch(watch) => watch.run(global).await?,
+        }
+        // The events have already been printed line by line.
+        Ok(Page::default())
+    }
+}
+
+impl List {
+    async fn run(&self, global: &Global) -> Result<()> {
+        let consistency = Consistency::try_from(global.consistency()).unwrap_or_default();
+        let about = self.about.filter(global).await?;
+        let mut events = global.reads()?.all_events(self.after, about, consistency);
+        let mut lines = Lines::new(global.output, event::event(&Event::default()));
+        let mut last = self.after;
+        for _ in 0..self.limit {
+            let Some(event) = events.next().await? else { break };
+            last = event.event;
+            if lines.print(event::event(&event))?.is_break() {
+                return Ok(());
+            }
+        }
+        let goes_on = events.next().await?.is_some();
+        lines.end(goes_on.then_some(last))?;
+        if let Some(stamp) = events.stamp().filter(|stamp| stamp.stale) {
+            output::tell(&output::stale_end(stamp, global.output));
+        }
+        Ok(())
+    }
+}
+
+impl Watch {
+    async fn run(&self, global: &Global) -> Result<()> {
+        let (reads, about) = (global.reads()?, self.about.filter(global).await?);
+        let watch = |on_reply: OnReply| reads.watch_events(self.after, about, on_reply);
+        feed::print(global.output, watch).await
+    }
+}

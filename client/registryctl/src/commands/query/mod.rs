@@ -1,0 +1,299 @@
+//! `query`: account overviews, statements, historical balances and holdings.
+
+pub(crate) mod events;
+pub(super) mod feed;
+pub(crate) mod journal;
+pub(crate) mod price;
+pub(crate) mod publish;
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use registry_client::proto::moment::At;
+use registry_client::proto::{
+    GetBalancesAtRequest, GetOverviewRequest, GetPeriodStatementRequest, GetTradeHistoryRequest,
+    ListCandlesRequest, ListHoldersRequest, ListInstrumentTotalsRequest, Moment,
+};
+
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::date::{self, Day, DaySelector};
+use crate::instrument_arg::instrument;
+use crate::output::{Page, Record};
+use crate::own;
+use crate::views::query::Visibility;
+use crate::views::{query, stamp, trade_story};
+use crate::words::BEIJING_TIME;
+
+/// Read-only queries about accounts, trades and instruments.
+#[derive(Debug, Subcommand)]
+pub(crate) enum QueryCommand {
+    /// Show the current overview of an account (registry, auditor, firm, bank).
+    ///
+    /// It includes the holdings and their value, money, held trades, pledges and pending actions.
+    Overview(Account),
+    /// Show an account's statement for a period (registry, auditor, firm, bank).
+    ///
+    /// It lists the opening balances, every change and the closing balances, and the command checks
+    /// that they add up. Specify both ends of the period in the same way. An omitted end is
+    /// unbounded.
+    Statement(Statement),
+    /// Show an account's balances at an earlier time (registry, auditor, firm, bank).
+    Balances(Balances),
+    /// Show the history of a trade (registry, exchange, auditor, its firms).
+    Trade(Trade),
+    /// List the holders of an instrument and their holdings (registry, auditor).
+    Holders(Holders),
+    /// List every instrument with its tonnes and last close (everybody).
+    Instruments,
+    /// List open, high, low and close of each settled day (everybody).
+    Candles(Candles),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Account {
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
+    #[arg(long)]
+    account: Option<AccountArg>,
+    /// Only the account's money and pledges at this bank; a bank must name itself.
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    bank: u32,
+}
+
+/// The period of a statement. Both ends are given in the same way, and an omitted end is unbounded.
+#[derive(Debug, Args)]
+pub(crate) struct Statement {
+    #[command(flatten)]
+    of: Account,
+    /// From the beginning of this date in Beijing, YYYY-MM-DD.
+    #[arg(long, group = "from")]
+    from_date: Option<Day>,
+    /// From the opening of this settlement day, YYYY-MM-DD.
+    #[arg(long, group = "from")]
+    from_day: Option<Day>,
+    /// Start after the event with this number; 0 is the very beginning.
+    #[arg(long, group = "from")]
+    after_event: Option<u64>,
+    /// Start after the log entry with this index.
+    #[arg(long, group = "from")]
+    after_log_index: Option<u64>,
+    /// To the end of this date in Beijing, YYYY-MM-DD.
+    #[arg(long, group = "to")]
+    to_date: Option<Day>,
+    /// Until the opening of the settlement day after this one, YYYY-MM-DD.
+    #[arg(long, group = "to")]
+    to_day: Option<Day>,
+    /// Up to and including the event with this number.
+    #[arg(long, group = "to")]
+    through_event: Option<u64>,
+    /// Up to and including the log entry with this index.
+    #[arg(long, group = "to")]
+    through_log_index: Option<u64>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Balances {
+    #[command(flatten)]
+    of: Account,
+    #[command(flatten)]
+    at: Position,
+}
+
+/// A point in the ledger's history, given in exactly one of four ways.
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+pub(crate) struct Position {
+    /// Immediately after the event with this number.
+    #[arg(long)]
+    event: Option<u64>,
+    /// Immediately after the log entry with this index.
+    #[arg(long)]
+    log_index: Option<u64>,
+    /// At the end of this settlement day, YYYY-MM-DD.
+    #[arg(long)]
+    day: Option<Day>,
+    /// At the end of this date in Beijing, YYYY-MM-DD.
+    #[arg(long)]
+    date: Option<Day>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Trade {
+    /// Settlement day, YYYY-MM-DD.
+    #[arg(long, default_value = "latest")]
+    date: DaySelector,
+    /// Number of the trade at the exchange.
+    #[arg(long)]
+    trade: u64,
+    /// For firms only: the number of your own account that bought or sold.
+    #[arg(long, default_value_t, hide_default_value = true)]
+    account: AccountArg,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Holders {
+    /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
+    #[arg(long, value_parser = instrument)]
+    instrument: String,
+    /// For the next page: the number printed at the end of the previous page.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+    /// Holders per page, 1 to 1000.
+    #[arg(long, default_value_t = 100)]
+    page_size: u32,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Candles {
+    /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
+    #[arg(long, value_parser = instrument)]
+    instrument: String,
+    /// First day, YYYY-MM-DD. Default: the earliest day.
+    #[arg(long, default_value = "")]
+    from: Day,
+    /// Last day, YYYY-MM-DD. Default: the latest day.
+    #[arg(long, default_value = "")]
+    to: Day,
+}
+
+impl QueryCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::Overview(account) => account.overview(global).await,
+            Self::Statement(statement) => statement.run(global).await,
+            Self::Balances(balances) => balances.run(global).await,
+            Self::Trade(trade) => trade.run(global).await,
+            Self::Holders(holders) => holders.run(global).await,
+            Self::Instruments => instruments(global).await,
+            Self::Candles(candles) => candles.run(global).await,
+        }
+    }
+}
+
+impl Account {
+    async fn overview(&self, global: &Global) -> Result<Page> {
+        let request = GetOverviewRequest {
+            account_id: own::account(self.account.as_ref(), global).await?,
+            bank_id: self.bank,
+            consistency: global.consistency(),
+        };
+        let sees = self.sees(global)?;
+        Ok(query::overview(&global.reads()?.get_overview(request).await?, sees))
+    }
+
+    /// Returns the parts of an account that the node shows to this caller.
+    fn sees(&self, global: &Global) -> Result<Visibility> {
+        // If the TLS certificate has no role, let the node reject the request.
+        let role = global.own_identity()?.holder().map(|holder| holder.role);
+        Ok(Visibility::of(&role.unwrap_or_default(), self.bank))
+    }
+}
+
+fn moment(
+    date: Option<&Day>,
+    day: Option<&Day>,
+    event: Option<u64>,
+    log_index: Option<u64>,
+) -> Option<Moment> {
+    let at = (date.map(|date| At::Date(date.to_string())))
+        .or_else(|| day.map(|day| At::SettlementDay(day.to_string())))
+        .or_else(|| event.map(At::Event))
+        .or_else(|| log_index.map(At::LogIndex))?;
+    Some(Moment { at: Some(at) })
+}
+
+impl Statement {
+    async fn request(&self, global: &Global) -> Result<GetPeriodStatementRequest> {
+        let (from_date, from_day) = (self.from_date.as_ref(), self.from_day.as_ref());
+        let (to_date, to_day) = (self.to_date.as_ref(), self.to_day.as_ref());
+        Ok(GetPeriodStatementRequest {
+            account_id: own::account(self.of.account.as_ref(), global).await?,
+            bank_id: self.of.bank,
+            from: moment(from_date, from_day, self.after_event, self.after_log_index),
+            to: moment(to_date, to_day, self.through_event, self.through_log_index),
+            page_size: 1_000,
+            consistency: global.consistency(),
+            ..Default::default()
+        })
+    }
+
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = self.request(global).await?;
+        let found = global.reads()?.period_statement(request).await?;
+        Ok(query::statement(&found, self.of.sees(global)?))
+    }
+}
+
+impl Balances {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let Position { event, log_index, day, date } = &self.at;
+        let request = GetBalancesAtRequest {
+            account_id: own::account(self.of.account.as_ref(), global).await?,
+            bank_id: self.of.bank,
+            at: moment(date.as_ref(), day.as_ref(), *event, *log_index),
+            consistency: global.consistency(),
+        };
+        let sees = self.of.sees(global)?;
+        Ok(query::balances_at(&global.reads()?.get_balances_at(request).await?, sees))
+    }
+}
+
+impl Trade {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = GetTradeHistoryRequest {
+            date: self.date.date(global).await?,
+            trade_number: self.trade,
+            account_id: self.account.number(global).await?,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.get_trade_history(request).await?;
+        Ok(Page::default()
+            .one(Record::default().with("date", reply.date).with("trade_number", self.trade))
+            .told("steps", trade_story::steps(&reply.steps))
+            .note(BEIJING_TIME.to_owned())
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Holders {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListHoldersRequest {
+            instrument: self.instrument.clone(),
+            after_account_id: self.after,
+            page_size: self.page_size,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.list_holders(request).await?;
+        Ok(Page::default()
+            .list("holders", &reply.holders, query::holder)
+            .one(
+                Record::default()
+                    .with("held_tco2e", reply.held_tco2e.to_string())
+                    .with("next_after_account_id", reply.next_after_account_id),
+            )
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+async fn instruments(global: &Global) -> Result<Page> {
+    let request = ListInstrumentTotalsRequest { consistency: global.consistency() };
+    let reply = global.reads()?.list_instrument_totals(request).await?;
+    Ok(Page::default().list("instruments", &reply.totals, query::totals).stamp(stamp(reply.stamp)))
+}
+
+impl Candles {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        date::check_range(&self.from, &self.to)?;
+        let request = ListCandlesRequest {
+            instrument: self.instrument.clone(),
+            from_date: self.from.to_string(),
+            to_date: self.to.to_string(),
+            consistency: global.consistency(),
+            ..Default::default()
+        };
+        let (at, candles) = global.reads()?.all_candles(request).await?;
+        Ok(Page::default()
+            .one(Record::default().with("instrument", self.instrument.as_str()))
+            .list("candles", &candles, query::candle)
+            .stamp(stamp(Some(at))))
+    }
+}

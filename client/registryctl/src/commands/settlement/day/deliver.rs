@@ -1,0 +1,50 @@
+//! `day deliver`: runs the delivery and shows its results.
+
+use anyhow::Result;
+use clap::Args;
+
+use crate::args::Global;
+use crate::commands::common::progress;
+use crate::date::Day;
+use crate::output::{Page, Record};
+use crate::views::{day, stamp};
+
+#[derive(Debug, Args)]
+pub(crate) struct Deliver {
+    /// Settlement day, YYYY-MM-DD.
+    #[arg(long)]
+    date: Day,
+    /// Omit the results up to this sequence number (in order of acceptance), if you already have
+    /// them.
+    #[arg(long, default_value_t = 0)]
+    after: u64,
+}
+
+impl Deliver {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let bar = progress::bar("deliver");
+        let exchange = global.exchange()?;
+        let report = exchange
+            .deliver_day(&self.date, self.after, |reply| {
+                bar.set_length(reply.trade_count);
+                bar.set_position(reply.through_sequence);
+            })
+            .await?;
+        bar.finish();
+        let record = Record::default()
+            .with("date", self.date.as_str())
+            .with("trade_count", report.trade_count)
+            .with("through_sequence", report.through_sequence)
+            .with("delivered", report.delivered)
+            .with("held", report.held.len())
+            .with("stream_resumptions", report.resumptions);
+        let page = Page::default()
+            .one(record)
+            .many("held_trades", report.held.iter().map(day::result).collect())
+            .stamp(stamp(Some(report.stamp)));
+        Ok(match report.held.len() {
+            0 => page,
+            held => page.with_headline(day::held_back(held, &self.date)),
+        })
+    }
+}

@@ -1,0 +1,145 @@
+//! The simple steps of a settlement day, and the queries of its state.
+
+use anyhow::Result;
+use clap::Args;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::officer_order::Order as OfficersOrder;
+use registry_client::proto::{
+    DayRequest, GetDayRequest, GetStatementRequest, OpenDayRequest, Resumption, SetHolidaysRequest,
+    Suspension,
+};
+
+use super::{Date, QueryDate};
+use crate::account_arg::AccountArg;
+use crate::args::Global;
+use crate::commands::controls::control;
+use crate::commands::controls::officer_order::propose_if_needed;
+use crate::commands::settlement::calendar::skipped_days;
+use crate::date::{Day, DaySelector};
+use crate::lists::item;
+use crate::output::{Page, Record};
+use crate::own;
+use crate::views::{day, stamp};
+
+#[derive(Debug, Args)]
+pub(crate) struct Open {
+    /// Trading day to open, YYYY-MM-DD, no later than today in Beijing.
+    #[arg(long)]
+    date: Day,
+    /// Top-up window after the delivery, in milliseconds. 0 means two hours. Maximum: seven days.
+    #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
+    topup_window_ms: i64,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Statement {
+    /// Settlement day, YYYY-MM-DD.
+    #[arg(long, default_value = "latest")]
+    date: DaySelector,
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
+    #[arg(long)]
+    account: Option<AccountArg>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Holidays {
+    /// All days without trading, YYYY-MM-DD, comma separated. This list replaces the previous list.
+    ///
+    /// Weekends need not be listed. With `--dates ""`, only weekends are closed.
+    #[arg(long, value_delimiter = ',', value_parser = item::<Day>, required = true)]
+    dates: Vec<Day>,
+}
+
+impl Open {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = OpenDayRequest {
+            request_id: global.write_id(),
+            date: self.date.to_string(),
+            topup_window_ms: self.topup_window_ms,
+        };
+        let reply = global.registry()?.open_day(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::DayOpening(request)).await?
+        {
+            return Ok(page);
+        }
+        let reply = reply?;
+        let warning = skipped_days(&global.reads()?, &self.date).await;
+        Ok(warning.into_iter().fold(day::day_page(&reply), Page::with_warning))
+    }
+}
+
+impl Statement {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let request = GetStatementRequest {
+            date: self.date.date(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
+            consistency: global.consistency(),
+        };
+        let reply = global.reads()?.get_statement(request).await?;
+        let totals = Record::default()
+            .with("date", reply.date)
+            .with("account_id", reply.account_id)
+            .with("bought_yuan", reply.bought_yuan)
+            .with("sold_yuan", reply.sold_yuan);
+        Ok(Page::default()
+            .one(totals)
+            .list("lines", &reply.lines, day::statement_line)
+            .stamp(stamp(reply.stamp)))
+    }
+}
+
+impl Holidays {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let dates: Vec<String> =
+            self.dates.iter().filter(|date| !date.is_empty()).map(String::from).collect();
+        let count = dates.len();
+        let request = SetHolidaysRequest { request_id: global.write_id(), dates };
+        let reply = global.registry()?.set_holidays(request.clone()).await;
+        if let Some(page) =
+            propose_if_needed(global, &reply, OfficersOrder::Holidays(request)).await?
+        {
+            return Ok(page);
+        }
+        let reply = reply?;
+        Ok(Page::default().one(Record::default().with("holidays", count)).stamp(stamp(reply.stamp)))
+    }
+}
+
+pub(super) async fn show(global: &Global, asked: &QueryDate) -> Result<Page> {
+    let request = read(global, asked.date.date(global).await?);
+    Ok(day::day_page(&global.reads()?.get_day(request).await?))
+}
+
+pub(super) async fn clear(global: &Global, date: &Date) -> Result<Page> {
+    Ok(day::clearing_page(&global.registry()?.clear_day(write(global, date)).await?))
+}
+
+pub(super) async fn clearing(global: &Global, asked: &QueryDate) -> Result<Page> {
+    let request = read(global, asked.date.cleared(global).await?);
+    Ok(day::clearing_page(&global.reads()?.get_clearing(request).await?))
+}
+
+pub(super) async fn statements(global: &Global, date: &Date) -> Result<Page> {
+    Ok(day::day_page(&global.registry()?.issue_statements(write(global, date)).await?))
+}
+
+pub(super) async fn finalize(global: &Global, date: &Date) -> Result<Page> {
+    Ok(day::day_page(&global.registry()?.finalize_day(write(global, date)).await?))
+}
+
+pub(super) async fn suspend(global: &Global, date: &Date) -> Result<Page> {
+    control::propose(global, Command::Suspension(Suspension { date: date.date.to_string() })).await
+}
+
+pub(super) async fn resume(global: &Global, date: &Date) -> Result<Page> {
+    control::propose(global, Command::Resumption(Resumption { date: date.date.to_string() })).await
+}
+
+fn read(global: &Global, date: String) -> GetDayRequest {
+    GetDayRequest { date, consistency: global.consistency() }
+}
+
+fn write(global: &Global, date: &Date) -> DayRequest {
+    DayRequest { request_id: global.write_id(), date: date.date.to_string() }
+}

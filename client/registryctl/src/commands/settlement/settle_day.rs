@@ -1,0 +1,143 @@
+//! `settle-day`: runs an entire settlement day from the exchange's trade file.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::Args;
+use registry_client::amount::format_fen;
+use registry_client::proto::DayState;
+use registry_client::workflow::{DayPlan, SettleReport, TopUps, settle_day};
+use registry_client::{ExchangeClient, RegistryClient};
+
+use crate::args::Global;
+use crate::commands::common::progress::StageBars;
+use crate::commands::common::row::Cut;
+use crate::commands::common::{dry_run, files};
+use crate::date::Day;
+use crate::output::{Page, Record};
+use crate::views::day;
+
+/// Settles an entire day: opens it, submits the chunks and the manifest, clears, confirms,
+/// delivers, resolves held trades, issues the statements and finalizes it. Running it again resumes
+/// from the day's current state.
+#[derive(Debug, Args)]
+pub(crate) struct SettleDay {
+    /// Settlement day, YYYY-MM-DD.
+    #[arg(long)]
+    date: Day,
+    /// File of the trades, CSV or xlsx, with the registry's account numbers, in the columns of
+    /// `day submit`.
+    #[arg(long)]
+    trades: PathBuf,
+    /// Identity that acts for the registry, DIR/USER, such as pki/registry-officer-1.
+    #[arg(long, env = "REGISTRY_OFFICER_IDENTITY")]
+    registry_identity: PathBuf,
+    /// Identity that acts for the exchange, DIR/USER, such as pki/exchange-sh.
+    #[arg(long, env = "REGISTRY_EXCHANGE_IDENTITY")]
+    exchange_identity: PathBuf,
+    /// Name of this run. To resume after an interruption, repeat the command with the same name,
+    /// file and flags.
+    #[arg(long, default_value = "1")]
+    run: String,
+    /// Trades per request, 1 to 8192. Each request is accepted or rejected as a whole.
+    #[arg(long, default_value_t = 4096, value_parser = clap::value_parser!(u32).range(1..=8192))]
+    chunk_trades: u32,
+    /// Maximum number of requests in flight.
+    #[arg(long, default_value_t = 8)]
+    in_flight: usize,
+    /// Time for top-ups after the delivery, in milliseconds. 0 means two hours. Maximum: 7 days.
+    #[arg(long, default_value_t = 0)]
+    topup_window_ms: i64,
+    /// Top up the missing money and allowances of held trades, then retry them. For trials only.
+    #[arg(long)]
+    cover_shortfall: bool,
+    /// Only show how the file is parsed, without sending anything.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+impl SettleDay {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let file = files::wire_trade_table(&self.trades)?;
+        if self.dry_run {
+            return dry_run::trades(&file, &self.date);
+        }
+        let cut = Cut::new(&file, self.chunk_trades, 1);
+        let mut plan = DayPlan::new(&self.date, file.rows, &self.run);
+        plan.chunk_trades = self.chunk_trades as usize;
+        plan.in_flight = self.in_flight;
+        plan.topup_window_ms = self.topup_window_ms;
+        if self.cover_shortfall {
+            plan.topups = TopUps::CoverShortfall;
+        }
+        let registry = RegistryClient::new(global.connector_of(&self.registry_identity)?);
+        let exchange = ExchangeClient::new(global.connector_of(&self.exchange_identity)?);
+        let mut bars = StageBars::default();
+        let settled = settle_day(&registry, &exchange, &plan, |at| bars.show(at)).await;
+        bars.finish();
+        Ok(page(&settled.map_err(|error| cut.explain(error.into()))?))
+    }
+}
+
+/// Returns the headline: either the day is final, or it is waiting for top-ups.
+fn how_far(report: &SettleReport) -> String {
+    match (report.day.state(), report.still_held.len()) {
+        (DayState::Final, _) => format!("day {} is final", report.date),
+        (_, held) => format!(
+            "day {} is not final: trades held until their accounts are topped up: {held}. Then run \
+             this again (--cover-shortfall does both)",
+            report.date
+        ),
+    }
+}
+
+fn page(report: &SettleReport) -> Page {
+    let stages = report.stages.iter().map(|(stage, time)| {
+        Record::default()
+            .with("stage", stage.as_str())
+            .with("elapsed_ms", u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
+    });
+    Page::default()
+        .with_headline(how_far(report))
+        .one(
+            day::day(&report.day)
+                .with("submitted_trades", report.totals.trade_count)
+                .with("submitted_tco2e", report.totals.quantity_tco2e.to_string())
+                .with("submitted_yuan", format_fen(report.totals.amount_fen))
+                .with("reconciliation_yuan", report.clearing.reconciliation_yuan.as_str())
+                .with("topups", report.topups.len())
+                .with("stream_resumptions", report.resumptions),
+        )
+        .many("banks", report.clearing.banks.iter().map(day::bank).collect())
+        .many("first_held", report.first_held.iter().map(day::held).collect())
+        .many("still_held", report.still_held.iter().map(day::held).collect())
+        .many("stages", stages.collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use registry_client::proto::Day;
+    use registry_client::workflow::HeldTrade;
+
+    use super::*;
+
+    #[test]
+    fn a_day_with_held_trades_is_not_called_settled() {
+        let mut report = SettleReport {
+            date: "2021-12-16".to_owned(),
+            totals: Default::default(),
+            day: Day { state: DayState::Delivered.into(), ..Default::default() },
+            clearing: Default::default(),
+            first_held: Vec::new(),
+            topups: Vec::new(),
+            still_held: vec![HeldTrade { trade: Default::default(), reason: String::new() }],
+            stages: Vec::new(),
+            resumptions: 0,
+        };
+        let told = page(&report).json();
+        let verdict = told["verdict"].as_str().unwrap_or_default();
+        assert!(verdict.contains("not final") && verdict.contains("topped up: 1."), "{told}");
+        report.day.state = DayState::Final.into();
+        assert_eq!(page(&report).json()["verdict"], "day 2021-12-16 is final");
+    }
+}

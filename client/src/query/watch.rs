@@ -1,0 +1,152 @@
+//! Streams events as they happen, without gaps or duplicates, across broken streams.
+//!
+//! Every message gives the stream's position, and a broken stream is reopened after that position
+//! at another node. An idle registry sends a heartbeat every few seconds, and a partitioned node
+//! ends its stream. Silence therefore does not mean an idle market: the node is down or runs the
+//! first release, and the client moves to another node.
+
+use std::ops::ControlFlow;
+
+use registry_proto::registry::event_service_client::EventServiceClient;
+use registry_proto::registry::pledge_service_client::PledgeServiceClient;
+use registry_proto::registry::{
+    EventFilter, WatchEventsReply, WatchEventsRequest, WatchPledgesRequest,
+};
+use tonic::{Status, Streaming};
+
+use crate::error::ClientError;
+use crate::query::events::in_order;
+use crate::transport::connect::{Connector, Route};
+use crate::transport::leader::{Attempt, Attempts, Call};
+
+/// Summary of a watch that has ended.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct WatchReport {
+    /// Number of events passed to the caller.
+    pub events: u64,
+    /// Number of the last event that was scanned. Pass it as `after_event` to resume.
+    pub through_event: u64,
+    /// Number of times the stream was reopened.
+    pub resumptions: u32,
+}
+
+enum Ended {
+    ByCaller,
+    ByStatus(Status),
+    /// The node did not open the stream in time.
+    Silent,
+    /// The open stream delivered nothing within the stall timeout.
+    Idle,
+    Protocol(String),
+}
+
+/// The stream of events to watch.
+#[derive(Clone, Debug)]
+pub(crate) enum Watched {
+    /// The journal's events, optionally filtered.
+    Events(Option<EventFilter>),
+    /// The events of one bank's pledges.
+    Pledges(u32),
+}
+
+impl Watched {
+    async fn open(
+        self,
+        attempt: &Attempt,
+        after_event: u64,
+    ) -> Result<Streaming<WatchEventsReply>, Status> {
+        let channel = attempt.channel.clone();
+        let opened = match self {
+            Self::Events(filter) => {
+                let request = WatchEventsRequest { after_event, filter };
+                EventServiceClient::new(channel).watch_events(attempt.stream(request)).await
+            }
+            Self::Pledges(pledgee_bank) => {
+                let request = WatchPledgesRequest { pledgee_bank, after_event };
+                PledgeServiceClient::new(channel).watch_pledges(attempt.stream(request)).await
+            }
+        };
+        opened.map(tonic::Response::into_inner)
+    }
+}
+
+pub(crate) async fn watch(
+    connector: &Connector,
+    after_event: u64,
+    watched: Watched,
+    mut on_reply: impl FnMut(&WatchEventsReply) -> ControlFlow<()>,
+) -> Result<WatchReport, ClientError> {
+    let mut report = WatchReport { through_event: after_event, ..WatchReport::default() };
+    let mut attempts = Attempts::new(connector, Call::read("watch_events"), Route::Any);
+    loop {
+        let attempt = attempts.next().await?;
+        let watched = watched.clone();
+        let stream = run_stream(connector, &attempt, watched, &mut report, |reply| {
+            attempts.progressed(None);
+            on_reply(reply)
+        });
+        match Box::pin(stream).await {
+            Ended::ByCaller => return Ok(report),
+            Ended::Protocol(message) => return Err(ClientError::Protocol(message)),
+            Ended::ByStatus(status) => attempts.failed(&attempt, &status)?,
+            Ended::Silent => attempts.silent(&attempt),
+            Ended::Idle => {
+                attempts.progressed(None);
+                connector.turn(Route::Any, attempt.node, None);
+            }
+        }
+        report.resumptions += 1;
+    }
+}
+
+async fn run_stream(
+    connector: &Connector,
+    attempt: &Attempt,
+    watched: Watched,
+    report: &mut WatchReport,
+    mut on_reply: impl FnMut(&WatchEventsReply) -> ControlFlow<()>,
+) -> Ended {
+    let stall = connector.stream_stall_timeout();
+    let all = matches!(watched, Watched::Events(None));
+    let opening = watched.open(attempt, report.through_event);
+    let mut replies = match tokio::time::timeout(stall, Box::pin(opening)).await {
+        Ok(Ok(opened)) => opened,
+        Ok(Err(status)) => return Ended::ByStatus(status),
+        Err(_) => return Ended::Silent,
+    };
+    loop {
+        let reply = match tokio::time::timeout(stall, replies.message()).await {
+            Ok(Ok(Some(reply))) => reply,
+            Ok(Ok(None)) => {
+                return Ended::ByStatus(Status::unavailable("the node ended the stream"));
+            }
+            Ok(Err(status)) => return Ended::ByStatus(status),
+            Err(_) => return Ended::Idle,
+        };
+        if let Err(message) = report.take(&reply, all) {
+            return Ended::Protocol(message);
+        }
+        if on_reply(&reply).is_break() {
+            return Ended::ByCaller;
+        }
+    }
+}
+
+impl WatchReport {
+    /// Counts each event once. Fails unless the message continues from the end of the previous
+    /// message.
+    fn take(&mut self, reply: &WatchEventsReply, all: bool) -> Result<(), String> {
+        let (after, through) = (self.through_event, reply.through_event);
+        in_order(&reply.events, after)?;
+        let (count, last) = (reply.events.len() as u64, reply.events.last());
+        if through < after || last.is_some_and(|last| last.event > through) {
+            return Err(format!("a message through event {through} does not follow {after}"));
+        }
+        if all && through != after + count {
+            return Err(format!("{count} events through {through} do not follow {after}"));
+        }
+        self.events += count;
+        self.through_event = through;
+        Ok(())
+    }
+}

@@ -1,0 +1,93 @@
+//! The client of a settlement bank: its queries, and the operations that only a bank may perform.
+
+use registry_proto::registry::cash_service_client::CashServiceClient;
+use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
+use registry_proto::registry::pledge_service_client::PledgeServiceClient;
+use registry_proto::registry::{
+    Bank, ConfirmWithdrawalRequest, Consistency, DailyPrice, DeclareDefaultRequest, DepositReply,
+    DepositRequest, DepositToSuspenseRequest, FundReserveRequest, GetDailyPriceRequest,
+    ListBanksRequest, PledgeReply, PledgeRequest, PotsReply, RedeemVoucherRequest,
+    RejectWithdrawalRequest, ReleasePledgeRequest, ReportBalanceReply, ReportBalanceRequest,
+    TakeProceedsReply, TakeProceedsRequest, VoucherReply, WithdrawalReply,
+};
+
+use crate::error::ClientError;
+use crate::roles::reads::ReadClient;
+use crate::transport::calls::{role_client, write_calls};
+use crate::transport::connect::Connector;
+
+/// Client for calls made with a settlement bank's identity.
+#[derive(Clone, Debug)]
+pub struct BankClient {
+    connector: Connector,
+    reads: ReadClient,
+}
+
+role_client!(BankClient);
+
+impl BankClient {
+    write_calls! { CashServiceClient:
+        /// Under strict controls: credits money that the bank has received for an account.
+        deposit(DepositRequest) -> DepositReply;
+        /// Under strict controls: books money of an unknown owner to the suspense account.
+        deposit_to_suspense(DepositToSuspenseRequest) -> PotsReply;
+        /// Under strict controls: books money that the bank has received for the reserve.
+        fund_reserve(FundReserveRequest) -> PotsReply;
+        /// Confirms that the bank has paid out a withdrawal.
+        confirm_withdrawal(ConfirmWithdrawalRequest) -> WithdrawalReply;
+        /// Reports that the bank will not pay out a withdrawal, with the reason.
+        reject_withdrawal(RejectWithdrawalRequest) -> WithdrawalReply;
+        /// Reports the balance that the bank holds at the end of a day.
+        report_balance(ReportBalanceRequest) -> ReportBalanceReply;
+    }
+
+    write_calls! { PledgeServiceClient:
+        /// Accepts an offered pledge.
+        accept_pledge(PledgeRequest) -> PledgeReply, signed as AcceptPledge;
+        /// Declines an offered pledge.
+        decline_pledge(PledgeRequest) -> PledgeReply;
+        /// Releases pledged allowances to the pledgor.
+        release_pledge(ReleasePledgeRequest) -> PledgeReply, signed as ReleasePledge;
+        /// Accepts substitute collateral in place of the pledged allowances.
+        accept_substitution(PledgeRequest) -> PledgeReply, signed as AcceptSubstitution;
+        /// Declines the offered substitute collateral.
+        decline_substitution(PledgeRequest) -> PledgeReply;
+        /// Declares that the pledgor is in default.
+        declare_default(DeclareDefaultRequest) -> PledgeReply, signed as DeclareDefault;
+        /// Collects the proceeds from sales of pledged allowances.
+        take_proceeds(TakeProceedsRequest) -> TakeProceedsReply;
+    }
+
+    write_calls! { InclusiveServiceClient:
+        /// Records that the bank has redeemed a voucher.
+        redeem_voucher(RedeemVoucherRequest) -> VoucherReply;
+    }
+
+    /// Lists all settlement banks. Only the caller's own bank has its figures filled in.
+    ///
+    /// # Errors
+    /// Any [`ClientError`] except `Unknown`.
+    pub async fn banks(&self) -> Result<Vec<Bank>, ClientError> {
+        let consistency = Consistency::Linearizable.into();
+        Ok(self.reads.list_banks(ListBanksRequest { consistency }).await?.banks)
+    }
+
+    /// Returns the price board's entry for an instrument and a date.
+    ///
+    /// # Errors
+    /// Any [`ClientError`] except `Unknown`.
+    pub async fn daily_price(
+        &self,
+        instrument: &str,
+        date: &str,
+    ) -> Result<DailyPrice, ClientError> {
+        let request = GetDailyPriceRequest {
+            instrument: instrument.to_owned(),
+            date: date.to_owned(),
+            consistency: Consistency::Linearizable.into(),
+        };
+        let reply = self.reads.get_daily_price(request).await?;
+        let nothing = || ClientError::Protocol("the response contains no price".to_owned());
+        reply.price.ok_or_else(nothing)
+    }
+}

@@ -1,0 +1,111 @@
+//! The client of the exchange: a day's trades, its manifest, confirmation of clearing, and single
+//! trades.
+
+use registry_proto::registry::auction_service_client::AuctionServiceClient;
+use registry_proto::registry::control_service_client::ControlServiceClient;
+use registry_proto::registry::pledge_service_client::PledgeServiceClient;
+use registry_proto::registry::settlement_service_client::SettlementServiceClient;
+use registry_proto::registry::{
+    AmendTradeRequest, AnnounceAuctionReply, AnnounceAuctionRequest, ConfirmClearingRequest,
+    ControlReply, DayReply, DeliverDayReply, ProposeReply, ProposeRequest, SellPledgedRequest,
+    SettleTradeReply, SettleTradeRequest, SubmitManifestRequest, SubmitTradesReply, Trade,
+    WithdrawRequest,
+};
+
+use crate::error::ClientError;
+use crate::roles::reads::ReadClient;
+use crate::settlement::deliver::{self, DeliveryReport};
+use crate::settlement::settle;
+use crate::settlement::submit::{self, SubmitOptions, SubmitReport};
+use crate::transport::calls::{role_client, write_calls};
+use crate::transport::connect::Connector;
+use registry_core::ids::new_request_id;
+
+/// Client for calls made with the exchange's identity.
+#[derive(Clone, Debug)]
+pub struct ExchangeClient {
+    pub(crate) connector: Connector,
+    reads: ReadClient,
+}
+
+role_client!(ExchangeClient);
+
+impl ExchangeClient {
+    write_calls! { SettlementServiceClient:
+        /// Submits the day's manifest, which closes the day's trade stream.
+        submit_manifest(SubmitManifestRequest) -> DayReply, signed as SubmitManifest;
+        /// Submits the clearing hash that the exchange computed from its own books.
+        confirm_clearing(ConfirmClearingRequest) -> DayReply;
+        /// Replaces or voids one trade while the day is disputed.
+        amend_trade(AmendTradeRequest) -> DayReply;
+    }
+
+    write_calls! { ControlServiceClient:
+        /// Proposes an exchange restriction or its removal, for a registry officer to approve.
+        propose(ProposeRequest) -> ProposeReply;
+        /// Withdraws the exchange's own proposal.
+        withdraw(WithdrawRequest) -> ControlReply;
+    }
+
+    write_calls! { PledgeServiceClient:
+        /// Settles a sale of pledged allowances during enforcement.
+        sell_pledged(SellPledgedRequest) -> SettleTradeReply;
+    }
+
+    /// Settles one trade immediately. Concurrent calls share one stream to the leader, so thousands
+    /// of them are cheap.
+    ///
+    /// # Errors
+    /// Any [`ClientError`]. `Unknown` contains the request id to retry with.
+    pub async fn settle_trade(
+        &self,
+        mut request: SettleTradeRequest,
+    ) -> Result<SettleTradeReply, ClientError> {
+        if request.request_id.is_empty() {
+            request.request_id = new_request_id()?;
+        }
+        settle::settle_trade(&self.connector, request).await
+    }
+
+    /// Streams chunks of trades in order, with a bounded number in flight. After a leader change,
+    /// it resumes from the last acknowledged chunk.
+    ///
+    /// Chunks up to the day's `chunk_count` are sent one at a time. If one differs from the chunk
+    /// already accepted under its number, the call ends before any later chunk is sent. New chunks
+    /// are pipelined, up to `in_flight` at a time.
+    ///
+    /// # Errors
+    /// Any [`ClientError`]. A rejection has `chunk_number` in its metadata. Every chunk before that
+    /// number was accepted, and no later chunk was. Later chunks that were already in flight are
+    /// rejected too, because chunk numbers cannot have gaps. That uses up their request ids, so
+    /// correct the chunk and resume from its number with a different `run`.
+    pub async fn submit_trades(
+        &self,
+        date: &str,
+        chunks: impl IntoIterator<Item = Vec<Trade>>,
+        options: &SubmitOptions,
+        on_ack: impl FnMut(&SubmitTradesReply),
+    ) -> Result<SubmitReport, ClientError> {
+        Box::pin(submit::submit_trades(&self.connector, date, chunks, options, on_ack)).await
+    }
+
+    /// Delivers a day's trades, like [`crate::RegistryClient::deliver_day`].
+    ///
+    /// # Errors
+    /// Any [`ClientError`]. Calling again resumes from the day's current progress.
+    pub async fn deliver_day(
+        &self,
+        date: &str,
+        after_sequence: u64,
+        on_results: impl FnMut(&DeliverDayReply),
+    ) -> Result<DeliveryReport, ClientError> {
+        Box::pin(deliver::deliver_day(&self.connector, date, after_sequence, on_results)).await
+    }
+}
+
+impl ExchangeClient {
+    write_calls! { AuctionServiceClient:
+        /// Records an auction's notice, which must precede its trades.
+        announce_auction(AnnounceAuctionRequest) -> AnnounceAuctionReply;
+    }
+}

@@ -1,0 +1,103 @@
+//! The client of an account holder: its allowances, its money and its pledges.
+
+use registry_proto::registry::account_service_client::AccountServiceClient;
+use registry_proto::registry::carry_over_service_client::CarryOverServiceClient;
+use registry_proto::registry::cash_service_client::CashServiceClient;
+use registry_proto::registry::consent_service_client::ConsentServiceClient;
+use registry_proto::registry::control_service_client::ControlServiceClient;
+use registry_proto::registry::lock_service_client::LockServiceClient;
+use registry_proto::registry::offset_service_client::OffsetServiceClient;
+use registry_proto::registry::pledge_service_client::PledgeServiceClient;
+use registry_proto::registry::{
+    AddToPledgeRequest, ApplyCarryOverRequest, ApproveReply, ApproveRequest,
+    CarryOverApplicationReply, ControlReply, DeclineCarryOverRequest, DeclineRequest, LockReply,
+    MoveHoldingReply, MoveHoldingRequest, OfferLockRequest, OfferSubstitutionRequest,
+    OffsetInstructionReply, PayClaimRequest, PledgeReply, PledgeRequest, ProposePledgeRequest,
+    ProposeReply, ProposeRequest, ReleaseOffsetRequest, RepayReserveReply, RepayReserveRequest,
+    RequestWithdrawalRequest, ReturnTonnesReply, ReturnTonnesRequest, SetConsentReply,
+    SetConsentRequest, WithdrawLockRequest, WithdrawRequest, WithdrawalReply,
+};
+
+use crate::roles::reads::ReadClient;
+use crate::transport::calls::{role_client, write_calls};
+use crate::transport::connect::Connector;
+
+/// Client for calls made with an account holder's identity.
+#[derive(Clone, Debug)]
+pub struct FirmClient {
+    pub(crate) connector: Connector,
+    reads: ReadClient,
+}
+
+role_client!(FirmClient);
+
+impl FirmClient {
+    write_calls! { AccountServiceClient:
+        /// Moves allowances between the registered and the trading position (划转).
+        move_holding(MoveHoldingRequest) -> MoveHoldingReply;
+    }
+
+    write_calls! { CashServiceClient:
+        /// Requests a withdrawal of money.
+        request_withdrawal(RequestWithdrawalRequest) -> WithdrawalReply;
+        /// Repays money that the reserve paid for the account.
+        repay_reserve(RepayReserveRequest) -> RepayReserveReply;
+    }
+
+    write_calls! { ControlServiceClient:
+        /// Proposes an order, for another representative of the firm to approve.
+        propose(ProposeRequest) -> ProposeReply;
+        /// Approves another representative's proposal, which executes it.
+        approve(ApproveRequest) -> ApproveReply, signed as Approve;
+        /// Declines another representative's proposal.
+        decline(DeclineRequest) -> ControlReply;
+        /// Withdraws the caller's own proposal.
+        withdraw(WithdrawRequest) -> ControlReply;
+    }
+
+    write_calls! { PledgeServiceClient:
+        /// Offers a pledge to a bank. The offered allowances are locked immediately.
+        propose_pledge(ProposePledgeRequest) -> PledgeReply;
+        /// Withdraws a pledge offer before the pledge is active.
+        decline_pledge(PledgeRequest) -> PledgeReply;
+        /// Adds allowances to a pledge.
+        add_to_pledge(AddToPledgeRequest) -> PledgeReply;
+        /// Offers substitute collateral in place of the pledged allowances.
+        offer_substitution(OfferSubstitutionRequest) -> PledgeReply;
+        /// Withdraws an offer of substitute collateral.
+        decline_substitution(PledgeRequest) -> PledgeReply;
+        /// Pays towards the bank's claim after a default. Paying it in full releases the
+        /// allowances.
+        pay_claim(PayClaimRequest) -> PledgeReply;
+    }
+}
+
+/// A registry officer can also make these calls, except those for locks and consents, by using this
+/// client with the officer's own identity.
+impl FirmClient {
+    write_calls! { CashServiceClient:
+        /// Returns to the reserve the allowances that it delivered for the account.
+        return_tonnes(ReturnTonnesRequest) -> ReturnTonnesReply;
+    }
+    write_calls! { OffsetServiceClient:
+        /// Instructs the CCER registry to release all or part of an offset's remaining quantity.
+        release_offset(ReleaseOffsetRequest) -> OffsetInstructionReply;
+    }
+    write_calls! { CarryOverServiceClient:
+        /// Applies to carry over registered allowances (结转). The allowances are set aside until the
+        /// decision.
+        apply_carry_over(ApplyCarryOverRequest) -> CarryOverApplicationReply;
+        /// Withdraws or declines a pending carry-over application.
+        decline_carry_over(DeclineCarryOverRequest) -> CarryOverApplicationReply;
+    }
+    write_calls! { LockServiceClient:
+        /// Offers a lock to a clearing house, and sets the registered allowances aside for it.
+        offer_lock(OfferLockRequest) -> LockReply;
+        /// Withdraws a lock offer that the clearing house has not accepted.
+        withdraw_lock(WithdrawLockRequest) -> LockReply;
+    }
+    write_calls! { ConsentServiceClient:
+        /// Allows a bank to see the firm's emissions until a given day, or revokes that consent.
+        set_consent(SetConsentRequest) -> SetConsentReply;
+    }
+}

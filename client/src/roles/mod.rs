@@ -1,0 +1,16 @@
+//! Calls, grouped by the role that makes them.
+
+pub(crate) mod bank;
+pub(crate) mod ccer_bridge;
+pub(crate) mod clearing_house;
+pub(crate) mod compliance;
+pub(crate) mod exchange;
+pub(crate) mod firm;
+pub(crate) mod officer_order;
+pub(crate) mod operator;
+pub(crate) mod platform;
+pub(crate) mod province;
+pub(crate) mod reads;
+pub(crate) mod registry;
+pub(crate) mod repo;
+pub(crate) mod two_officers;

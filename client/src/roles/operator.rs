@@ -1,0 +1,270 @@
+//! The client of an operator: node status, bootstrapping and membership changes.
+
+use std::collections::BTreeSet;
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
+
+use futures::future::{BoxFuture, join_all};
+use registry_proto::registry::cluster_service_client::ClusterServiceClient;
+use registry_proto::registry::{
+    AdmitNodeRequest, BootstrapReply, BootstrapRequest, ClusterReply, GetStatusReply,
+    GetStatusRequest, HandOverReply, HandOverRequest, MoveNodeRequest, PreferCityRequest,
+    RetireNodeRequest, SeatNodeRequest,
+};
+use tonic::{Code, Status};
+use tonic_types::StatusExt as _;
+
+use crate::error::{ClientError, Failure, Reach, Retry, classify};
+use crate::transport::calls::write_calls;
+use crate::transport::connect::{Connector, Route};
+use crate::transport::leader::Call;
+use registry_core::ids::new_request_id;
+
+/// Client for calls made with an operator's identity.
+#[derive(Clone, Debug)]
+pub struct OperatorClient {
+    connector: Connector,
+}
+
+/// The status that one node reports, or the error of the request.
+#[derive(Clone, Debug)]
+pub struct NodeStatus {
+    /// The address that was queried.
+    pub endpoint: String,
+    /// The node's response.
+    pub status: Result<GetStatusReply, ClientError>,
+    /// How far the node's clock is ahead of the local clock, accurate to half the round-trip time.
+    /// 0 if the node did not respond.
+    pub clock_offset_ms: i64,
+}
+
+impl OperatorClient {
+    /// Creates a client that uses this connector.
+    #[must_use]
+    pub fn new(connector: Connector) -> Self {
+        Self { connector }
+    }
+
+    /// Returns the underlying connector.
+    #[must_use]
+    pub fn connector(&self) -> &Connector {
+        &self.connector
+    }
+
+    /// Returns a copy of this client with a different call timeout.
+    #[must_use]
+    pub fn with_timeout(&self, call_timeout: std::time::Duration) -> Self {
+        Self::new(self.connector.with_timeout(call_timeout))
+    }
+
+    /// Requests the status of one node, in a single attempt that never fails over to another node.
+    /// A non-zero `at_log_index` also requests the state digest at that index.
+    ///
+    /// # Errors
+    /// - `Unavailable` if the node does not respond within the attempt timeout.
+    /// - `Setup` if the node and the client do not accept each other's TLS certificates.
+    /// - `Rejected` with `OTHER_CLUSTER` if the node belongs to another cluster.
+    pub async fn status(
+        &self,
+        endpoint: &str,
+        at_log_index: u64,
+    ) -> Result<GetStatusReply, ClientError> {
+        let channel = self.connector.channel_to(endpoint)?;
+        let timeout = self.connector.attempt_timeout().min(self.connector.call_timeout());
+        let mut request = self.connector.named(GetStatusRequest { at_log_index });
+        request.set_timeout(timeout);
+        let mut client = ClusterServiceClient::new(channel);
+        let unavailable =
+            |cause| ClientError::Unavailable { call: "get_status", write: false, cause };
+        match tokio::time::timeout(timeout, Box::pin(client.get_status(request))).await {
+            Ok(Ok(reply)) => Ok(reply.into_inner()),
+            Ok(Err(status)) => Err(match classify(&status) {
+                Failure::Final(error) => error,
+                Failure::Retry(Retry { reach: Reach::OtherCertificates, cause, .. }) => {
+                    let files = &self.connector.credentials().files;
+                    ClientError::Setup(format!(
+                        "cannot communicate with the node using {files}: {cause}"
+                    ))
+                }
+                Failure::Retry(retry) => unavailable(retry.cause),
+            }),
+            Err(_) => Err(unavailable(format!("no answer within {} ms", timeout.as_millis()))),
+        }
+    }
+
+    /// Queries all known nodes concurrently. The results are in the order of the endpoints.
+    pub async fn statuses(&self, at_log_index: u64) -> Vec<NodeStatus> {
+        let endpoints = self.connector.endpoints();
+        self.statuses_of(endpoints, at_log_index).await
+    }
+
+    /// Queries all known nodes concurrently, and then any further members that they list.
+    pub async fn statuses_of_all(&self, at_log_index: u64) -> Vec<NodeStatus> {
+        let mut nodes = self.statuses(at_log_index).await;
+        let answers = || nodes.iter().filter_map(|node| node.status.as_ref().ok());
+        let answered: BTreeSet<u64> = answers().map(|status| status.node_id).collect();
+        let asked: BTreeSet<&str> = nodes.iter().map(|node| node.endpoint.as_str()).collect();
+        let members = answers().flat_map(|status| &status.members);
+        let missing: BTreeSet<String> = members
+            .filter(|member| {
+                !answered.contains(&member.node_id)
+                    && !member.client_address.is_empty()
+                    && !asked.contains(member.client_address.as_str())
+            })
+            .map(|member| member.client_address.clone())
+            .collect();
+        nodes.extend(self.statuses_of(missing, at_log_index).await);
+        nodes
+    }
+
+    /// Queries the nodes that responded again, for example for the digest at a log index that all
+    /// have applied. The other nodes keep their earlier error, which avoids a second timeout.
+    pub async fn statuses_again(&self, nodes: &[NodeStatus], at_log_index: u64) -> Vec<NodeStatus> {
+        let answering = nodes.iter().filter(|node| node.status.is_ok());
+        let endpoints = answering.map(|node| node.endpoint.clone());
+        let mut again = self.statuses_of(endpoints, at_log_index).await.into_iter();
+        let each = nodes.iter().map(|node| match node.status {
+            Ok(_) => again.next().unwrap_or_else(|| node.clone()),
+            Err(_) => node.clone(),
+        });
+        each.collect()
+    }
+
+    async fn statuses_of(
+        &self,
+        endpoints: impl IntoIterator<Item = String>,
+        at_log_index: u64,
+    ) -> Vec<NodeStatus> {
+        join_all(endpoints.into_iter().map(async |endpoint| {
+            let (asked, asked_at_ms) = (Instant::now(), now_ms());
+            let status = self.status(&endpoint, at_log_index).await;
+            let halfway = i64::try_from(asked.elapsed().as_millis() / 2).unwrap_or(i64::MAX);
+            let clock_offset_ms = status.as_ref().map_or(0, |status| {
+                status.clock_ms.saturating_sub(asked_at_ms).saturating_sub(halfway)
+            });
+            NodeStatus { endpoint, status, clock_offset_ms }
+        }))
+        .await
+    }
+
+    /// Bootstraps the cluster with the configured layout.
+    ///
+    /// Any node accepts the call. An existing cluster rejects it with `ALREADY_BOOTSTRAPPED`.
+    /// `recovery_city` is the city that may initially recover alone. If empty, it is the city of
+    /// the node that handles the call.
+    ///
+    /// # Errors
+    /// Any [`ClientError`]. The call is not retried after `Unknown`: use
+    /// [`OperatorClient::statuses`] to see whether the cluster was formed.
+    pub async fn bootstrap(&self, recovery_city: &str) -> Result<BootstrapReply, ClientError> {
+        self.bootstrap_with_rules(recovery_city, 0).await
+    }
+
+    /// Bootstraps the cluster with this version of the rules. 0 selects the latest version that
+    /// every member supports.
+    ///
+    /// # Errors
+    /// Same as [`OperatorClient::bootstrap`].
+    pub async fn bootstrap_with_rules(
+        &self,
+        recovery_city: &str,
+        rules_version: u32,
+    ) -> Result<BootstrapReply, ClientError> {
+        let recovery_city = recovery_city.to_owned();
+        self.bootstrap_as(BootstrapRequest { recovery_city, rules_version, strict_controls: false })
+            .await
+    }
+
+    /// Bootstraps the cluster with all options of the request.
+    ///
+    /// # Errors
+    /// Same as [`OperatorClient::bootstrap`].
+    pub async fn bootstrap_as(
+        &self,
+        request: BootstrapRequest,
+    ) -> Result<BootstrapReply, ClientError> {
+        let call = Call::once("bootstrap");
+        self.connector
+            .call(call, Route::Leader, |attempt| {
+                let message = attempt.message(request.clone());
+                async move {
+                    let mut client = ClusterServiceClient::new(attempt.channel);
+                    client.bootstrap(message).await.map_err(make_unreachable_final)
+                }
+            })
+            .await
+    }
+
+    write_calls! { ClusterServiceClient:
+        /// Adds a running, empty node as a learner, which receives the log but does not vote.
+        admit_node(AdmitNodeRequest) -> ClusterReply;
+        /// Promotes a learner to voter, either into a free voter slot or in place of another voter
+        /// of its city.
+        seat_node(SeatNodeRequest) -> ClusterReply;
+        /// Removes a non-voting node from the cluster.
+        retire_node(RetireNodeRequest) -> ClusterReply;
+        /// Sets the preferred city for the leader.
+        prefer_city(PreferCityRequest) -> ClusterReply;
+    }
+
+    /// Changes the recorded address of a node.
+    ///
+    /// # Errors
+    /// `Rejected` with `MEMBER_UNREACHABLE` if the node does not respond at the new address. This
+    /// call then changed nothing. Any other [`ClientError`] is possible too, and `Unknown` contains
+    /// the request id to retry with.
+    pub fn move_node(
+        &self,
+        mut request: MoveNodeRequest,
+    ) -> BoxFuture<'_, Result<ClusterReply, ClientError>> {
+        Box::pin(async move {
+            if request.request_id.is_empty() {
+                request.request_id = new_request_id()?;
+            }
+            let call = Call::write("move_node", &request.request_id);
+            self.connector
+                .call(call, Route::Leader, |attempt| {
+                    let message = attempt.message(request.clone());
+                    async move {
+                        let mut client = ClusterServiceClient::new(attempt.channel);
+                        client.move_node(message).await.map_err(make_unreachable_final)
+                    }
+                })
+                .await
+        })
+    }
+
+    /// Transfers leadership to a city or to a specific node. A retry at the new leader has no
+    /// effect.
+    ///
+    /// # Errors
+    /// `Rejected` with `NOT_HANDED_OVER` if no target node has caught up.
+    pub async fn hand_over(
+        &self,
+        to_city: &str,
+        to_node_id: u64,
+    ) -> Result<HandOverReply, ClientError> {
+        let request = HandOverRequest { to_city: to_city.to_owned(), to_node_id };
+        self.connector
+            .call(Call::idempotent("hand_over"), Route::Leader, |attempt| {
+                let message = attempt.message(request.clone());
+                async move { ClusterServiceClient::new(attempt.channel).hand_over(message).await }
+            })
+            .await
+    }
+}
+
+/// Makes `MEMBER_UNREACHABLE` final, because only the operator can fix it. A retry at another node
+/// would fail in the same way, and would make that node the bootstrapping node.
+fn make_unreachable_final(status: Status) -> Status {
+    let reason = status.get_details_error_info().map(|info| info.reason);
+    if reason.as_deref() != Some("MEMBER_UNREACHABLE") {
+        return status;
+    }
+    let details = status.details().to_vec().into();
+    Status::with_details(Code::FailedPrecondition, status.message(), details)
+}
+
+fn now_ms() -> i64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
+}

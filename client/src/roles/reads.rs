@@ -1,0 +1,472 @@
+//! Queries. Each is available to every role that is authorised to see the record.
+
+use registry_proto::registry::account_service_client::AccountServiceClient;
+use registry_proto::registry::auction_service_client::AuctionServiceClient;
+use registry_proto::registry::carry_over_service_client::CarryOverServiceClient;
+use registry_proto::registry::cash_service_client::CashServiceClient;
+use registry_proto::registry::consent_service_client::ConsentServiceClient;
+use registry_proto::registry::control_service_client::ControlServiceClient;
+use registry_proto::registry::event_service_client::EventServiceClient;
+use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
+use registry_proto::registry::instrument_service_client::InstrumentServiceClient;
+use registry_proto::registry::lock_service_client::LockServiceClient;
+use registry_proto::registry::offset_service_client::OffsetServiceClient;
+use registry_proto::registry::parameter_service_client::ParameterServiceClient;
+use registry_proto::registry::pledge_service_client::PledgeServiceClient;
+use registry_proto::registry::price_service_client::PriceServiceClient;
+use registry_proto::registry::publication_service_client::PublicationServiceClient;
+use registry_proto::registry::query_service_client::QueryServiceClient;
+use registry_proto::registry::repo_service_client::RepoServiceClient;
+use registry_proto::registry::settlement_service_client::SettlementServiceClient;
+use registry_proto::registry::{
+    Account, Candle, ClearingReply, Consistency, DayReply, EventFilter, FindAccountsReply,
+    FindAccountsRequest, FindPledgesReply, FindPledgesRequest, GetAccountReply, GetAccountRequest,
+    GetBalancesAtReply, GetBalancesAtRequest, GetCarryOverLimitReply, GetCarryOverLimitRequest,
+    GetComplianceSummaryReply, GetComplianceSummaryRequest, GetConsentedObligationsReply,
+    GetConsentedObligationsRequest, GetDailyPriceReply, GetDailyPriceRequest, GetDailyReportReply,
+    GetDailyReportRequest, GetDayRequest, GetInclusiveAccountReply, GetInclusiveAccountRequest,
+    GetJournalReply, GetJournalRequest, GetOverviewReply, GetOverviewRequest,
+    GetPaymentInstructionsRequest, GetPeriodStatementReply, GetPeriodStatementRequest,
+    GetPriceBoardReply, GetPriceBoardRequest, GetReconciliationReply, GetReconciliationRequest,
+    GetStatementReply, GetStatementRequest, GetTradeHistoryReply, GetTradeHistoryRequest, Holder,
+    ListAccountsReply, ListAccountsRequest, ListAuctionsReply, ListAuctionsRequest, ListBanksReply,
+    ListBanksRequest, ListCandlesReply, ListCandlesRequest, ListCarryOverApplicationsReply,
+    ListCarryOverApplicationsRequest, ListCompositeIndexReply, ListCompositeIndexRequest,
+    ListConsentsReply, ListConsentsRequest, ListDailyPricesReply, ListDailyPricesRequest,
+    ListDaysReply, ListDaysRequest, ListEventsReply, ListEventsRequest, ListFreezesReply,
+    ListFreezesRequest, ListHoldersReply, ListHoldersRequest, ListInclusiveAccountsReply,
+    ListInclusiveAccountsRequest, ListInstrumentTotalsReply, ListInstrumentTotalsRequest,
+    ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply, ListLocksRequest,
+    ListOffsetInstructionsReply, ListOffsetInstructionsRequest, ListOffsetsReply,
+    ListOffsetsRequest, ListParametersReply, ListParametersRequest, ListPlatformsReply,
+    ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListProposalsReply,
+    ListProposalsRequest, ListReposReply, ListReposRequest, ListSurrenderStatusReply,
+    ListSurrenderStatusRequest, ListTradesReply, ListTradesRequest, ListVouchersReply,
+    ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest, Stamp, TradeRecord,
+    TradeStatus, VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply, Withdrawal,
+    verify_pledges_reply,
+};
+
+use crate::error::ClientError;
+use crate::query::events::EventPages;
+use crate::query::statement::{self, PeriodStatement};
+use crate::query::verify;
+use crate::query::watch::{self, WatchReport, Watched};
+use crate::settlement::instructions::{self, PaymentInstructions};
+use crate::transport::calls::read_calls;
+use crate::transport::connect::Connector;
+
+const PAGE_SIZE: u32 = 1_000;
+
+/// Client for queries, which go to the nearest node. Reads are linearizable unless the request
+/// specifies otherwise.
+#[derive(Clone, Debug)]
+pub struct ReadClient {
+    pub(crate) connector: Connector,
+}
+
+impl ReadClient {
+    /// Creates a read client that uses this connector.
+    #[must_use]
+    pub fn new(connector: Connector) -> Self {
+        Self { connector }
+    }
+
+    read_calls! { AccountServiceClient:
+        /// Returns one account with its holdings and cash.
+        get_account(GetAccountRequest) -> GetAccountReply;
+        /// Returns one page of accounts.
+        list_accounts(ListAccountsRequest) -> ListAccountsReply;
+        /// Finds accounts by part of the holder's name, or one account by its credit code. Nodes of
+        /// the first release do not support this call and deny access.
+        find_accounts(FindAccountsRequest) -> FindAccountsReply;
+    }
+
+    read_calls! { CashServiceClient:
+        /// Returns all settlement banks.
+        list_banks(ListBanksRequest) -> ListBanksReply;
+        /// Returns one page of open withdrawals.
+        list_withdrawals(ListWithdrawalsRequest) -> ListWithdrawalsReply;
+        /// Returns the balances that banks must hold, and the balances that they reported.
+        get_reconciliation(GetReconciliationRequest) -> GetReconciliationReply;
+    }
+
+    read_calls! { InstrumentServiceClient:
+        /// Returns all instruments.
+        list_instruments(ListInstrumentsRequest) -> ListInstrumentsReply;
+    }
+
+    read_calls! { SettlementServiceClient:
+        /// Returns the status of a settlement day.
+        get_day(GetDayRequest) -> DayReply;
+        /// Returns a cleared day's obligations per bank.
+        get_clearing(GetDayRequest) -> ClearingReply;
+        /// Returns one account's settlement statement for one day.
+        get_statement(GetStatementRequest) -> GetStatementReply;
+        /// Returns one page of settlement days, latest first. Nodes of the first release do not
+        /// support this call and deny access.
+        list_days(ListDaysRequest) -> ListDaysReply;
+        /// Returns one page of a day's trades in order of acceptance.
+        list_trades(ListTradesRequest) -> ListTradesReply;
+    }
+
+    read_calls! { PledgeServiceClient:
+        /// Returns one page of pledges.
+        list_pledges(ListPledgesRequest) -> ListPledgesReply;
+        /// Returns one page of the pledges that have a given filing reference.
+        find_pledges(FindPledgesRequest) -> FindPledgesReply;
+        /// Returns one page of the court freezes in force.
+        list_freezes(ListFreezesRequest) -> ListFreezesReply;
+    }
+
+    read_calls! { ControlServiceClient:
+        /// Returns one page of the proposals that are waiting for a checker.
+        list_proposals(ListProposalsRequest) -> ListProposalsReply;
+    }
+
+    read_calls! { ParameterServiceClient:
+        /// Returns the dated parameters: the values in force on a day, and all rows. Requires
+        /// version 7 of the rules.
+        list_parameters(ListParametersRequest) -> ListParametersReply;
+    }
+
+    read_calls! { PriceServiceClient:
+        /// Returns the price board's entry for an instrument and a date.
+        get_daily_price(GetDailyPriceRequest) -> GetDailyPriceReply;
+        /// Returns one page of the price board.
+        list_daily_prices(ListDailyPricesRequest) -> ListDailyPricesReply;
+        /// Returns the price board of one day, or of the latest day with a trade. Nodes of the
+        /// first release do not support this call and deny access.
+        get_price_board(GetPriceBoardRequest) -> GetPriceBoardReply;
+    }
+
+    read_calls! { QueryServiceClient:
+        /// Returns an overview of everything that currently concerns one account.
+        get_overview(GetOverviewRequest) -> GetOverviewReply;
+        /// Returns an account's balances at an earlier point in its history.
+        get_balances_at(GetBalancesAtRequest) -> GetBalancesAtReply;
+        /// Returns one page of an account's statement. [`ReadClient::period_statement`] reads all
+        /// pages.
+        get_period_statement(GetPeriodStatementRequest) -> GetPeriodStatementReply;
+        /// Returns the history of one trade, starting with its acceptance.
+        get_trade_history(GetTradeHistoryRequest) -> GetTradeHistoryReply;
+        /// Returns one page of an instrument's holders.
+        list_holders(ListHoldersRequest) -> ListHoldersReply;
+        /// Returns the public totals of every instrument.
+        list_instrument_totals(ListInstrumentTotalsRequest) -> ListInstrumentTotalsReply;
+        /// Returns one page of daily candles.
+        list_candles(ListCandlesRequest) -> ListCandlesReply;
+    }
+
+    read_calls! { RepoServiceClient:
+        /// Returns one page of repos.
+        list_repos(ListReposRequest) -> ListReposReply;
+    }
+
+    read_calls! { InclusiveServiceClient:
+        /// Returns one personal account.
+        get_inclusive_account(GetInclusiveAccountRequest) -> GetInclusiveAccountReply;
+        /// Returns one page of personal accounts.
+        list_inclusive_accounts(ListInclusiveAccountsRequest) -> ListInclusiveAccountsReply;
+        /// Returns the inclusive platforms with their quotas.
+        list_platforms(ListPlatformsRequest) -> ListPlatformsReply;
+        /// Returns one page of vouchers.
+        list_vouchers(ListVouchersRequest) -> ListVouchersReply;
+    }
+
+    read_calls! { EventServiceClient:
+        /// Returns one page of events, oldest first.
+        list_events(ListEventsRequest) -> ListEventsReply;
+        /// Returns the size and root of the journal's Merkle tree.
+        get_journal(GetJournalRequest) -> GetJournalReply;
+    }
+
+    /// Returns an iterator over all events after `after_event`, which fetches pages on demand.
+    #[must_use]
+    pub fn all_events(
+        &self,
+        after_event: u64,
+        filter: Option<EventFilter>,
+        consistency: Consistency,
+    ) -> EventPages {
+        EventPages::new(self.clone(), after_event, filter, consistency)
+    }
+
+    /// Passes every event after `after_event` to `on_reply`, including new events as they happen,
+    /// until `on_reply` returns `Break`.
+    ///
+    /// A broken stream is reopened at another node, and no event is missed or delivered twice.
+    ///
+    /// Replies without events are heartbeats, sent at least every 5 s. Their stamp shows the node's
+    /// progress. Its `stale_ms` is an upper bound on how out of date the node may be, so check it
+    /// before concluding that nothing has happened.
+    ///
+    /// # Errors
+    /// Any [`ClientError`] except `Unknown`. `Unavailable` if no node opens the stream within the
+    /// call timeout.
+    pub async fn watch_events(
+        &self,
+        after_event: u64,
+        filter: Option<EventFilter>,
+        on_reply: impl FnMut(&WatchEventsReply) -> std::ops::ControlFlow<()>,
+    ) -> Result<WatchReport, ClientError> {
+        let watched = Watched::Events(filter);
+        Box::pin(watch::watch(&self.connector, after_event, watched, on_reply)).await
+    }
+
+    /// Returns a pledge's current state and value. Many concurrent calls share one stream.
+    ///
+    /// # Errors
+    /// Any [`ClientError`] except `Unknown`.
+    pub fn verify_pledge(
+        &self,
+        request: VerifyPledgeRequest,
+    ) -> futures::future::BoxFuture<'_, Result<VerifyPledgeReply, ClientError>> {
+        Box::pin(verify::verify_pledge(&self.connector, request))
+    }
+
+    /// Verifies many pledges over one stream. Returns one outcome per pledge id, in the same order.
+    ///
+    /// # Errors
+    /// Any [`ClientError`] except `Unknown`. A pledge that does not exist, or that the caller may
+    /// not see, is reported in its own outcome. The call fails with `Unavailable` if no reachable
+    /// node can currently tell whether a pledge exists.
+    pub async fn verify_pledges(
+        &self,
+        pledge_ids: &[u64],
+        consistency: Consistency,
+    ) -> Result<Vec<verify_pledges_reply::Outcome>, ClientError> {
+        verify::verify_pledges(&self.connector, pledge_ids, consistency).await
+    }
+
+    /// Streams all events of a bank's pledges, in the same way as [`ReadClient::watch_events`].
+    ///
+    /// # Errors
+    /// Same as [`ReadClient::watch_events`].
+    pub async fn watch_pledges(
+        &self,
+        pledgee_bank: u32,
+        after_event: u64,
+        on_reply: impl FnMut(&WatchEventsReply) -> std::ops::ControlFlow<()>,
+    ) -> Result<WatchReport, ClientError> {
+        let watched = Watched::Pledges(pledgee_bank);
+        Box::pin(watch::watch(&self.connector, after_event, watched, on_reply)).await
+    }
+
+    /// Fetches all pages of accounts.
+    ///
+    /// # Errors
+    /// Same as [`ReadClient::list_accounts`].
+    pub async fn all_accounts(
+        &self,
+        consistency: Consistency,
+    ) -> Result<Vec<Account>, ClientError> {
+        let mut accounts = Vec::new();
+        let mut after_account_id = 0;
+        loop {
+            let page = self
+                .list_accounts(ListAccountsRequest {
+                    after_account_id,
+                    page_size: PAGE_SIZE,
+                    consistency: consistency.into(),
+                })
+                .await?;
+            accounts.extend(page.accounts);
+            if page.next_after_account_id <= after_account_id {
+                return Ok(accounts);
+            }
+            after_account_id = page.next_after_account_id;
+        }
+    }
+
+    /// Fetches all pages of open withdrawals, filtered by bank and by account. An id of 0 disables
+    /// that filter.
+    ///
+    /// # Errors
+    /// Same as [`ReadClient::list_withdrawals`].
+    pub async fn all_withdrawals(
+        &self,
+        bank_id: u32,
+        account_id: u64,
+        consistency: Consistency,
+    ) -> Result<Vec<Withdrawal>, ClientError> {
+        let mut withdrawals = Vec::new();
+        let mut after_withdrawal_id = 0;
+        loop {
+            let page = self
+                .list_withdrawals(ListWithdrawalsRequest {
+                    bank_id,
+                    account_id,
+                    after_withdrawal_id,
+                    page_size: PAGE_SIZE,
+                    consistency: consistency.into(),
+                })
+                .await?;
+            withdrawals.extend(page.withdrawals);
+            if page.next_after_withdrawal_id <= after_withdrawal_id {
+                return Ok(withdrawals);
+            }
+            after_withdrawal_id = page.next_after_withdrawal_id;
+        }
+    }
+
+    /// Fetches a bank's complete payment instructions for a delivered day, and verifies their
+    /// totals and hash.
+    ///
+    /// # Errors
+    /// Any [`ClientError`] except `Unknown`. `Protocol` if the lines do not match their totals or
+    /// hash.
+    pub async fn payment_instructions(
+        &self,
+        request: GetPaymentInstructionsRequest,
+    ) -> Result<PaymentInstructions, ClientError> {
+        instructions::read(&self.connector, request).await
+    }
+
+    /// Fetches the bank reconciliation with the claims of all pages. The other fields come from the
+    /// last page. The request's cursor is ignored.
+    ///
+    /// # Errors
+    /// Same as [`ReadClient::get_reconciliation`].
+    pub async fn whole_reconciliation(
+        &self,
+        request: GetReconciliationRequest,
+    ) -> Result<GetReconciliationReply, ClientError> {
+        let first = GetReconciliationRequest { after_account_id: 0, after_bank_id: 0, ..request };
+        let mut reply = self.get_reconciliation(first).await?;
+        let mut claims = std::mem::take(&mut reply.claims);
+        while reply.next_after_account_id != 0 {
+            let (after_account_id, after_bank_id) =
+                (reply.next_after_account_id, reply.next_after_bank_id);
+            let next = GetReconciliationRequest { after_account_id, after_bank_id, ..request };
+            reply = self.get_reconciliation(next).await?;
+            claims.append(&mut reply.claims);
+        }
+        Ok(GetReconciliationReply { claims, ..reply })
+    }
+
+    /// Fetches all pages of an account's statement for a period, and checks that the lines lead
+    /// from the opening to the closing balances. The request's cursor is ignored.
+    ///
+    /// # Errors
+    /// Any [`ClientError`] except `Unknown`. `Protocol` if the statement does not add up.
+    pub async fn period_statement(
+        &self,
+        request: GetPeriodStatementRequest,
+    ) -> Result<PeriodStatement, ClientError> {
+        let request = GetPeriodStatementRequest { cursor: String::new(), ..request };
+        statement::read(self, request).await
+    }
+
+    /// Fetches all pages of an instrument's holders. The result is not a snapshot, because each
+    /// page is read at its own log index.
+    ///
+    /// # Errors
+    /// Same as [`ReadClient::list_holders`].
+    pub async fn all_holders(&self, instrument: &str) -> Result<Vec<Holder>, ClientError> {
+        let (mut holders, mut after_account_id) = (Vec::new(), 0);
+        loop {
+            let request = ListHoldersRequest {
+                instrument: instrument.to_owned(),
+                after_account_id,
+                page_size: PAGE_SIZE,
+                ..Default::default()
+            };
+            let page = self.list_holders(request).await?;
+            holders.extend(page.holders);
+            if page.next_after_account_id <= after_account_id {
+                return Ok(holders);
+            }
+            after_account_id = page.next_after_account_id;
+        }
+    }
+
+    /// Fetches all pages of candles in a date range. The request's page size is ignored.
+    ///
+    /// # Errors
+    /// Same as [`ReadClient::list_candles`].
+    pub async fn all_candles(
+        &self,
+        request: ListCandlesRequest,
+    ) -> Result<(Stamp, Vec<Candle>), ClientError> {
+        let mut candles = Vec::new();
+        let mut request = ListCandlesRequest { page_size: PAGE_SIZE, ..request };
+        loop {
+            let page = self.list_candles(request.clone()).await?;
+            candles.extend(page.candles);
+            if page.next_from_date <= request.from_date {
+                return Ok((page.stamp.unwrap_or_default(), candles));
+            }
+            request.from_date = page.next_from_date;
+        }
+    }
+
+    /// Fetches all of a day's trades that have the given status. `Unspecified` matches every
+    /// status.
+    ///
+    /// # Errors
+    /// Same as [`ReadClient::list_trades`].
+    pub async fn all_trades(
+        &self,
+        date: &str,
+        status: TradeStatus,
+    ) -> Result<Vec<TradeRecord>, ClientError> {
+        let mut trades = Vec::new();
+        let mut after_sequence = 0;
+        loop {
+            let page = self
+                .list_trades(ListTradesRequest {
+                    date: date.to_owned(),
+                    status: status.into(),
+                    after_sequence,
+                    page_size: PAGE_SIZE,
+                    consistency: Consistency::Linearizable.into(),
+                })
+                .await?;
+            trades.extend(page.trades);
+            if page.next_after_sequence <= after_sequence {
+                return Ok(trades);
+            }
+            after_sequence = page.next_after_sequence;
+        }
+    }
+}
+
+impl ReadClient {
+    read_calls! { OffsetServiceClient:
+        /// Returns one page of offsets.
+        list_offsets(ListOffsetsRequest) -> ListOffsetsReply;
+        /// Returns one page of open or completed instructions to the CCER registry.
+        list_offset_instructions(ListOffsetInstructionsRequest) -> ListOffsetInstructionsReply;
+    }
+    read_calls! { CarryOverServiceClient:
+        /// Returns a firm's carry-over limit and the registry's figures for it.
+        get_carry_over_limit(GetCarryOverLimitRequest) -> GetCarryOverLimitReply;
+        /// Returns one page of carry-over applications.
+        list_carry_over_applications(ListCarryOverApplicationsRequest) -> ListCarryOverApplicationsReply;
+    }
+    read_calls! { AuctionServiceClient:
+        /// Returns the auction notices of a day.
+        list_auctions(ListAuctionsRequest) -> ListAuctionsReply;
+    }
+    read_calls! { LockServiceClient:
+        /// Returns one page of locks.
+        list_locks(ListLocksRequest) -> ListLocksReply;
+    }
+    read_calls! { ConsentServiceClient:
+        /// Returns one page of consents.
+        list_consents(ListConsentsRequest) -> ListConsentsReply;
+        /// Returns the obligations that a firm has allowed the bank to see.
+        get_consented_obligations(GetConsentedObligationsRequest) -> GetConsentedObligationsReply;
+    }
+    read_calls! { PublicationServiceClient:
+        /// Returns the daily clearing and settlement report (清结算信息日报).
+        get_daily_report(GetDailyReportRequest) -> GetDailyReportReply;
+        /// Returns one page of the composite index.
+        list_composite_index(ListCompositeIndexRequest) -> ListCompositeIndexReply;
+        /// Returns one page of firms' surrender status for a year.
+        list_surrender_status(ListSurrenderStatusRequest) -> ListSurrenderStatusReply;
+        /// Returns a year's compliance quantities by province.
+        get_compliance_summary(GetComplianceSummaryRequest) -> GetComplianceSummaryReply;
+    }
+}

@@ -1,0 +1,23 @@
+//! Connections, leader discovery, retries and deadlines, which every call shares.
+
+pub(crate) mod calls;
+pub(crate) mod connect;
+#[cfg(test)]
+pub(crate) mod fake_node;
+#[cfg(test)]
+mod hang_tests;
+pub(crate) mod hedge;
+pub(crate) mod leader;
+#[cfg(test)]
+mod leader_tests;
+pub(crate) mod retry;
+pub(crate) mod shared_stream;
+#[cfg(test)]
+pub(crate) mod silent;
+#[cfg(test)]
+mod stream_tests;
+pub(crate) mod ticket;
+pub(crate) mod tls_fault;
+#[cfg(test)]
+mod tls_tests;
+pub(crate) mod write_tracker;

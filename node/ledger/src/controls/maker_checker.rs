@@ -1,0 +1,290 @@
+//! Maker-checker: a command that one officer proposes takes effect when another officer approves
+//! exactly the same content.
+//!
+//! The content is a command in its wire encoding. The ledger stores and compares the bytes. The
+//! decoded command arrives with the approval.
+
+use sha2::{Digest as _, Sha256};
+
+use crate::collections::digest::Digest;
+use crate::command::Command;
+use crate::controls::proposals::Share;
+use crate::entry::Entry;
+use crate::holder::account::overflow;
+use crate::holder::is_of_another_firm;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::{Table as _, record};
+use crate::rejection::{Reason, Rejection};
+use crate::rules::{ACCOUNT_LIFECYCLE, PER_MAKER_PROPOSAL_LIMITS};
+use crate::types::{LedgerTime, ProposalId};
+use crate::validation::span;
+use crate::validation::text;
+
+/// Maximum size of a proposal's content, in bytes.
+pub const PROPOSAL_BYTES_LIMIT: usize = 1 << 20;
+/// Maximum total size of all open proposals, in bytes.
+pub const OPEN_PROPOSALS_BYTES_LIMIT: usize = 256 << 20;
+/// Maximum total size of one maker's open proposals, in bytes.
+pub const MAKERS_PROPOSALS_BYTES_LIMIT: usize = 64 << 20;
+/// Maximum number of one maker's open proposals.
+pub const MAKERS_PROPOSALS_LIMIT: usize = 1_000;
+/// Maximum lifetime of a proposal: 30 days.
+pub const PROPOSAL_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
+/// Maximum number of items of each kind that one entry expires. It bounds the work per entry.
+const EXPIRED_PER_ENTRY: usize = 1_000;
+
+/// A command that is waiting for a checker's approval.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Proposal {
+    pub id: ProposalId,
+    /// The actor that submitted the proposal.
+    pub maker: String,
+    pub proposed_at: LedgerTime,
+    /// The time from which the proposal cannot be approved.
+    pub expires_at: LedgerTime,
+    /// The command in its wire encoding.
+    pub content: Vec<u8>,
+    /// SHA-256 of the content.
+    pub content_sha256: [u8; 32],
+}
+
+/// A checker's request to approve a proposal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Approval {
+    /// The proposal to approve.
+    pub proposal: ProposalId,
+    /// SHA-256 of the content that the checker has seen.
+    pub content_sha256: [u8; 32],
+    /// A copy of the proposal's content, and the command that it decodes to. `None` if the proposal
+    /// is not open.
+    pub content: Option<(Vec<u8>, Box<Command>)>,
+}
+
+/// The last ids that were assigned.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Counters {
+    pub(crate) proposals: u64,
+}
+
+impl Ledger {
+    pub(crate) fn propose(
+        &mut self,
+        maker: &str,
+        content: &[u8],
+        time_to_live_ms: i64,
+    ) -> Result<Receipt, Rejection> {
+        const FIELD: &str = "content";
+        if content.is_empty() {
+            return Err(Rejection::new(Reason::FieldMissing, FIELD, "the content is empty"));
+        }
+        if content.len() > PROPOSAL_BYTES_LIMIT {
+            let length = content.len();
+            let message =
+                format!("the content has {length} bytes, {PROPOSAL_BYTES_LIMIT} are allowed");
+            return Err(Rejection::new(Reason::TooLong, FIELD, message));
+        }
+        span::check(time_to_live_ms, PROPOSAL_LIFE_LIMIT_MS, "time_to_live_ms")?;
+        let bytes = self.proposals.bytes().saturating_add(content.len());
+        if bytes > OPEN_PROPOSALS_BYTES_LIMIT {
+            let message = format!(
+                "open proposals would hold {bytes} bytes, {OPEN_PROPOSALS_BYTES_LIMIT} are allowed; approve or decline some first"
+            );
+            return Err(Rejection::new(Reason::TooManyProposals, FIELD, message));
+        }
+        if self.rules_version() >= PER_MAKER_PROPOSAL_LIMITS {
+            self.check_makers_share(maker, content.len(), FIELD)?;
+        }
+        let number = self.counters.proposals.checked_add(1).ok_or_else(|| overflow(FIELD))?;
+        let id = ProposalId(number);
+        let content_sha256 = Sha256::digest(content).into();
+        let expires_at = LedgerTime(self.now().0.saturating_add(time_to_live_ms));
+
+        self.change(record::Counters(), |counters| counters.proposals = number);
+        let proposal = Proposal {
+            id,
+            maker: maker.to_owned(),
+            proposed_at: self.now(),
+            expires_at,
+            content: content.to_vec(),
+            content_sha256,
+        };
+        self.put(record::Proposal(id), proposal);
+        self.record(EventKind::Proposed { proposal: id, content_sha256, expires_at }, Vec::new());
+        Ok(Receipt::Proposed { proposal: id, content_sha256, expires_at })
+    }
+
+    fn check_makers_share(&self, maker: &str, more: usize, field: &str) -> Result<(), Rejection> {
+        let Share { proposals, bytes } = self.proposals.of(maker);
+        let bytes = bytes.saturating_add(more);
+        if proposals < MAKERS_PROPOSALS_LIMIT && bytes <= MAKERS_PROPOSALS_BYTES_LIMIT {
+            return Ok(());
+        }
+        let message = format!(
+            "{maker} has {proposals} open proposals, which would hold {bytes} bytes with this one; \
+             {MAKERS_PROPOSALS_LIMIT} and {MAKERS_PROPOSALS_BYTES_LIMIT} bytes are allowed; have \
+             some approved or withdraw them first"
+        );
+        Err(Rejection::new(Reason::TooManyProposals, field, message))
+    }
+
+    /// Executes the proposed command in the checker's name. If the command is rejected, the
+    /// proposal stays open.
+    pub(crate) fn approve(
+        &mut self,
+        entry: &Entry,
+        approval: &Approval,
+    ) -> Result<Receipt, Rejection> {
+        let (proposal, command) = self.approvable(entry, approval)?;
+        let (id, maker) = (proposal.id, proposal.maker.clone());
+        let receipt = self.execute_command(entry, command)?;
+
+        self.close_proposal(id, EventKind::Approved { proposal: id, maker });
+        Ok(receipt)
+    }
+
+    /// Validates an approval, and returns the open proposal and the command to execute.
+    fn approvable<'a>(
+        &self,
+        entry: &Entry,
+        approval: &'a Approval,
+    ) -> Result<(&Proposal, &'a Command), Rejection> {
+        let proposal = self.open_proposal(approval.proposal)?;
+        if proposal.maker == entry.actor {
+            return Err(Rejection::new(
+                Reason::SelfApproval,
+                "proposal_id",
+                format!("{} proposed this; another officer must approve it", entry.actor),
+            ));
+        }
+        if approval.content_sha256 != proposal.content_sha256 {
+            return Err(Rejection::new(
+                Reason::ContentMismatch,
+                "content_sha256",
+                format!(
+                    "proposal {} has content {}, {} was approved; look at it again",
+                    proposal.id.0,
+                    Digest(proposal.content_sha256),
+                    Digest(approval.content_sha256)
+                ),
+            ));
+        }
+        let same = approval.content.as_ref().filter(|(content, _)| *content == proposal.content);
+        let Some((_, command)) = same else {
+            let message = "the approval came without the proposed content; ask again";
+            return Err(Rejection::new(Reason::ContentMismatch, "content_sha256", message));
+        };
+        if !command.needs_checker() {
+            return Err(Rejection::new(
+                Reason::Malformed,
+                "content",
+                "this command needs no second person; send it directly",
+            ));
+        }
+        self.require_two_persons(&proposal.maker, &entry.actor, command)?;
+        self.check_deciders(&proposal.maker, &entry.actor, command)?;
+        Ok((proposal, command))
+    }
+
+    /// Declines a proposal. The maker cannot decline their own proposal, and must withdraw it
+    /// instead.
+    pub(crate) fn decline(
+        &mut self,
+        actor: &str,
+        id: ProposalId,
+        reason: &str,
+    ) -> Result<Receipt, Rejection> {
+        let proposal = self.open_proposal(id)?;
+        text::check_line(reason, "reason")?;
+        if proposal.maker == actor {
+            return Err(Rejection::new(
+                Reason::SelfApproval,
+                "proposal_id",
+                format!("{actor} proposed this; withdraw it instead of declining it"),
+            ));
+        }
+        self.close_proposal(id, EventKind::Declined { proposal: id, reason: reason.to_owned() });
+        Ok(Receipt::Done)
+    }
+
+    pub(crate) fn withdraw_proposal(
+        &mut self,
+        actor: &str,
+        id: ProposalId,
+    ) -> Result<Receipt, Rejection> {
+        let proposal = self.open_proposal(id)?;
+        if proposal.maker != actor {
+            // A firm can try any proposal id, so the rejection must not reveal which other firm is
+            // about to act.
+            let is_hidden = self.rules_version() >= ACCOUNT_LIFECYCLE
+                && is_of_another_firm(actor, &proposal.maker);
+            let message = if is_hidden {
+                format!("{actor} did not propose this; only its maker withdraws it")
+            } else {
+                format!("{} proposed this; decline it instead of withdrawing it", proposal.maker)
+            };
+            return Err(Rejection::new(Reason::NotMaker, "proposal_id", message));
+        }
+        self.close_proposal(id, EventKind::ProposalWithdrawn { proposal: id });
+        Ok(Receipt::Done)
+    }
+
+    fn open_proposal(&self, id: ProposalId) -> Result<&Proposal, Rejection> {
+        let refuse = |reason, message| Err(Rejection::new(reason, "proposal_id", message));
+        match self.proposals.get(record::Proposal(id)) {
+            Some(proposal) if self.now() < proposal.expires_at => Ok(proposal),
+            Some(proposal) => refuse(
+                Reason::ProposalExpired,
+                format!("proposal {} expired at {} ms", id.0, proposal.expires_at.0),
+            ),
+            None => refuse(
+                Reason::UnknownProposal,
+                format!("no proposal {} is open; its event says what became of it", id.0),
+            ),
+        }
+    }
+
+    fn close_proposal(&mut self, id: ProposalId, what: EventKind) {
+        self.remove(record::Proposal(id));
+        self.record(what, Vec::new());
+    }
+
+    /// Processes the deadlines that have passed. The leader proposes this command when a deadline
+    /// is due.
+    pub(crate) fn expire_due(&mut self) -> Result<Receipt, Rejection> {
+        for id in self.proposals.ended_by(self.now(), EXPIRED_PER_ENTRY) {
+            self.close_proposal(id, EventKind::ProposalExpired { proposal: id });
+        }
+        self.expire_offers(EXPIRED_PER_ENTRY);
+        self.expire_vouchers();
+        self.expire_freezes(EXPIRED_PER_ENTRY);
+        self.process_due_repos();
+        Ok(Receipt::Done)
+    }
+
+    /// Returns the next time at which [`Command::ExpireDue`] has work to do.
+    #[must_use]
+    pub fn next_due(&self) -> Option<LedgerTime> {
+        let (proposals, pledges) = (self.proposals.next_end(), self.pledges.next_end());
+        let ends = [proposals, pledges, self.next_voucher_due(), self.next_repo_due()];
+        ends.into_iter().flatten().chain(self.next_freeze_due()).min()
+    }
+
+    /// Iterates over the open proposals with ids above `after`, in order.
+    pub fn proposals_after(&self, after: ProposalId) -> impl Iterator<Item = &Proposal> {
+        self.proposals.after(after)
+    }
+
+    /// Returns whether this id was ever assigned to a proposal.
+    #[must_use]
+    pub fn was_proposed(&self, id: ProposalId) -> bool {
+        (1..=self.counters.proposals).contains(&id.0)
+    }
+
+    /// Returns the proposal with this id, if it is open.
+    #[must_use]
+    pub fn proposal(&self, id: ProposalId) -> Option<&Proposal> {
+        self.proposals.get(record::Proposal(id))
+    }
+}

@@ -1,0 +1,331 @@
+//! Accounts: one per legal entity, with its holdings and its cash.
+
+use crate::balances::{Balances, BalancesView};
+use crate::collections::segmented::Segmented;
+use crate::journal::{EventKind, Position, Posting};
+use crate::ledger::Ledger;
+use crate::outflow::Outflow;
+use crate::receipt::{Holding, Receipt};
+use crate::records::{Marked, Opens, record};
+use crate::rejection::{Reason, Rejection};
+use crate::rules::ACCOUNT_IDENTITY_CAN_CHANGE;
+use crate::types::{AccountId, AccountKind, FreePosition, InstrumentCode, Quantity};
+use crate::uscc;
+use crate::validation::text;
+
+/// One holding account (登记账户).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Account {
+    pub(crate) uscc: [u8; uscc::LENGTH],
+    pub(crate) name: Box<str>,
+    pub(crate) kind: AccountKind,
+}
+
+impl Account {
+    /// Returns the unified social credit code as text.
+    pub(crate) fn uscc_text(&self) -> String {
+        self.uscc.iter().copied().map(char::from).collect()
+    }
+}
+
+impl Holding {
+    /// Returns the sum of all positions, or `None` on overflow.
+    #[must_use]
+    pub fn total(&self) -> Option<Quantity> {
+        [self.trading, self.pending_in, self.pledged, self.frozen, self.pending_out]
+            .into_iter()
+            .try_fold(self.registered, Quantity::checked_add)
+    }
+}
+
+impl Ledger {
+    pub(crate) fn account_at(&self, id: AccountId) -> Option<&Account> {
+        self.accounts.get(place(id)?)
+    }
+
+    /// Stores an account's holding of an instrument.
+    pub(crate) fn set_holding(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        holding: Holding,
+    ) {
+        let Holding { registered, trading, pending_in, pledged, frozen, pending_out } = holding;
+        let parts = [registered, trading, pending_in, pledged, frozen, pending_out];
+        if parts.iter().any(|part| part.0 < 0) {
+            self.report_corruption(format_args!(
+                "account {} would hold a negative quantity of {instrument}",
+                account.0
+            ));
+        }
+        if let Some(holder) = self.balances_mut(account) {
+            holder.set_holding(instrument, holding);
+        }
+    }
+
+    /// Applies validated allowance postings to their accounts and records them as one event.
+    pub(crate) fn post_and_record(&mut self, what: EventKind, postings: Vec<Posting>) {
+        for posting in &postings {
+            if let Posting::Goods { account, instrument, position, quantity } = *posting {
+                let mut held = self.holding_of(account, instrument);
+                let part = held.position_mut(position);
+                // Cannot overflow: all positions add up to the issued quantity.
+                *part = part.checked_add(quantity).unwrap_or_default();
+                self.set_holding(account, instrument, held);
+            }
+        }
+        self.record(what, postings);
+    }
+
+    /// Returns an account's holding of an instrument. The holding is empty if the account does not
+    /// exist.
+    pub(crate) fn holding_of(&self, account: AccountId, instrument: InstrumentCode) -> Holding {
+        self.balances_at(account).map(|holder| holder.holding(instrument)).unwrap_or_default()
+    }
+
+    /// Returns the balances of an open account, or a rejection that names `field`. Every rule calls
+    /// this, so no rule can book to a closed account.
+    pub(crate) fn known_balances(
+        &self,
+        id: AccountId,
+        field: &str,
+    ) -> Result<BalancesView<'_>, Rejection> {
+        self.require_open(id, field)?;
+        self.balances_at(id).ok_or_else(|| unknown_account(id, field))
+    }
+
+    pub(crate) fn open_account(
+        &mut self,
+        uscc: &str,
+        name: &str,
+        kind: AccountKind,
+    ) -> Result<Receipt, Rejection> {
+        let code = uscc::check(uscc)?;
+        text::check_line(name, "name")?;
+        self.require_admitted(kind)?;
+        self.check_code_is_free(&code, None)?;
+        let id = self.next_account(1)?;
+
+        self.add_account(id, Account { uscc: code, name: name.into(), kind }, Balances::default());
+        let (uscc, name) = (uscc.to_owned(), name.to_owned());
+        self.record(EventKind::AccountOpened { account: id, uscc, name, kind }, Vec::new());
+        Ok(Receipt::Account(id))
+    }
+
+    pub(crate) fn change_account(
+        &mut self,
+        id: AccountId,
+        name: Option<&str>,
+        uscc: Option<&str>,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        if self.rules_version() < ACCOUNT_IDENTITY_CAN_CHANGE {
+            let message = "names change under version 6 of the rules";
+            return Err(Rejection::new(Reason::RulesVersion, "rules_version", message));
+        }
+        let known = self.account_at(id).ok_or_else(|| unknown_account(id, "account_id"))?;
+        self.require_open(id, "account_id")?;
+        let mut account = known.clone();
+        if let Some(name) = name {
+            text::check_line(name, "name")?;
+            account.name = name.into();
+        }
+        if let Some(uscc) = uscc {
+            account.uscc = uscc::check(uscc)?;
+            self.check_code_is_free(&account.uscc, Some(id))?;
+        }
+        text::check_line(document, "document")?;
+
+        let changed = EventKind::AccountChanged {
+            account: id,
+            uscc: account.uscc_text(),
+            name: account.name.to_string(),
+            former_uscc: known.uscc_text(),
+            former_name: known.name.to_string(),
+            document: document.to_owned(),
+        };
+        let code_changes = account.uscc != known.uscc;
+        let marked = self.mark(record::Account(id));
+        if let Some(holder) = place(id).and_then(|at| self.accounts.open(&marked).get_mut(at)) {
+            *holder = account;
+        }
+        if code_changes {
+            // After this, the old credit code does not find the account.
+            self.by_uscc.insert(id, &self.accounts);
+        }
+        self.record(changed, Vec::new());
+        Ok(Receipt::Account(id))
+    }
+
+    /// Rejects a credit code that belongs to an account other than `own`.
+    pub(crate) fn check_code_is_free(
+        &self,
+        code: &[u8; uscc::LENGTH],
+        own: Option<AccountId>,
+    ) -> Result<(), Rejection> {
+        match self.by_uscc.get(code, &self.accounts) {
+            Some(other) if Some(other) != own => {
+                let code = String::from_utf8_lossy(code);
+                let message = format!("{code} has account {} already", other.0);
+                Err(Rejection::new(Reason::AccountExists, "uscc", message))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the id of the first of `count` new accounts.
+    pub(crate) fn next_account(&self, count: usize) -> Result<AccountId, Rejection> {
+        let last = self.accounts.len().checked_add(count);
+        match last.and_then(|last| u32::try_from(last).ok()) {
+            Some(_) => Ok(AccountId(self.account_count().saturating_add(1))),
+            None => Err(Rejection::new(Reason::OutOfRange, "", "all account numbers are used")),
+        }
+    }
+
+    /// Adds an account. `id` must be the next free account number.
+    pub(crate) fn add_account(&mut self, id: AccountId, account: Account, balances: Balances) {
+        let marked = (self.mark(record::Account(id)), self.mark(record::Balances(id)));
+        self.push_account(&marked, id, account, balances);
+    }
+
+    /// Like `add_account`, for a caller that has already marked the account's records as changed.
+    pub(crate) fn push_account(
+        &mut self,
+        marked: &(Marked<impl Opens<Segmented<Account>>>, Marked<impl Opens<Segmented<Balances>>>),
+        id: AccountId,
+        account: Account,
+        balances: Balances,
+    ) {
+        if account.kind == AccountKind::Province {
+            self.provincial_accounts.insert(id);
+        }
+        self.accounts.open(&marked.0).push(account);
+        self.balances.open(&marked.1).push(balances);
+        self.by_uscc.insert(id, &self.accounts);
+    }
+
+    pub(crate) fn move_holding(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        from: FreePosition,
+        quantity: Quantity,
+    ) -> Result<Receipt, Rejection> {
+        let before = self.known_balances(account, "account_id")?.holding(instrument);
+        self.known_instrument(instrument, "instrument")?;
+        positive_quantity(quantity, "quantity_tco2e")?;
+        self.check_outflow(Outflow::of_move(account, instrument, from, quantity), "account_id")?;
+        let available = before.free(from);
+        if available < quantity {
+            return Err(insufficient_holding(account, instrument, available, quantity));
+        }
+        let to = match from {
+            FreePosition::Registered => Position::Trading,
+            FreePosition::Trading => Position::Registered,
+        };
+        let after = before.moved(from.into(), to, quantity);
+        let after = after.ok_or_else(|| overflow("quantity_tco2e"))?;
+
+        self.set_holding(account, instrument, after);
+        let changed = [
+            (Position::Registered, before.registered, after.registered),
+            (Position::Trading, before.trading, after.trading),
+        ];
+        let line = |(position, before, after): (_, Quantity, Quantity)| Posting::Goods {
+            account,
+            instrument,
+            position,
+            // Cannot overflow: neither quantity is negative.
+            quantity: after.checked_sub(before).unwrap_or_default(),
+        };
+        self.record(EventKind::HoldingMoved {}, changed.map(line).to_vec());
+        Ok(Receipt::Holding(instrument, after))
+    }
+}
+
+impl Holding {
+    /// Returns the quantity in a free position.
+    pub(crate) fn free(&self, position: FreePosition) -> Quantity {
+        match position {
+            FreePosition::Registered => self.registered,
+            FreePosition::Trading => self.trading,
+        }
+    }
+
+    /// Returns the holding after moving `quantity` between two positions, or `None` if `from` holds
+    /// too little.
+    pub(crate) fn moved(self, from: Position, to: Position, quantity: Quantity) -> Option<Self> {
+        let mut after = self;
+        let less = after.position_mut(from);
+        *less = less.checked_sub(quantity).filter(|left| left.0 >= 0)?;
+        let more = after.position_mut(to);
+        *more = more.checked_add(quantity)?;
+        Some(after)
+    }
+
+    /// Returns a mutable reference to the quantity in `position`.
+    pub(crate) fn position_mut(&mut self, position: Position) -> &mut Quantity {
+        match position {
+            Position::Registered => &mut self.registered,
+            Position::Trading => &mut self.trading,
+            Position::PendingIn => &mut self.pending_in,
+            Position::Pledged => &mut self.pledged,
+            Position::Frozen => &mut self.frozen,
+            Position::PendingOut => &mut self.pending_out,
+        }
+    }
+}
+
+impl From<FreePosition> for Position {
+    fn from(position: FreePosition) -> Self {
+        match position {
+            FreePosition::Registered => Self::Registered,
+            FreePosition::Trading => Self::Trading,
+        }
+    }
+}
+
+/// Builds the rejection for a free position that holds too few allowances.
+pub(crate) fn insufficient_holding(
+    account: AccountId,
+    instrument: InstrumentCode,
+    available: Quantity,
+    asked: Quantity,
+) -> Rejection {
+    Rejection::new(
+        Reason::InsufficientHolding,
+        "quantity_tco2e",
+        format!(
+            "account {} has {} t of {instrument} in that position, {} t were asked",
+            account.0, available.0, asked.0
+        ),
+    )
+}
+
+fn unknown_account(id: AccountId, field: &str) -> Rejection {
+    Rejection::new(Reason::UnknownAccount, field, format!("no account {}", id.0))
+}
+
+/// Returns the index of an account in the per-account lists.
+pub(crate) fn place(id: AccountId) -> Option<usize> {
+    usize::try_from(id.0.checked_sub(1)?).ok()
+}
+
+pub(crate) fn positive_quantity(quantity: Quantity, field: &str) -> Result<(), Rejection> {
+    if quantity.0 > 0 {
+        return Ok(());
+    }
+    Err(Rejection::new(
+        Reason::NotPositive,
+        field,
+        format!("{field} is {} t, it must be at least 1 t", quantity.0),
+    ))
+}
+
+pub(crate) fn overflow(field: &str) -> Rejection {
+    Rejection::new(
+        Reason::OutOfRange,
+        field,
+        format!("{field} makes a product or a sum larger than the registry can hold"),
+    )
+}

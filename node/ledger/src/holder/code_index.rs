@@ -1,0 +1,45 @@
+//! The index from a legal entity's credit code to its account.
+
+use std::hash::{DefaultHasher, Hasher as _};
+
+use hashbrown::HashTable;
+
+use crate::collections::segmented::Segmented;
+use crate::holder::account::Account;
+use crate::types::AccountId;
+use crate::uscc;
+
+type Code = [u8; uscc::LENGTH];
+
+/// Account numbers by credit code. The codes are read from the accounts, so an entry costs only a
+/// few bytes. The hash table is never iterated, so its order cannot affect the ledger.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CodeIndex {
+    numbers: HashTable<u32>,
+}
+
+impl CodeIndex {
+    pub(crate) fn get(&self, code: &Code, accounts: &Segmented<Account>) -> Option<AccountId> {
+        let is_it = |number: &u32| code_of(*number, accounts) == Some(code);
+        self.numbers.find(hash(code), is_it).copied().map(AccountId)
+    }
+
+    /// Indexes an account that is already in `accounts`.
+    pub(crate) fn insert(&mut self, id: AccountId, accounts: &Segmented<Account>) {
+        let Some(code) = code_of(id.0, accounts) else { return };
+        let rehash = |number: &u32| code_of(*number, accounts).map_or(0, hash);
+        self.numbers.insert_unique(hash(code), id.0, rehash);
+    }
+}
+
+fn code_of(number: u32, accounts: &Segmented<Account>) -> Option<&Code> {
+    let place = usize::try_from(number.checked_sub(1)?).ok()?;
+    accounts.get(place).map(|account| &account.uscc)
+}
+
+/// Hashes a code with the standard hasher's fixed keys, so the result is the same on every node.
+fn hash(code: &Code) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    hasher.write(code);
+    hasher.finish()
+}

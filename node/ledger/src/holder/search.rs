@@ -1,0 +1,102 @@
+//! Searches for accounts by part of the holder's name, or by credit code.
+
+use crate::ledger::Ledger;
+use crate::rejection::{Reason, Rejection};
+use crate::types::AccountId;
+use crate::uscc;
+use crate::validation::text::{self, is_space, narrow};
+
+/// A search text, normalized for comparison with names. Users type different character widths, case
+/// and spacing than a business licence has.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SearchText(String);
+
+/// One page of search results.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FoundAccounts {
+    /// The matching accounts, in order of number.
+    pub accounts: Vec<AccountId>,
+    /// The last account that was scanned, after which the next page starts. `None` if there are no
+    /// more accounts.
+    pub next_after: Option<u32>,
+}
+
+impl SearchText {
+    /// Validates and normalizes a search text.
+    ///
+    /// # Errors
+    /// `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER` of the field `text`.
+    pub fn parse(typed: &str) -> Result<Self, Rejection> {
+        const FIELD: &str = "text";
+        text::check_line(typed, FIELD)?;
+        Self::of(typed).ok_or_else(|| Rejection::new(Reason::FieldMissing, FIELD, "text is blank"))
+    }
+
+    /// Normalizes a text without validating it. Returns `None` if the text is blank.
+    #[must_use]
+    pub fn of(text: &str) -> Option<Self> {
+        let mut compared = String::new();
+        normalize_into(text, &mut compared);
+        (!compared.is_empty()).then_some(Self(compared))
+    }
+
+    /// Returns the text as a credit code, if it is a complete and valid code.
+    fn code(&self) -> Option<[u8; uscc::LENGTH]> {
+        uscc::check(&self.0.to_ascii_uppercase()).ok()
+    }
+}
+
+/// Writes the normalized form of `text` into `compared`.
+fn normalize_into(text: &str, compared: &mut String) {
+    compared.clear();
+    for letter in text.chars().filter(|letter| !is_space(*letter)).map(narrow) {
+        match letter {
+            // Fast path for most names: Chinese characters have no case, and the Unicode tables are
+            // slow.
+            '\u{3400}'..='\u{9fff}' => compared.push(letter),
+            _ if letter.is_ascii() => compared.push(letter.to_ascii_lowercase()),
+            _ => compared.extend(letter.to_lowercase()),
+        }
+    }
+}
+
+impl Ledger {
+    /// Returns the account whose complete credit code equals the text.
+    #[must_use]
+    pub fn account_of_code(&self, text: &SearchText) -> Option<AccountId> {
+        self.by_uscc.get(&text.code()?, &self.accounts)
+    }
+
+    /// Returns up to `limit` accounts after `after` whose holder's name contains the text, skipping
+    /// those that `is_shown` rejects.
+    ///
+    /// It scans at most `look_at` accounts, so that the ledger is not held for long.
+    #[must_use]
+    pub fn accounts_named(
+        &self,
+        text: &SearchText,
+        after: u32,
+        limit: usize,
+        look_at: u32,
+        is_shown: impl Fn(AccountId) -> bool,
+    ) -> FoundAccounts {
+        let last = self.account_count();
+        let end = after.saturating_add(look_at).min(last);
+        let (mut found, mut name) = (FoundAccounts::default(), String::new());
+        for number in after.saturating_add(1)..=end {
+            let id = AccountId(number);
+            let Some(account) = self.account_at(id) else { break };
+            normalize_into(&account.name, &mut name);
+            if !name.contains(&text.0) || !is_shown(id) {
+                continue;
+            }
+            found.accounts.push(id);
+            if found.accounts.len() >= limit {
+                found.next_after = (number < last).then_some(number);
+                return found;
+            }
+        }
+        found.next_after = (end < last && end > after).then_some(end);
+        found
+    }
+}

@@ -1,0 +1,8 @@
+//! Read-only views of the ledger.
+
+pub(crate) mod candles;
+pub(crate) mod lookups;
+pub(crate) mod overview;
+pub(crate) mod publication;
+pub(crate) mod totals;
+pub(crate) mod views;

@@ -1,0 +1,94 @@
+//! An overview of one account's current state. The cost of the query does not grow with the
+//! account's history.
+
+use crate::cash::{OpenWithdrawal, WithdrawalFilter};
+use crate::ledger::Ledger;
+use crate::query::views::{AccountView, TradeRecord};
+use crate::settlement::day::Day;
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, TradeStatus};
+
+/// Maximum number of held trades that an overview lists.
+const HELD_TRADES: usize = 100;
+
+/// One account and its open items.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AccountOverview {
+    /// The account's identity, holdings and cash.
+    pub account: AccountView,
+    /// The value of each holding, in the order of the holdings.
+    pub values: Vec<HoldingValue>,
+    /// The account's debts to the reserve, by bank.
+    pub claims: Vec<(BankId, Fen)>,
+    /// The account's first 100 held trades, oldest first. They are waiting for a top-up by the
+    /// account or its counterparty.
+    pub held_trades: Vec<(Date, TradeRecord)>,
+    /// The total number of the account's held trades.
+    pub held_count: u64,
+    /// The account's open withdrawals.
+    pub withdrawals: Vec<OpenWithdrawal>,
+    /// The day and text of each unresolved objection.
+    pub objections: Vec<(Date, String)>,
+}
+
+/// A holding valued at the last settled close.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HoldingValue {
+    pub instrument: InstrumentCode,
+    /// The last settled close, or the reference price if there is no close yet.
+    pub close: Price,
+    /// The date of the close, or `None` if there is no close yet.
+    pub close_date: Option<Date>,
+    /// The quantity in all positions times the close, in fen.
+    pub value_fen: i128,
+}
+
+impl Ledger {
+    /// Returns an account and its open items, or `None` if the account does not exist.
+    #[must_use]
+    pub fn overview(&self, account: AccountId) -> Option<AccountOverview> {
+        let view = self.account(account)?;
+        let value = |(code, holding): &(InstrumentCode, crate::receipt::Holding)| {
+            let known = self.instruments.get(code)?;
+            let tonnes = i128::from(holding.total()?.0);
+            Some(HoldingValue {
+                instrument: *code,
+                close: known.last_close,
+                close_date: known.last_close_date,
+                value_fen: tonnes.checked_mul(known.last_close.0.into())?,
+            })
+        };
+        let values = view.holdings.iter().filter_map(value).collect();
+        // Only the last day can have open items, because a day opens only after the previous day is
+        // final.
+        let day = self.days.last_key_value().map(|(_, day)| day);
+        let held = day.map(|day| self.held_trades(day, account)).unwrap_or_default();
+        let filter = WithdrawalFilter { account: Some(account), bank: None };
+        let banks = (account, BankId(0))..=(account, BankId(u16::MAX));
+        Some(AccountOverview {
+            values,
+            claims: self.claims.range(banks).map(|((_, bank), claim)| (*bank, *claim)).collect(),
+            held_count: u64::try_from(held.len()).unwrap_or(u64::MAX),
+            held_trades: held.into_iter().take(HELD_TRADES).collect(),
+            withdrawals: self.withdrawals_after(filter, 0, usize::MAX),
+            objections: day.map(|day| day.objections_of(account)).unwrap_or_default(),
+            account: view,
+        })
+    }
+
+    fn held_trades(&self, day: &Day, account: AccountId) -> Vec<(Date, TradeRecord)> {
+        if day.held == 0 {
+            return Vec::new();
+        }
+        let trades = self.own_trades(day.date, account).into_iter();
+        let held = trades.filter(|record| matches!(record.status, TradeStatus::Held(_)));
+        held.map(|record| (day.date, record)).collect()
+    }
+}
+
+impl Day {
+    fn objections_of(&self, account: AccountId) -> Vec<(Date, String)> {
+        let of_account = self.objections.range((account, 0)..=(account, u32::MAX));
+        let open = of_account.filter(|(_, objection)| objection.resolution.is_none());
+        open.map(|(_, objection)| (self.date, objection.text.clone())).collect()
+    }
+}

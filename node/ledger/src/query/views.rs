@@ -1,0 +1,172 @@
+//! The results of queries.
+
+use crate::cash::{ControlAccounts, ReportedBalance};
+use crate::compliance::Retired;
+use crate::query::publication::Volume;
+use crate::receipt::{CashBalance, Holding};
+use crate::types::{
+    AccountId, AccountKind, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade, TradeStatus,
+};
+
+/// One account with its holdings and cash.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AccountView {
+    pub id: AccountId,
+    /// Unified social credit code.
+    pub uscc: String,
+    /// Legal name.
+    pub name: String,
+    pub kind: AccountKind,
+    /// The holdings, in order of instrument.
+    pub holdings: Vec<(InstrumentCode, Holding)>,
+    /// The cash balances, in order of bank.
+    pub cash: Vec<(BankId, CashBalance)>,
+}
+
+/// One settlement bank: balance = deposited + interbank - withdrawn = sub-ledgers
+/// + fees + reserve + suspense + proceeds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BankView {
+    /// Interbank category code.
+    pub id: BankId,
+    pub name: String,
+    /// The total that the bank must hold for the registry.
+    pub balance: Fen,
+    /// Total deposits from outside the market.
+    pub deposited: Fen,
+    /// Net amount received from the other settlement banks.
+    pub interbank: Fen,
+    /// The control accounts: money that belongs to no account holder, and the total paid out.
+    pub control_accounts: ControlAccounts,
+    /// The proceeds that the bank has received as pledgee from sales of collateral.
+    pub proceeds: Fen,
+    /// The bank's latest balance report.
+    pub reported: Option<ReportedBalance>,
+    /// The balance that the bank had to hold at the end of that report's date.
+    pub expected_as_reported: Option<Fen>,
+    /// The actor that submitted that report. It is unknown for a report before version 12 of the
+    /// rules.
+    pub reported_by: Option<String>,
+}
+
+impl BankView {
+    /// Returns the part of the balance that belongs to account holders.
+    #[must_use]
+    pub fn sub_ledgers(&self) -> Fen {
+        let ControlAccounts { fees, reserve, suspense, .. } = self.control_accounts;
+        // Cannot overflow: these are non-negative parts of the balance.
+        let others =
+            [fees, reserve, suspense, self.proceeds].into_iter().try_fold(Fen(0), Fen::checked_add);
+        others.and_then(|others| self.balance.checked_sub(others)).unwrap_or_default()
+    }
+
+    /// Returns the reported balance minus the expected balance on the report's date, or `None` if
+    /// there is no report.
+    #[must_use]
+    pub fn difference(&self) -> Option<Fen> {
+        // Cannot overflow: neither amount is negative.
+        self.reported?.balance.checked_sub(self.expected_as_reported?)
+    }
+}
+
+/// One instrument.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct InstrumentView {
+    pub code: InstrumentCode,
+    /// Total quantity ever issued.
+    pub issued: Quantity,
+    /// Total quantity in all positions of all accounts.
+    pub held: Quantity,
+    /// The permanently retired quantities. Issued equals held plus their sum.
+    pub retired: Retired,
+    /// Base of the next price limits.
+    pub last_close: Price,
+    /// The date of the last close, or `None` if there is no close yet.
+    pub last_close_date: Option<Date>,
+    /// The last day on which the instrument can be used for obligations, or `None` for no limit.
+    pub usable_until: Option<Date>,
+}
+
+/// A filter for listing trades by status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StatusFilter {
+    /// Delivery has not been attempted yet.
+    Accepted,
+    /// Delivered.
+    Delivered,
+    /// Held for any reason.
+    Held,
+    /// Failed for any reason.
+    Failed,
+    /// Voided while the day was disputed.
+    Voided,
+    /// Delivered with the reserve's money.
+    Covered,
+}
+
+impl StatusFilter {
+    pub(crate) fn accepts(self, status: TradeStatus) -> bool {
+        self == match status {
+            TradeStatus::Accepted => Self::Accepted,
+            TradeStatus::Delivered => Self::Delivered,
+            TradeStatus::Held(_) => Self::Held,
+            TradeStatus::Failed(_) => Self::Failed,
+            TradeStatus::Voided => Self::Voided,
+            TradeStatus::Covered => Self::Covered,
+        }
+    }
+}
+
+/// One trade of a day.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TradeRecord {
+    /// The trade's sequence number in the order of acceptance, counted from 1.
+    pub sequence: u64,
+    /// The trade as it was accepted, or as it was amended.
+    pub trade: Trade,
+    pub status: TradeStatus,
+    /// Whether the trade was settled immediately, outside the day's stream.
+    pub immediate: bool,
+}
+
+/// One account's trades on one day.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Statement {
+    pub date: Date,
+    pub account: AccountId,
+    /// The account's trades in order of acceptance.
+    pub lines: Vec<TradeRecord>,
+    /// Total amount of the delivered purchases.
+    pub bought: Fen,
+    /// Total amount of the delivered sales.
+    pub sold: Fen,
+}
+
+/// One instrument's line of a day's price board.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DailyPrice {
+    pub instrument: InstrumentCode,
+    pub date: Date,
+    /// Base of the day's limits.
+    pub previous_close: Price,
+    /// Opening price of the listed trades.
+    pub open: Option<Price>,
+    /// Highest listed price.
+    pub high: Option<Price>,
+    /// Lowest listed price.
+    pub low: Option<Price>,
+    /// The volume-weighted average price of the listed trades, rounded half up to 0.01 yuan.
+    /// Without listed trades, it is the previous close.
+    pub close: Price,
+    /// Total quantity of the listed trades.
+    pub listed_quantity: Quantity,
+    /// Total amount of the listed trades.
+    pub listed_amount: Fen,
+    /// Total quantity of the block trades.
+    pub block_quantity: Quantity,
+    /// Total amount of the block trades.
+    pub block_amount: Fen,
+    pub auction: Volume,
+    /// Whether the day's manifest was accepted, which settles the close.
+    pub settled: bool,
+}

@@ -1,0 +1,261 @@
+//! Idempotency: responses are stored, so that a retry with the same request id gets the same
+//! response.
+//!
+//! Each response record has an ordinal. Records therefore expire in the same order on a node that
+//! applied the requests and on a node that loaded the records.
+
+pub(crate) mod index;
+
+use std::borrow::Cow;
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use crate::encoding::codec::Writer;
+use crate::encoding::packed::Bytes;
+use crate::entry::Request;
+use crate::ledger::Ledger;
+use crate::receipt::Answer;
+use crate::records::answer::{SHARED_FORMAT, StoredAnswer, head};
+use crate::records::{FORMAT, Marked, Opens, record};
+use crate::rejection::{Reason, Rejection};
+use crate::requests::index::{RequestIndex, RequestKey};
+use crate::rules::COMPACT_RECORD_UPDATES;
+use crate::types::LedgerTime;
+
+/// How long responses are stored, in ledger time: 30 days.
+pub const ANSWER_RETENTION_MS: i64 = 30 * 24 * 3_600 * 1_000;
+/// Each command removes expired records until it has removed this many responses. A command stores
+/// at most one response, so the backlog shrinks. The bound keeps the work small after a long pause.
+const EXPIRED_PER_APPLY: usize = 4;
+/// Maximum length of a request id.
+const ID_LIMIT: usize = 64;
+/// A response with fewer bytes than this shares a record with other responses.
+const SHORT_BYTES: usize = 256;
+/// A shared record of this size accepts no more responses, because a retry decodes the whole
+/// record.
+const FULL_BYTES: usize = 4_096;
+
+/// The stored responses.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Answers {
+    /// The records in order. They stay encoded, because a response is rarely read again.
+    records: VecDeque<Bytes>,
+    /// The record after `records`, to which more responses can be appended. Empty if there is no
+    /// such record.
+    newest: Writer,
+    /// Number of records at the end of `records` that `pack` has not examined yet.
+    fresh: usize,
+    /// Ordinal of the next record; never reused.
+    pub(crate) next_ordinal: u64,
+    pub(crate) by_request: RequestIndex,
+    /// A reusable buffer for encoding a response, whose length then decides which record holds it.
+    scratch: Writer,
+}
+
+impl Answers {
+    /// Returns the record with this ordinal, if it is still stored.
+    pub(crate) fn record(&self, ordinal: u64) -> Option<Cow<'_, [u8]>> {
+        let at = usize::try_from(ordinal.checked_sub(self.first_ordinal())?).ok()?;
+        let newest = || (at < self.len()).then(|| self.newest.as_slice().into());
+        self.records.get(at).map(Bytes::unpacked).or_else(newest)
+    }
+
+    /// Returns the ordinals of the stored records.
+    pub(crate) fn ordinals(&self) -> Range<u64> {
+        self.first_ordinal()..self.next_ordinal
+    }
+
+    /// Iterates over the stored records with their ordinals.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (u64, Cow<'_, [u8]>)> {
+        self.ordinals().filter_map(|ordinal| Some((ordinal, self.record(ordinal)?)))
+    }
+
+    /// Compresses long responses after they have been persisted, because retries are rare. Shared
+    /// records are skipped: they are mostly ids and hashes, which do not compress.
+    pub(crate) fn pack(&mut self) {
+        let fresh = self.records.iter_mut().rev().take(std::mem::take(&mut self.fresh));
+        fresh.filter(|record| record.start().first() == Some(&FORMAT)).for_each(Bytes::pack);
+    }
+
+    /// Returns the number of records.
+    pub(crate) fn len(&self) -> usize {
+        self.records.len().saturating_add((!self.newest.as_slice().is_empty()).into())
+    }
+
+    /// Returns the oldest record's ordinal. Ordinals have no gaps, because records expire in order.
+    fn first_ordinal(&self) -> u64 {
+        self.next_ordinal.saturating_sub(u64::try_from(self.len()).unwrap_or(u64::MAX))
+    }
+
+    /// Starts the next record with `bytes`. It needs the clock's token, because the next ordinal is
+    /// part of the clock's record.
+    pub(crate) fn begin_record(&mut self, _clock: &Marked<impl Opens<LedgerTime>>, bytes: &[u8]) {
+        if !self.newest.as_slice().is_empty() {
+            self.records.push_back(Bytes::Whole(self.newest.as_slice().into()));
+            self.fresh = self.fresh.saturating_add(1);
+        }
+        self.newest.clear();
+        self.newest.raw(bytes);
+        self.next_ordinal = self.next_ordinal.saturating_add(1);
+    }
+
+    /// Returns the ledger time of the oldest record.
+    fn oldest_at(&self) -> Option<LedgerTime> {
+        let first = self.records.front().map_or(self.newest.as_slice(), Bytes::start);
+        if first.is_empty() { None } else { StoredAnswer::decided_at(first).ok() }
+    }
+
+    /// Removes the oldest record, whose responses are `stored`.
+    fn pop(&mut self, stored: &[StoredAnswer]) {
+        if self.records.pop_front().is_none() {
+            self.newest.clear();
+        }
+        stored.iter().for_each(|stored| self.by_request.remove(stored.key()));
+    }
+}
+
+impl Ledger {
+    /// Clears the index of request ids, but retains the response records. Only for planted bugs.
+    #[cfg(feature = "planted")]
+    pub fn forget_requests(&mut self) {
+        self.answers.open(&Marked::NOTHING).by_request = RequestIndex::default();
+    }
+
+    /// Returns whether a response is stored for this actor and request id.
+    #[must_use]
+    pub fn has_answered(&self, actor: &str, request_id: &str) -> bool {
+        self.answers.by_request.get(RequestKey::of(actor, request_id)).is_some()
+    }
+
+    /// Returns the stored response to this request, if any. Rejects a request id that is invalid or
+    /// was used for different content.
+    pub(crate) fn remembered_answer(
+        &self,
+        key: RequestKey,
+        actor: &str,
+        request: &Request,
+    ) -> Result<Option<Answer>, Rejection> {
+        check_id(&request.id)?;
+        let ordinal = self.answers.by_request.get(key);
+        let Some(record) = ordinal.and_then(|ordinal| self.answers.record(ordinal)) else {
+            return Ok(None);
+        };
+        // Responses from before version 5 of the rules are stored under the fingerprint of the
+        // request as it was sent, so accept either fingerprint.
+        let known = [request.fingerprint, self.fingerprint_of(request)];
+        let mut all = StoredAnswer::decode(&record).into_iter().flatten();
+        match all.find(|stored| stored.request_id == request.id && stored.actor == actor) {
+            Some(stored) if known.contains(&stored.fingerprint) => Ok(Some(stored.answer)),
+            stored => Err(reused(&request.id, stored.map(|stored| stored.answer))),
+        }
+    }
+
+    pub(crate) fn remember(
+        &mut self,
+        key: RequestKey,
+        actor: &str,
+        id: &str,
+        fingerprint: &[u8; 32],
+        answer: &Answer,
+    ) {
+        let mut written = std::mem::take(&mut self.answers.open(&Marked::NOTHING).scratch);
+        written.clear();
+        StoredAnswer::write(&mut written, actor, id, fingerprint, answer);
+        let shares = self.rules_version() >= COMPACT_RECORD_UPDATES
+            && written.as_slice().len() < SHORT_BYTES;
+        let head = head(if shares { SHARED_FORMAT } else { FORMAT }, answer);
+        let newest = self.answers.newest.as_slice();
+        if !(shares && newest.len() < FULL_BYTES && newest.first_chunk() == Some(&head)) {
+            let clock = self.mark(record::Clock());
+            let marked = self.mark(record::Answer(self.answers.next_ordinal));
+            self.answers.open(&marked).begin_record(&clock, &head);
+        }
+        let ordinal = self.answers.next_ordinal.saturating_sub(1);
+        let marked = self.mark(record::Answer(ordinal));
+        let answers = self.answers.open(&marked);
+        answers.newest.raw(written.as_slice());
+        answers.by_request.insert(key, ordinal);
+        answers.scratch = written;
+    }
+
+    /// Removes a bounded number of expired responses.
+    pub(crate) fn forget_expired_answers(&mut self) {
+        let mut forgotten = 0;
+        while forgotten < EXPIRED_PER_APPLY {
+            let Some(decided_at) = self.answers.oldest_at() else { return };
+            let retention = ANSWER_RETENTION_MS;
+            #[cfg(feature = "planted")]
+            let retention = match crate::planted::is(crate::planted::Bug::AnswersExpireSoon) {
+                true => retention / 1_000,
+                false => retention,
+            };
+            if self.now().0 <= decided_at.0.saturating_add(retention) {
+                return;
+            }
+            let ordinal = self.answers.first_ordinal();
+            let stored = self.answers.record(ordinal).map(|record| StoredAnswer::decode(&record));
+            let Some(Ok(stored)) = stored else {
+                return self.report_corruption(format_args!("answer {ordinal} cannot be read"));
+            };
+            let marked = self.mark(record::Answer(ordinal));
+            self.answers.open(&marked).pop(&stored);
+            forgotten = forgotten.saturating_add(stored.len());
+        }
+    }
+}
+
+/// Builds the rejection for a reused request id. It states the original request's outcome, which
+/// the caller must know before retrying under a new id.
+fn reused(id: &str, first: Option<Answer>) -> Rejection {
+    let became = match first {
+        Some(Answer { log_index, outcome: Ok(_), .. }) => {
+            format!("was carried out at log index {log_index}; look there whether this is done")
+        }
+        Some(Answer { log_index, outcome: Err(refused), .. }) => {
+            format!("was refused at log index {log_index} ({})", refused.reason.code())
+        }
+        None => "cannot be read".to_owned(),
+    };
+    let message =
+        format!("request id {id} belongs to a request with other content, which {became}");
+    Rejection::new(Reason::RequestIdReused, "request_id", message)
+}
+
+/// Returns whether `id` is 1 to 64 characters of `[A-Za-z0-9._:-]`.
+#[must_use]
+pub fn is_request_id(id: &str) -> bool {
+    /// A lookup table avoids branches, which the CPU would mispredict for a mix of digits and
+    /// letters.
+    static ALLOWED: [bool; 256] = {
+        let (mut allowed, mut byte) = ([false; 256], 0_u8);
+        while byte.is_ascii() {
+            allowed[byte as usize] =
+                byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b':' | b'-');
+            byte += 1;
+        }
+        allowed
+    };
+    (1..=ID_LIMIT).contains(&id.len()) && id.bytes().all(|byte| ALLOWED[usize::from(byte)])
+}
+
+fn check_id(id: &str) -> Result<(), Rejection> {
+    const FIELD: &str = "request_id";
+    if id.is_empty() {
+        return Err(Rejection::new(Reason::FieldMissing, FIELD, "request_id is empty"));
+    }
+    if id.len() > ID_LIMIT {
+        return Err(Rejection::new(
+            Reason::TooLong,
+            FIELD,
+            format!("request_id has {} bytes, at most {ID_LIMIT} are allowed", id.len()),
+        ));
+    }
+    if !is_request_id(id) {
+        return Err(Rejection::new(
+            Reason::BadCharacter,
+            FIELD,
+            "request_id may have letters, digits and . _ : -",
+        ));
+    }
+    Ok(())
+}

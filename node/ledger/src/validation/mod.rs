@@ -1,0 +1,4 @@
+//! Checks of free text and of durations in commands.
+
+pub(crate) mod span;
+pub(crate) mod text;

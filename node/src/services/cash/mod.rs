@@ -1,0 +1,174 @@
+//! The cash service: settlement banks and the money held at them.
+
+pub(super) mod flows;
+
+use registry_ledger::Ledger;
+use registry_proto::registry as proto;
+use registry_proto::registry::cash_service_server::CashService;
+use registry_proto::registry::{Bank, Consistency, ListBanksReply, ListBanksRequest};
+use registry_proto::storage::log_command::Command;
+use tonic::codegen::BoxStream;
+use tonic::{Request, Response, Status};
+
+use crate::security::{Caller, Role, Scope};
+use crate::services::controls::parameter::today;
+use crate::services::encode;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::writes::writes;
+
+pub(super) struct Cash(pub(super) Gateway);
+
+impl Cash {
+    /// Under `basic` only officers book receipts, so a registry that has not chosen `strict` gives
+    /// no bank the power to create money.
+    async fn require_may_book(&self, caller: Caller) -> Result<(), Status> {
+        if caller.principal.role != Role::Bank {
+            return Ok(());
+        }
+        let is_strict = |ledger: &Ledger| Ok(ledger.is_strict_on(today(ledger)));
+        match self.0.read(Consistency::Linearizable.into(), is_strict).await? {
+            (_, true) => Ok(()),
+            (_, false) => {
+                Err(caller.denied("book money while the parameter controls is basic").into())
+            }
+        }
+    }
+}
+
+#[tonic::async_trait]
+impl CashService for Cash {
+    type GetPaymentInstructionsStream = BoxStream<proto::GetPaymentInstructionsReply>;
+
+    writes! {
+        open_bank: OpenBank(OpenBankRequest) -> OpenBankReply;
+        request_withdrawal: RequestWithdrawal(RequestWithdrawalRequest) -> WithdrawalReply;
+        confirm_withdrawal: ConfirmWithdrawal(ConfirmWithdrawalRequest) -> WithdrawalReply;
+        reject_withdrawal: RejectWithdrawal(RejectWithdrawalRequest) -> WithdrawalReply;
+        charge_fee: ChargeFee(ChargeFeeRequest) -> ChargeFeeReply;
+        allocate_suspense: AllocateSuspense(AllocateSuspenseRequest) -> AllocateSuspenseReply;
+        return_suspense: ReturnSuspense(ReturnSuspenseRequest) -> PotsReply;
+        repay_reserve: RepayReserve(RepayReserveRequest) -> RepayReserveReply;
+        charge_trading_fees: ChargeTradingFees(ChargeTradingFeesRequest) -> ChargeTradingFeesReply;
+        return_tonnes: ReturnTonnes(ReturnTonnesRequest) -> ReturnTonnesReply;
+        report_balance: ReportBalance(ReportBalanceRequest) -> ReportBalanceReply;
+    }
+
+    async fn deposit(
+        &self,
+        request: Request<proto::DepositRequest>,
+    ) -> Result<Response<proto::DepositReply>, Status> {
+        self.require_may_book(Caller::of_party(request.extensions())?).await?;
+        self.0.carry_out(request, Command::Deposit).await
+    }
+
+    async fn deposit_to_suspense(
+        &self,
+        request: Request<proto::DepositToSuspenseRequest>,
+    ) -> Result<Response<proto::PotsReply>, Status> {
+        self.require_may_book(Caller::of_party(request.extensions())?).await?;
+        self.0.carry_out(request, Command::DepositToSuspense).await
+    }
+
+    async fn fund_reserve(
+        &self,
+        request: Request<proto::FundReserveRequest>,
+    ) -> Result<Response<proto::PotsReply>, Status> {
+        self.require_may_book(Caller::of_party(request.extensions())?).await?;
+        self.0.carry_out(request, Command::FundReserve).await
+    }
+
+    async fn list_banks(
+        &self,
+        request: Request<ListBanksRequest>,
+    ) -> Result<Response<ListBanksReply>, Status> {
+        let caller = Caller::of(request.extensions())?;
+        let (stamp, mut banks) = self
+            .0
+            .read(request.get_ref().consistency, |ledger| {
+                Ok(ledger.banks().iter().map(encode::bank).collect::<Vec<_>>())
+            })
+            .await?;
+        banks.iter_mut().for_each(|bank| show_to(&caller, bank));
+        Ok(Response::new(ListBanksReply { stamp: Some(stamp), banks }))
+    }
+
+    async fn list_withdrawals(
+        &self,
+        request: Request<proto::ListWithdrawalsRequest>,
+    ) -> Result<Response<proto::ListWithdrawalsReply>, Status> {
+        let asked = request.get_ref();
+        let (account, bank) = (asked.account_id, asked.bank_id);
+        let _caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
+        flows::list_withdrawals(&self.0, &request.into_inner()).await
+    }
+
+    async fn get_reconciliation(
+        &self,
+        request: Request<proto::GetReconciliationRequest>,
+    ) -> Result<Response<proto::GetReconciliationReply>, Status> {
+        let _caller = Caller::of_bank(request.extensions(), request.get_ref().bank_id)?;
+        flows::reconciliation(&self.0, &request.into_inner()).await
+    }
+
+    async fn get_payment_instructions(
+        &self,
+        request: Request<proto::GetPaymentInstructionsRequest>,
+    ) -> Result<Response<Self::GetPaymentInstructionsStream>, Status> {
+        let _caller = Caller::of_bank(request.extensions(), request.get_ref().bank_id)?;
+        flows::payment_instructions(&self.0, &request.into_inner()).await
+    }
+}
+
+/// Clears a bank's figures if the caller may see names only. A bank still sees its own figures.
+fn show_to(caller: &Caller, bank: &mut Bank) {
+    let own = caller.principal.role == Role::Bank
+        && caller.principal.id() == Some(u64::from(bank.bank_id));
+    if caller.scope == Scope::All || own {
+        return;
+    }
+    bank.balance_yuan.clear();
+    bank.deposited_yuan.clear();
+    bank.interbank_yuan.clear();
+    bank.withdrawn_yuan.clear();
+    bank.proceeds_yuan.clear();
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::security::Principal;
+
+    #[test]
+    fn a_bank_sees_no_other_banks_figures() {
+        let bank = |bank_id| Bank {
+            bank_id,
+            name: "a bank".into(),
+            balance_yuan: "3.00".into(),
+            deposited_yuan: "2.00".into(),
+            interbank_yuan: "1.00".into(),
+            withdrawn_yuan: "0.50".into(),
+            proceeds_yuan: "0.25".into(),
+        };
+        let caller = |role, name: &str, scope| Caller {
+            principal: Principal { role, name: name.into() },
+            rpc: "registry.v1.CashService/ListBanks",
+            signature: None,
+            scope,
+        };
+        let shown = |caller: &Caller, bank_id| {
+            let mut shown = bank(bank_id);
+            show_to(caller, &mut shown);
+            shown
+        };
+        let own = caller(Role::Bank, "102", Scope::Names);
+        assert_eq!(shown(&own, 102), bank(102));
+        assert_eq!(shown(&own, 103).balance_yuan, "");
+        assert_eq!(shown(&own, 103).withdrawn_yuan, "");
+        assert_eq!(shown(&own, 103).proceeds_yuan, "");
+        assert_eq!(shown(&own, 103).name, "a bank");
+        assert_eq!(shown(&caller(Role::Registry, "officer-1", Scope::All), 103), bank(103));
+        // A firm whose account number equals the bank's id is not the bank.
+        let firm = shown(&caller(Role::Firm, "102", Scope::Names), 102);
+        assert_eq!((firm.deposited_yuan.as_str(), firm.interbank_yuan.as_str()), ("", ""));
+    }
+}

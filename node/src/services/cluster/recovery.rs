@@ -1,0 +1,170 @@
+//! The recovery service, with which operators fail over from a lost city, one node at a time.
+
+use prost::Message as _;
+use registry_core::recovery_report::REPORT_PURPOSE;
+use registry_core::sealed_override::OVERRIDE_PURPOSE;
+use registry_proto::registry::recovery_service_server::RecoveryService;
+use registry_proto::registry::{
+    ApproveRecoveryReply, ApproveRecoveryRequest, InspectReply, InspectRequest, RecoverReply,
+    RecoverRequest, RecoveryReport, SignedDocument, WipeNodeReply, WipeNodeRequest,
+};
+use tonic::{Request, Response, Status};
+
+use crate::raft::{Consensus, Replica, Unavailable, recovery_obstacles};
+use crate::security::Caller;
+use crate::security::signed::sign;
+use crate::services::encode::{self, topology};
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::status;
+use crate::storage::recovery::epoch::RecoveryEpochRecord;
+
+/// Format version of a recovery report.
+const REPORT_FORMAT: u32 = 1;
+
+pub(in crate::services) struct Recovery(pub(in crate::services) Gateway);
+
+#[tonic::async_trait]
+impl RecoveryService for Recovery {
+    async fn inspect(
+        &self,
+        request: Request<InspectRequest>,
+    ) -> Result<Response<InspectReply>, Status> {
+        let _caller = Caller::of(request.extensions())?;
+        let consensus = self.consensus()?;
+        let lost_city = &request.get_ref().lost_city;
+        let (answering, obstacles) = match lost_city.as_str() {
+            "" => (Vec::new(), Vec::new()),
+            city => (consensus.answering_in(city).await, recovery_obstacles(&self.0.config).await),
+        };
+        let (config, directory) = (&self.0.config, consensus.directory());
+        let end = consensus.log_end();
+        let topology = directory.topology();
+        let recovery_report = self.report(consensus, request.get_ref().at_log_index).await?;
+        let stated = consensus.override_statement(&request.get_ref().override_secret_sha256);
+        let override_statement = stated.map(|stated| self.sign(OVERRIDE_PURPOSE, &stated));
+        Ok(Response::new(InspectReply {
+            cluster_id: config.cluster_id.clone(),
+            node_id: config.node.id,
+            node_name: config.node.name.clone(),
+            city: config.node.city.clone(),
+            recovery_epoch: directory.recovery_epoch(),
+            vote_term: end.vote_term,
+            last_term: end.last_term,
+            last_leader_node_id: end.last_leader_node_id,
+            last_log_index: end.last_index,
+            committed_log_index: end.committed_index,
+            topology: topology.map(|of| topology::topology(&of, directory)),
+            answering,
+            obstacles,
+            kept_plan: consensus.survived().map(|begun| encoded(&begun)).unwrap_or_default(),
+            later_plan: consensus.later().map(|begun| encoded(&begun)).unwrap_or_default(),
+            recovery_report,
+            uncertain: consensus.uncertain(),
+            override_statement: override_statement.transpose()?,
+            evidence: Some(consensus.evidence()),
+            kept_evidence: consensus.survived().and_then(|begun| begun.evidence.clone()),
+        }))
+    }
+
+    async fn approve_recovery(
+        &self,
+        request: Request<ApproveRecoveryRequest>,
+    ) -> Result<Response<ApproveRecoveryReply>, Status> {
+        let caller = Caller::of(request.extensions())?;
+        let consensus = self.consensus()?;
+        let plan = &request.get_ref().plan;
+        let approved = consensus.approve_recovery(plan, caller.principal.actor()).await;
+        let (sha256, approved_by) = approved.map_err(|why| status::not_recovered(&why))?;
+        let plan_sha256 = encode::digest(sha256);
+        Ok(Response::new(ApproveRecoveryReply { plan_sha256, approved_by }))
+    }
+
+    async fn recover(
+        &self,
+        request: Request<RecoverRequest>,
+    ) -> Result<Response<RecoverReply>, Status> {
+        let caller = Caller::of(request.extensions())?;
+        let consensus = self.consensus()?;
+        tracing::warn!(actor = caller.principal.actor(), "recovery asked");
+        let asked = request.get_ref();
+        let (plan, statements) = (&asked.plan, &asked.override_statements);
+        let begun = consensus.recover(plan, &asked.override_secret, statements).await;
+        begun.map_err(|why| status::not_recovered(&why))?;
+        Ok(Response::new(RecoverReply { node_id: self.0.config.node.id }))
+    }
+
+    async fn wipe_node(
+        &self,
+        request: Request<WipeNodeRequest>,
+    ) -> Result<Response<WipeNodeReply>, Status> {
+        let caller = Caller::of(request.extensions())?;
+        let consensus = self.consensus()?;
+        let own = &self.0.config.node;
+        let typed = &request.get_ref().node_name;
+        if *typed != own.name {
+            return Err(status::not_wiped(format!(
+                "this is node {}, not {typed:?}: nothing was removed",
+                own.name
+            )));
+        }
+        if !consensus.may_be_wiped() {
+            let name = &own.name;
+            return Err(status::not_wiped(match consensus.directory().unfinished() {
+                Some(_) => format!(
+                    "node {name} is part of a recovery that has not finished here: run the same \
+                     `registryctl failover recover` again"
+                ),
+                None => format!(
+                    "node {name} is a member of the cluster: a node can be wiped only after it \
+                     was retired or the cluster was recovered without it"
+                ),
+            }));
+        }
+        tracing::warn!(actor = caller.principal.actor(), "this node is being wiped");
+        consensus.wipe();
+        Ok(Response::new(WipeNodeReply { node_id: own.id }))
+    }
+}
+
+fn encoded(begun: &RecoveryEpochRecord) -> bytes::Bytes {
+    begun.plan.encode_to_vec().into()
+}
+
+impl Recovery {
+    /// Returns this node's signed report on the recovery that it survived.
+    async fn report(
+        &self,
+        consensus: &Consensus,
+        at_log_index: u64,
+    ) -> Result<Option<SignedDocument>, Status> {
+        let kept = consensus.survived().filter(|_| at_log_index > 0);
+        let digest = consensus.ledger().read().await.digest_at(at_log_index);
+        let (Some(kept), Some(digest)) = (kept, digest) else { return Ok(None) };
+        let (config, directory) = (&self.0.config, consensus.directory());
+        let report = RecoveryReport {
+            format: REPORT_FORMAT,
+            cluster_id: config.cluster_id.clone(),
+            node_id: config.node.id,
+            node_name: config.node.name.clone(),
+            city: config.node.city.clone(),
+            recovery_epoch: directory.recovery_epoch(),
+            plan: encoded(&kept),
+            approved_by: kept.approved_by.clone(),
+            log_index: at_log_index,
+            state_digest: encode::digest(digest.0),
+        };
+        self.sign(REPORT_PURPOSE, &report).map(Some)
+    }
+
+    fn sign(&self, purpose: &str, said: &impl prost::Message) -> Result<SignedDocument, Status> {
+        let signed = sign(&self.0.config.tls, purpose, said.encode_to_vec());
+        signed.map_err(|error| status::fault(&error.to_string()))
+    }
+
+    fn consensus(&self) -> Result<&Consensus, Status> {
+        match &self.0.replica {
+            Replica::Member(consensus) => Ok(consensus),
+            Replica::Copy(_) => Err(self.0.unavailable(&Unavailable::ReadOnlyCopy)),
+        }
+    }
+}

@@ -1,0 +1,325 @@
+//! The annual compliance service: applications, decisions and queries.
+
+pub(super) mod carry_over;
+pub(super) mod document;
+pub(super) mod offset;
+
+use registry_ledger::{
+    AccountId, ComplianceReceipt, EntryFilter, Holding, InstrumentCode, Ledger, Rejection,
+};
+use registry_proto::registry as proto;
+use registry_proto::registry::Stamp;
+use registry_proto::registry::compliance_service_server::ComplianceService;
+use registry_proto::storage::log_command::Command;
+use tonic::{Request, Response, Status};
+
+use crate::decode::fields;
+use crate::operations;
+use crate::security::Caller;
+use crate::services::encode::{self, obligations};
+use crate::services::holder;
+use crate::services::rpc::gateway::{Gateway, page_size, unexpected};
+use crate::services::rpc::writes;
+use crate::services::rpc::writes::writes;
+
+pub(super) struct Compliance(pub(super) Gateway);
+
+type Reply<T> = Result<Response<T>, Status>;
+
+#[tonic::async_trait]
+impl ComplianceService for Compliance {
+    writes! {
+        assign_province: AssignProvince(AssignProvinceRequest) -> AssignProvinceReply;
+        record_emissions: RecordEmissions(RecordEmissionsRequest) -> EmissionsReply;
+        apply_surrender: ApplySurrender(ApplySurrenderRequest) -> SurrenderReply;
+        approve_surrender: ApproveSurrender(ApproveSurrenderRequest) -> SurrenderReply;
+        decline_surrender: DeclineSurrender(DeclineSurrenderRequest) -> SurrenderReply;
+        ask_help: AskHelp(AskHelpRequest) -> SurrenderReply;
+        give_help: GiveHelp(GiveHelpRequest) -> SurrenderReply;
+        decline_help: DeclineHelp(DeclineHelpRequest) -> SurrenderReply;
+    }
+
+    async fn cancel_units(
+        &self,
+        request: Request<proto::CancelUnitsRequest>,
+    ) -> Reply<proto::CancelUnitsReply> {
+        let (_, call, message) = request.into_parts();
+        let command = Command::CancelUnits(message);
+        let caller = operations::caller(&command, &call)?;
+        let (stamp, receipt) = self.0.write(&caller, command).await?;
+        let receipt = writes::compliance(receipt)?;
+        let ComplianceReceipt::Cancelled { cancellation, holding } = receipt else {
+            return Err(unexpected(&receipt.into()));
+        };
+        // Read the name from local state. A failed quorum read would hide that the cancellation
+        // succeeded.
+        let stale = proto::Consistency::StaleOk.into();
+        let (_, name) = self
+            .0
+            .read(stale, |ledger| Ok(holder::public_name(ledger, cancellation.account)))
+            .await?;
+        Ok(Response::new(proto::CancelUnitsReply {
+            stamp: Some(stamp),
+            holding: Some(encode::holding(cancellation.instrument, &holding)),
+            cancellation: Some(obligations::cancellation(&cancellation, name)),
+        }))
+    }
+
+    async fn get_province(
+        &self,
+        request: Request<proto::GetProvinceRequest>,
+    ) -> Reply<proto::GetProvinceReply> {
+        let _caller = Caller::of_province(request.extensions(), request.get_ref().province)?;
+        let message = request.into_inner();
+        let (stamp, mut reply) = self
+            .0
+            .read(message.consistency, |ledger| {
+                let view = ledger.province(fields::province(message.province, "province")?);
+                let account = view.account.and_then(|account| ledger.account(account));
+                let holdings = account.map(|account| account.holdings).unwrap_or_default();
+                let held = |(code, held): &(InstrumentCode, Holding)| encode::holding(*code, held);
+                Ok(proto::GetProvinceReply {
+                    stamp: None,
+                    province: message.province,
+                    account_id: view.account.map_or(0, |account| account.0.into()),
+                    holdings: holdings.iter().map(held).collect(),
+                    firm_count: view.firms,
+                })
+            })
+            .await?;
+        reply.stamp = Some(stamp);
+        Ok(Response::new(reply))
+    }
+
+    async fn get_obligation(
+        &self,
+        request: Request<proto::GetObligationRequest>,
+    ) -> Reply<proto::GetObligationReply> {
+        let asked = request.get_ref();
+        let (account, province) = (asked.account_id, asked.province);
+        let _caller = Caller::of_account_in_province(request.extensions(), account, province)?;
+        let message = request.into_inner();
+        let (stamp, obligation) = self
+            .0
+            .read(message.consistency, |ledger| {
+                let account = fields::account(message.account_id, "account_id")?;
+                let year = fields::year(message.year, "year")?;
+                let province =
+                    optional(message.province, |code| fields::province(code, "province"))?;
+                Ok(obligations::obligation(ledger, &ledger.obligation(account, year, province)?))
+            })
+            .await?;
+        let obligation = Some(obligation);
+        Ok(Response::new(proto::GetObligationReply { stamp: Some(stamp), obligation }))
+    }
+
+    async fn get_compliance_document(
+        &self,
+        request: Request<proto::GetComplianceDocumentRequest>,
+    ) -> Reply<proto::GetComplianceDocumentReply> {
+        let asked = request.get_ref();
+        let (account, province) = (asked.account_id, asked.province);
+        let _caller = Caller::of_account_in_province(request.extensions(), account, province)?;
+        document::issue(&self.0, asked).await.map(Response::new)
+    }
+
+    async fn list_obligations(
+        &self,
+        request: Request<proto::ListObligationsRequest>,
+    ) -> Reply<proto::ListObligationsReply> {
+        let _caller = Caller::of_province(request.extensions(), request.get_ref().province)?;
+        let message = request.into_inner();
+        let limit = page_size(message.page_size)?;
+        // A cursor above the largest possible account number gives an empty page.
+        let after = AccountId(u32::try_from(message.after_account_id).unwrap_or(u32::MAX));
+        let (stamp, (obligations, more)) = self
+            .0
+            .read(message.consistency, |ledger| {
+                let year = fields::year(message.year, "year")?;
+                let province =
+                    optional(message.province, |code| fields::province(code, "province"))?;
+                let short = message.only_short;
+                let mut found = ledger.obligations_after(year, province, short, after, limit + 1);
+                let more = found.len() > limit;
+                found.truncate(limit);
+                Ok((
+                    found
+                        .iter()
+                        .map(|line| obligations::obligation(ledger, line))
+                        .collect::<Vec<_>>(),
+                    more,
+                ))
+            })
+            .await?;
+        let last = obligations.last().map_or(0, |line| line.account_id);
+        Ok(Response::new(proto::ListObligationsReply {
+            stamp: Some(stamp),
+            obligations,
+            next_after_account_id: if more { last } else { 0 },
+        }))
+    }
+
+    async fn list_emissions(
+        &self,
+        request: Request<proto::ListComplianceRequest>,
+    ) -> Reply<proto::ListEmissionsReply> {
+        let page = self.page(&request, |ledger, asked| {
+            let found = ledger.emissions_after(asked.filter, asked.after, asked.limit);
+            found.into_iter().map(obligations::emissions).collect()
+        });
+        let (stamp, emissions, more) = page.await?;
+        let next_after_id = next(more, emissions.last().map(|entry| entry.emissions_id));
+        Ok(Response::new(proto::ListEmissionsReply { stamp, emissions, next_after_id }))
+    }
+
+    async fn list_surrenders(
+        &self,
+        request: Request<proto::ListComplianceRequest>,
+    ) -> Reply<proto::ListSurrendersReply> {
+        let page = self.page(&request, |ledger, asked| {
+            let found = ledger.surrenders_after(asked.filter, asked.after, asked.limit);
+            found.into_iter().map(obligations::surrender).collect()
+        });
+        let (stamp, surrenders, more) = page.await?;
+        let next_after_id = next(more, surrenders.last().map(|entry| entry.surrender_id));
+        Ok(Response::new(proto::ListSurrendersReply { stamp, surrenders, next_after_id }))
+    }
+
+    async fn list_allocations(
+        &self,
+        request: Request<proto::ListComplianceRequest>,
+    ) -> Reply<proto::ListAllocationsReply> {
+        let page = self.page(&request, |ledger, asked| {
+            let found = ledger.allocations_after(asked.filter, asked.after, asked.limit);
+            found.into_iter().map(obligations::allocation).collect()
+        });
+        let (stamp, allocations, more) = page.await?;
+        let next_after_id = next(more, allocations.last().map(|entry| entry.allocation_id));
+        Ok(Response::new(proto::ListAllocationsReply { stamp, allocations, next_after_id }))
+    }
+
+    async fn list_carry_overs(
+        &self,
+        request: Request<proto::ListCarryOversRequest>,
+    ) -> Reply<proto::ListCarryOversReply> {
+        let _caller = Caller::of_account(request.extensions(), request.get_ref().account_id)?;
+        let message = request.into_inner();
+        let list = List::of_account(message.account_id, message.after_id, message.page_size);
+        let page = self.read_page(message.consistency, list, |ledger, asked| {
+            let found = ledger.carry_overs_after(asked.filter, asked.after, asked.limit);
+            found.into_iter().map(obligations::carry_over).collect()
+        });
+        let (stamp, carry_overs, more) = page.await?;
+        let next_after_id = next(more, carry_overs.last().map(|entry| entry.carry_over_id));
+        Ok(Response::new(proto::ListCarryOversReply { stamp, carry_overs, next_after_id }))
+    }
+
+    async fn list_cancellations(
+        &self,
+        request: Request<proto::ListCancellationsRequest>,
+    ) -> Reply<proto::ListCancellationsReply> {
+        let _caller = Caller::of(request.extensions())?;
+        let message = request.into_inner();
+        let list = List::of_account(message.account_id, message.after_id, message.page_size);
+        let page = self.read_page(message.consistency, list, |ledger, asked| {
+            let found = ledger.cancellations_after(asked.filter, asked.after, asked.limit);
+            let named = found.into_iter().map(|entry| {
+                obligations::cancellation(entry, holder::public_name(ledger, entry.account))
+            });
+            named.collect()
+        });
+        let (stamp, cancellations, more) = page.await?;
+        let next_after_id = next(more, cancellations.last().map(|entry| entry.cancellation_id));
+        Ok(Response::new(proto::ListCancellationsReply { stamp, cancellations, next_after_id }))
+    }
+
+    async fn list_reorganisations(
+        &self,
+        request: Request<proto::ListReorganisationsRequest>,
+    ) -> Reply<proto::ListReorganisationsReply> {
+        let _caller = Caller::of(request.extensions())?;
+        let message = request.into_inner();
+        let list = List::of_account(0, message.after_id, message.page_size);
+        let page = self.read_page(message.consistency, list, |ledger, asked| {
+            let found = ledger.reorganisations_after(asked.after).take(asked.limit);
+            found.map(|entry| holder::reorganisation(ledger, entry)).collect()
+        });
+        let (stamp, reorganisations, more) = page.await?;
+        let next_after_id = next(more, reorganisations.last().map(|it| it.reorganisation_id));
+        Ok(Response::new(proto::ListReorganisationsReply { stamp, reorganisations, next_after_id }))
+    }
+}
+
+/// The unvalidated filter and paging fields of a list request.
+#[derive(Clone, Copy)]
+struct List {
+    account_id: u64,
+    province: u32,
+    after: u64,
+    page_size: u32,
+}
+
+impl List {
+    fn of_account(account_id: u64, after: u64, page_size: u32) -> Self {
+        Self { account_id, province: 0, after, page_size }
+    }
+}
+
+/// A validated list request. `limit` is one more than the page size, to detect a further page.
+struct PageQuery {
+    filter: EntryFilter,
+    after: u64,
+    limit: usize,
+}
+
+impl Compliance {
+    /// Reads a page, limited to its own firms for a province and to its own account for a firm.
+    async fn page<T>(
+        &self,
+        request: &Request<proto::ListComplianceRequest>,
+        look: impl Fn(&Ledger, &PageQuery) -> Vec<T>,
+    ) -> Result<(Option<Stamp>, Vec<T>, bool), Status> {
+        let asked = *request.get_ref();
+        let (account, province) = (asked.account_id, asked.province);
+        let _caller = Caller::of_account_in_province(request.extensions(), account, province)?;
+        let (after, page_size) = (asked.after_id, asked.page_size);
+        let list = List { account_id: account, province, after, page_size };
+        self.read_page(asked.consistency, list, look).await
+    }
+
+    async fn read_page<T>(
+        &self,
+        consistency: i32,
+        list: List,
+        look: impl Fn(&Ledger, &PageQuery) -> Vec<T>,
+    ) -> Result<(Option<Stamp>, Vec<T>, bool), Status> {
+        let limit = page_size(list.page_size)?;
+        let (stamp, (found, more)) = self
+            .0
+            .read(consistency, |ledger| {
+                let filter = EntryFilter {
+                    account: optional(list.account_id, |id| fields::account(id, "account_id"))?,
+                    province: optional(list.province, |code| fields::province(code, "province"))?,
+                };
+                let mut found =
+                    look(ledger, &PageQuery { filter, after: list.after, limit: limit + 1 });
+                let more = found.len() > limit;
+                found.truncate(limit);
+                Ok((found, more))
+            })
+            .await?;
+        Ok((Some(stamp), found, more))
+    }
+}
+
+/// Decodes an optional field, where the default value means "not set".
+fn optional<N: PartialEq + Default, T>(
+    number: N,
+    read: impl FnOnce(N) -> Result<T, Rejection>,
+) -> Result<Option<T>, Rejection> {
+    if number == N::default() { Ok(None) } else { read(number).map(Some) }
+}
+
+fn next(more: bool, last: Option<u64>) -> u64 {
+    if more { last.unwrap_or_default() } else { 0 }
+}

@@ -1,0 +1,290 @@
+//! The maker-checker service: propose, approve, decline, withdraw and list proposals.
+
+use registry_ledger::amount::format_yuan;
+use registry_ledger::{
+    ComplianceReceipt, InclusiveReceipt, MarketReceipt, Proposal, ProposalId, Quantity, Reason,
+    Receipt, Rejection,
+};
+use registry_proto::registry::approve_reply::Result as Approved;
+use registry_proto::registry::control_service_server::ControlService;
+use registry_proto::registry::controlled_command::Command as Content;
+use registry_proto::registry::{
+    AccountsOpened, ApproveReply, ApproveRequest, CarryOverLimitsFixed, CarryOversProcessed,
+    Consistency, ControlReply, DeclineRequest, EntrustedDone, ListProposalsReply,
+    ListProposalsRequest, ProposeReply, ProposeRequest, Topology, TradeCovered, WithdrawRequest,
+};
+use registry_proto::storage::Approve;
+use registry_proto::storage::log_command::Command;
+use tonic::{Request, Response, Status};
+
+use crate::operations::{self, ProposalAuthority};
+use crate::security::{AccessError, Caller, Role, Scope};
+use crate::services::compliance::carry_over;
+use crate::services::controls::{parameter, reversal};
+use crate::services::encode::{self, obligations, pledges, topology};
+use crate::services::query::publication;
+use crate::services::rpc::gateway::{Gateway, page_size_of, unexpected};
+use crate::services::rpc::writes::Reply as _;
+use crate::services::settlement::auction;
+use crate::services::{holder, inclusive, lock, repo};
+
+/// Maximum page size for proposals, followed by the default.
+const MOST_PER_PAGE: u32 = 100;
+const USUAL_PER_PAGE: u32 = 20;
+/// Maximum bytes of proposal content on one page, unless a single proposal is larger.
+const BYTES_PER_PAGE: usize = 1 << 20;
+
+pub(in crate::services) struct Control(pub(in crate::services) Gateway);
+
+#[tonic::async_trait]
+impl ControlService for Control {
+    async fn propose(
+        &self,
+        request: Request<ProposeRequest>,
+    ) -> Result<Response<ProposeReply>, Status> {
+        let caller = Caller::of_party(request.extensions())?;
+        require_own_matter(&caller, ProposalAuthority::of_bytes(&request.get_ref().content))?;
+        let command = Command::Propose(request.into_inner());
+        let (stamp, receipt) = self.0.write(&caller, command).await?;
+        Ok(Response::new(ProposeReply::of(stamp, receipt)?))
+    }
+
+    async fn approve(
+        &self,
+        request: Request<ApproveRequest>,
+    ) -> Result<Response<ApproveReply>, Status> {
+        let caller = Caller::of_party(request.extensions())?;
+        let message = request.into_inner();
+        let id = ProposalId(message.proposal_id);
+        // A closed proposal has no content. The request still enters the log, so that a retry gets
+        // its stored response.
+        let (_, content) = self
+            .0
+            .read(Consistency::Linearizable.into(), |ledger| {
+                Ok(ledger.proposal(id).map(|open| open.content.clone()).unwrap_or_default())
+            })
+            .await?;
+        let decoded = operations::content(&content);
+        if !content.is_empty() {
+            require_own_matter(&caller, ProposalAuthority::of(decoded.as_ref()))?;
+        }
+        match decoded {
+            Some(Content::CarryOverLimits(order)) => {
+                carry_over::check_holdings(&self.0, order).await?
+            }
+            Some(Content::Reversal(order)) => reversal::check_original(&self.0, order).await?,
+            _ => {}
+        }
+        let approve = Approve { request: Some(message), content: content.into() };
+        let (stamp, receipt) = self.0.write(&caller, Command::Approve(approve)).await?;
+        let result = match receipt {
+            Receipt::Holding(instrument, holding) => {
+                Approved::Holding(encode::holding(instrument, &holding))
+            }
+            Receipt::Account(id) => Approved::Accounts(AccountsOpened {
+                first_account_id: id.0.into(),
+                account_count: 1,
+            }),
+            Receipt::AccountsOpened { first, count } => Approved::Accounts(AccountsOpened {
+                first_account_id: first.0.into(),
+                account_count: count,
+            }),
+            Receipt::Day(day) => Approved::Day(encode::day(&day)),
+            Receipt::Covered { number, shortfall, claim } => Approved::Covered(TradeCovered {
+                trade_number: number.0,
+                shortfall_yuan: format_yuan(shortfall),
+                claim_yuan: format_yuan(claim),
+            }),
+            Receipt::Compliance(receipt) => self.approved(*receipt).await,
+            Receipt::Withdrawal(step, _) => Approved::Withdrawal(encode::withdrawal(&step)),
+            Receipt::Repo(step) => Approved::Repo(repo::repo(&step)),
+            Receipt::Pledge { pledge, state, version, quantity } => {
+                Approved::Pledge(pledges::step(pledge, state, version, quantity))
+            }
+            Receipt::Inclusive(InclusiveReceipt::Platform(view)) => {
+                Approved::Platform(inclusive::encode_platform(&view))
+            }
+            Receipt::Parameter(row) => Approved::Parameter(parameter::row(&row)),
+            Receipt::ControlAccounts(bank, pots) => Approved::Pots(encode::pots(bank, &pots)),
+            Receipt::Market(receipt) => approved_of_market(*receipt)?,
+            Receipt::Done => Approved::Topology(self.topology().await?),
+            Receipt::Freeze { freeze, account, frozen, stayed } => {
+                Approved::Freeze(pledges::freeze_step(freeze, account, frozen, &stayed))
+            }
+            // No maker-checker command produces these receipts.
+            other @ (Receipt::Cash(..)
+            | Receipt::Chunk { .. }
+            | Receipt::Clearing(_)
+            | Receipt::Trades(_)
+            | Receipt::Trade(_)
+            | Receipt::Delivered { .. }
+            | Receipt::Proposed { .. }
+            | Receipt::Repaid { .. }
+            | Receipt::Proceeds { .. }
+            | Receipt::Reported { .. }
+            | Receipt::Inclusive(_)) => return Err(unexpected(&other)),
+        };
+        let is_of_pledge = matches!(result, Approved::Pledge(_));
+        let notice = if is_of_pledge { pledges::NOTICE } else { 0 };
+        Ok(Response::new(ApproveReply { stamp: Some(stamp), result: Some(result), notice }))
+    }
+
+    async fn decline(
+        &self,
+        request: Request<DeclineRequest>,
+    ) -> Result<Response<ControlReply>, Status> {
+        let caller = Caller::of_party(request.extensions())?;
+        let message = request.into_inner();
+        let id = ProposalId(message.proposal_id);
+        let (_, matter) = self
+            .0
+            .read(Consistency::Linearizable.into(), |ledger| {
+                // The caller's right to decline cannot be checked before the proposal exists.
+                if !ledger.was_proposed(id) {
+                    let message = format!("proposal {} does not exist", id.0);
+                    return Err(Rejection::new(Reason::UnknownProposal, "proposal_id", message));
+                }
+                Ok(ledger.proposal(id).map(|open| ProposalAuthority::of_bytes(&open.content)))
+            })
+            .await?;
+        if let Some(matter) = matter {
+            require_own_matter(&caller, matter)?;
+        }
+        self.done(&caller, Command::Decline(message)).await
+    }
+
+    async fn withdraw(
+        &self,
+        request: Request<WithdrawRequest>,
+    ) -> Result<Response<ControlReply>, Status> {
+        // The ledger allows only the maker to withdraw a proposal.
+        let caller = Caller::of_party(request.extensions())?;
+        self.done(&caller, Command::WithdrawProposal(request.into_inner())).await
+    }
+
+    async fn list_proposals(
+        &self,
+        request: Request<ListProposalsRequest>,
+    ) -> Result<Response<ListProposalsReply>, Status> {
+        let caller = Caller::of_party(request.extensions())?;
+        let own = (caller.scope == Scope::Own).then(|| caller.principal.actor());
+        let decides = |open: &Proposal| {
+            caller.principal.role == Role::Firm
+                && caller.is_party(ProposalAuthority::of_bytes(&open.content).party)
+        };
+        let operator = caller.principal.role == Role::Operator;
+        let message = request.into_inner();
+        let limit = page_size_of(message.page_size, USUAL_PER_PAGE, MOST_PER_PAGE)?;
+        let after = ProposalId(message.after_proposal_id);
+        let (stamp, (proposals, more)) = self
+            .0
+            .read(message.consistency, |ledger| {
+                let (mut page, mut bytes, mut more) = (Vec::new(), 0, false);
+                let visible = |open: &&Proposal| {
+                    own.as_ref().is_none_or(|own| *own == open.maker || decides(open))
+                        && (!operator || ProposalAuthority::of_bytes(&open.content).is_of_operators)
+                };
+                for open in ledger.proposals_after(after).filter(visible) {
+                    bytes += open.content.len();
+                    more = page.len() >= limit || (bytes > BYTES_PER_PAGE && !page.is_empty());
+                    if more {
+                        break;
+                    }
+                    page.push(encode::proposal(open, ledger.ledger_time()));
+                }
+                Ok((page, more))
+            })
+            .await?;
+        let last = proposals.last().map_or(0, |open| open.proposal_id);
+        Ok(Response::new(ListProposalsReply {
+            stamp: Some(stamp),
+            proposals,
+            next_after_proposal_id: if more { last } else { 0 },
+        }))
+    }
+}
+
+/// Refuses content that the caller may not propose or decide.
+fn require_own_matter(caller: &Caller, matter: ProposalAuthority) -> Result<(), AccessError> {
+    caller.require_party(matter.party)?;
+    caller.require_control_of_cluster(matter.is_of_operators)
+}
+
+fn approved_of_market(receipt: MarketReceipt) -> Result<Approved, Status> {
+    Ok(match &receipt {
+        MarketReceipt::Limits { limits } => Approved::CarryOverLimits(CarryOverLimitsFixed {
+            limits: limits.iter().map(carry_over::limit).collect(),
+        }),
+        MarketReceipt::Processed { applications } => Approved::CarryOvers(CarryOversProcessed {
+            applications: applications.iter().map(carry_over::application).collect(),
+        }),
+        MarketReceipt::Auction { number, notice } => {
+            Approved::Auction(auction::auction(*number, notice, Quantity(0)))
+        }
+        MarketReceipt::EarlierTotals { totals } => {
+            Approved::EarlierTotals(publication::earlier_totals(totals))
+        }
+        MarketReceipt::Lock { lock } => Approved::Lock(lock::lock(lock)),
+        MarketReceipt::Recorded { event } => Approved::Event(*event),
+        // No maker-checker command produces these receipts.
+        MarketReceipt::Offset { .. }
+        | MarketReceipt::Instruction { .. }
+        | MarketReceipt::Application { .. }
+        | MarketReceipt::Consent { .. }
+        | MarketReceipt::TonnesReturned { .. }
+        | MarketReceipt::FeesCharged { .. } => return Err(unexpected(&receipt.into())),
+    })
+}
+
+impl Control {
+    /// Converts the receipt of an approved compliance command.
+    async fn approved(&self, receipt: ComplianceReceipt) -> Approved {
+        match receipt {
+            ComplianceReceipt::Allocated { allocation, .. } => {
+                Approved::Allocation(obligations::allocation(&allocation))
+            }
+            ComplianceReceipt::Emissions { emissions } => {
+                Approved::Emissions(obligations::emissions(&emissions))
+            }
+            ComplianceReceipt::CarriedOver { carry_over, .. } => {
+                Approved::CarryOver(obligations::carry_over(&carry_over))
+            }
+            ComplianceReceipt::Transferred { from, to, moved } => {
+                Approved::Transfer(obligations::transfer(from, to, &moved))
+            }
+            ComplianceReceipt::Entrusted { surrender, surplus, shortfall } => {
+                Approved::Entrusted(EntrustedDone {
+                    surrender: Some(obligations::surrender(&surrender)),
+                    surplus_tco2e: surplus.0,
+                    shortfall_tco2e: shortfall.0,
+                })
+            }
+            ComplianceReceipt::Surrender { surrender, .. } => {
+                Approved::Surrender(obligations::surrender(&surrender))
+            }
+            ComplianceReceipt::Cancelled { cancellation, .. } => {
+                // Read the name from local state. A failed quorum read would hide that the
+                // cancellation succeeded.
+                let view = self.0.replica.ledger().read().await;
+                let name = holder::public_name(&view.ledger, cancellation.account);
+                Approved::Cancellation(obligations::cancellation(&cancellation, name))
+            }
+        }
+    }
+
+    /// Returns the cluster topology, for the response to a command that changed it.
+    async fn topology(&self) -> Result<Topology, Status> {
+        let view = self.0.replica.ledger().read().await;
+        let (topology, directory) = (view.ledger.topology(), self.0.replica.directory());
+        Ok(topology.map(|of| topology::topology(of, directory)).unwrap_or_default())
+    }
+
+    async fn done(
+        &self,
+        caller: &Caller,
+        command: Command,
+    ) -> Result<Response<ControlReply>, Status> {
+        let (stamp, receipt) = self.0.write(caller, command).await?;
+        Ok(Response::new(ControlReply::of(stamp, receipt)?))
+    }
+}

@@ -1,0 +1,5 @@
+//! Maker-checker, reversals and dated parameters.
+
+pub(super) mod maker_checker;
+pub(super) mod parameter;
+pub(super) mod reversal;

@@ -1,0 +1,29 @@
+//! Compares a proposed reversal with the journal, because the ledger stores no events.
+
+use registry_ledger::history::Source as _;
+use registry_ledger::{Reason, Rejection, Reversible};
+use registry_proto::registry::Reversal;
+use tonic::Status;
+
+use crate::decode::correction;
+use crate::services::compliance::carry_over::present;
+use crate::services::query::LiveHistory;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::reading::Basis;
+
+/// Events never change, so every node gives the same result. The caller has made a quorum round.
+pub(in crate::services) async fn check_original(
+    gateway: &Gateway,
+    reversal: Reversal,
+) -> Result<(), Status> {
+    let (_, end) = present(gateway, Basis::Quorum).await?;
+    let compare = move |source: &LiveHistory| {
+        let (event, claimed) = correction::reversed(&reversal)?;
+        if event <= end.event && Reversible::of(&source.event(event)?) == Some(claimed) {
+            return Ok(());
+        }
+        let message = format!("event {event} is not a deposit, fee or issuance with these figures");
+        Err(Rejection::new(Reason::NotReversible, "event", message).into())
+    };
+    LiveHistory::of(gateway, Basis::Quorum).read_without_permit(compare).await
+}

@@ -1,0 +1,99 @@
+//! The consent service, through which a firm lets a bank read its compliance obligations.
+
+use registry_ledger::{AccountId, BankId, Date, Ledger, Rejection};
+use registry_proto::registry as proto;
+use registry_proto::registry::Consistency;
+use registry_proto::registry::consent_service_server::ConsentService;
+use tonic::{Request, Response, Status};
+
+use crate::decode::fields;
+use crate::security::Caller;
+use crate::services::controls::parameter::today;
+use crate::services::encode::obligations::obligation;
+use crate::services::encode::wire_field::OnWire as _;
+use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::page::Page;
+use crate::services::rpc::writes::writes;
+
+pub(in crate::services) struct Consents(pub(in crate::services) Gateway);
+
+#[tonic::async_trait]
+impl ConsentService for Consents {
+    writes! {
+        set_consent: SetConsent(SetConsentRequest) -> SetConsentReply;
+    }
+
+    async fn list_consents(
+        &self,
+        request: Request<proto::ListConsentsRequest>,
+    ) -> Result<Response<proto::ListConsentsReply>, Status> {
+        let asked = *request.get_ref();
+        let _caller =
+            Caller::of_account_at_bank(request.extensions(), asked.account_id, asked.bank_id)?;
+        let account = |own: &Vec<proto::Consent>| own.first().map_or(0, |it| it.account_id);
+        let look = |ledger: &Ledger, limit| by_account(ledger, asked, limit);
+        let page = self.0.page(asked.consistency, asked.page_size, account, look).await?;
+        let Page { stamp, entries, next_after: next_after_account_id } = page;
+        let consents = entries.concat();
+        Ok(Response::new(proto::ListConsentsReply { stamp, consents, next_after_account_id }))
+    }
+
+    async fn get_consented_obligations(
+        &self,
+        request: Request<proto::GetConsentedObligationsRequest>,
+    ) -> Result<Response<proto::GetConsentedObligationsReply>, Status> {
+        let asked = *request.get_ref();
+        let _caller = Caller::of_bank(request.extensions(), asked.bank_id)?;
+        // A stale read could rely on a consent that has been withdrawn.
+        let read = self.0.read(Consistency::Linearizable.into(), |ledger| {
+            let account = fields::account(asked.account_id, "account_id")?;
+            let bank = fields::bank(asked.bank_id, "bank_id")?;
+            let (until, years) = ledger.consented_obligations(account, bank, today(ledger))?;
+            Ok(proto::GetConsentedObligationsReply {
+                stamp: None,
+                consent: Some(consent(account, bank, Some(until))),
+                obligations: years.iter().map(|line| obligation(ledger, line)).collect(),
+            })
+        });
+        let (stamp, reply) = read.await?;
+        Ok(Response::new(proto::GetConsentedObligationsReply { stamp: Some(stamp), ..reply }))
+    }
+}
+
+/// Returns the consents of up to `limit` accounts, grouped by account.
+fn by_account(
+    ledger: &Ledger,
+    asked: proto::ListConsentsRequest,
+    limit: usize,
+) -> Result<Vec<Vec<proto::Consent>>, Rejection> {
+    let only = fields::any_account(asked.account_id, "account_id")?;
+    let after = asked.after_account_id.max(asked.account_id.saturating_sub(1));
+    let behind = ledger.consents_after(AccountId(u32::try_from(after).unwrap_or(u32::MAX)));
+    let wanted = behind
+        .take_while(|(account, ..)| only.is_none_or(|only| only == *account))
+        .filter(|(_, bank, _)| [0, bank.0.into()].contains(&asked.bank_id));
+    let mut accounts: Vec<Vec<proto::Consent>> = Vec::new();
+    for (account, bank, until) in wanted {
+        let next = consent(account, bank, Some(until));
+        if let Some(own) = accounts.last_mut().filter(|own| own[0].account_id == next.account_id) {
+            own.push(next);
+        } else if accounts.len() < limit {
+            accounts.push(vec![next]);
+        } else {
+            break;
+        }
+    }
+    Ok(accounts)
+}
+
+pub(in crate::services) fn consent(
+    account: AccountId,
+    bank: BankId,
+    until: Option<Date>,
+) -> proto::Consent {
+    proto::Consent {
+        account_id: account.on_wire(),
+        bank_id: bank.on_wire(),
+        until_date: until.on_wire(),
+    }
+}

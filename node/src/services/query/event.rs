@@ -1,0 +1,526 @@
+//! The event service: pages of the journal, and an endless stream of new events.
+
+use std::pin::Pin;
+
+use futures::{Stream, StreamExt as _};
+use registry_ledger::history::{self, Edge, End, Moment, Source as _};
+use registry_ledger::journal::{Event, EventKind, Posting, Subject};
+use registry_ledger::{
+    AccountId, BankId, CorruptRecord, Ledger, PlatformId, Pledge, PledgeId, Reason, Rejection,
+    RepoId, TradeNumber,
+};
+use registry_proto::registry as proto;
+use registry_proto::registry::event_filter::About;
+use registry_proto::registry::event_service_server::EventService;
+use registry_proto::registry::{
+    Consistency, EventFilter, GetJournalReply, GetJournalRequest, ListEventsReply,
+    ListEventsRequest, WatchEventsReply, WatchEventsRequest,
+};
+use tokio::sync::watch;
+use tonic::{Request, Response, Status};
+
+use crate::decode::fields;
+use crate::raft::Unavailable;
+use crate::security::{Caller, Role, Scope};
+use crate::services::encode::{self, events};
+use crate::services::query::{HistoryError, LiveHistory};
+use crate::services::rpc::feed::HeartbeatTimer;
+use crate::services::rpc::gateway::{Gateway, page_size};
+use crate::services::rpc::reading::Basis;
+use crate::services::rpc::status;
+use crate::storage::StoredEvent;
+
+/// Limit on the stored bytes in one page of `ListEvents`.
+const LIST_PAGE_BYTES: usize = 512 << 10;
+/// The size of one message of a feed. A feed reads its next message only when the transport asks
+/// for it, and the transport keeps that message for as long as the subscriber does not read. So
+/// this limit decides how much memory a stalled feed holds.
+const FEED_MESSAGE: PageLimit = PageLimit { events: 128, bytes: 8 << 10 };
+
+/// Where a page of events ends. An event is never split, so a page can exceed `bytes` by one event.
+#[derive(Clone, Copy)]
+struct PageLimit {
+    events: usize,
+    /// Limit on the total stored size of the events.
+    bytes: usize,
+}
+
+pub(in crate::services) struct Events(pub(in crate::services) Gateway);
+
+/// Selects the events to return and the parts of them that the caller may see.
+#[derive(Clone, Copy)]
+pub(in crate::services) struct EventSelection {
+    about: Option<Subject>,
+    /// If set, only the postings of this account or bank are shown.
+    only_own: Option<Own>,
+    /// If set, no postings are shown, and pledges to other banks are hidden.
+    only_pledged_to: Option<BankId>,
+}
+
+impl EventSelection {
+    /// Selects all events about the pledges to a bank.
+    pub(in crate::services) fn of_pledgee(bank: BankId) -> Self {
+        Self { about: Some(Subject::Pledgee(bank)), only_own: None, only_pledged_to: Some(bank) }
+    }
+
+    /// Returns the selection for a firm or bank that queries one pledge, or `None` for any other
+    /// caller or filter.
+    fn by_party<T>(request: &Request<T>, about: Option<Subject>) -> Result<Option<Self>, Status> {
+        let Some(Subject::Pledge(_)) = about else { return Ok(None) };
+        let caller = Caller::of_party(request.extensions())?;
+        let own = caller.principal.id().filter(|_| caller.scope == Scope::Own).unwrap_or_default();
+        let refused = |refused| status::rejected(&refused);
+        Ok(match caller.principal.role {
+            Role::Firm if own > 0 => {
+                let account = fields::account(own, "account_id").map_err(refused)?;
+                let only_own = Some(Own::Account(account));
+                Some(Self { about, only_own, only_pledged_to: None })
+            }
+            Role::Bank if own > 0 => {
+                let bank = u32::try_from(own).unwrap_or(u32::MAX);
+                let bank = fields::bank(bank, "bank_id").map_err(refused)?;
+                Some(Self { about, only_own: None, only_pledged_to: Some(bank) })
+            }
+            _ => None,
+        })
+    }
+
+    /// Rejects a pledge to which the caller is not a party, in the same way as one that does not
+    /// exist.
+    fn check_party(&self, ledger: &Ledger) -> Result<(), Rejection> {
+        let Some(Subject::Pledge(id)) = self.about else { return Ok(()) };
+        let is_party = |pledge: &Pledge| match (self.only_own, self.only_pledged_to) {
+            (Some(Own::Account(account)), _) => pledge.pledgor == account,
+            (_, Some(bank)) => pledge.pledgee == bank,
+            _ => true,
+        };
+        let is_asked_by_party = self.only_own.is_some() || self.only_pledged_to.is_some();
+        match ledger.pledge(id).is_some_and(is_party) || !is_asked_by_party {
+            true => Ok(()),
+            false => {
+                let text = format!("pledge {} does not exist, or you are not a party to it", id.0);
+                Err(Rejection::new(Reason::UnknownPledge, "filter.pledge_id", text))
+            }
+        }
+    }
+}
+
+/// The postings that a caller with `Scope::Own` may see.
+#[derive(Clone, Copy)]
+enum Own {
+    /// A firm sees the postings of its own account.
+    Account(AccountId),
+    /// A bank sees cash postings at that bank, and no allowance postings.
+    Bank(BankId),
+}
+
+#[tonic::async_trait]
+impl EventService for Events {
+    type WatchEventsStream = Pin<Box<dyn Stream<Item = Result<WatchEventsReply, Status>> + Send>>;
+
+    async fn list_events(
+        &self,
+        request: Request<ListEventsRequest>,
+    ) -> Result<Response<ListEventsReply>, Status> {
+        let about = about(request.get_ref().filter.as_ref())?;
+        let wanted = match EventSelection::by_party(&request, about)? {
+            Some(wanted) => wanted,
+            None => wanted(&request, about)?,
+        };
+        let message = request.into_inner();
+        let limit = page_size(message.page_size)?;
+        if message.after_event != 0 && message.after_log_index != 0 {
+            let text = "give after_event or after_log_index, not both";
+            let both = Rejection::new(Reason::Malformed, "after_log_index", text);
+            return Err(status::rejected(&both));
+        }
+        let answer = |basis| self.events(basis, wanted, &message, limit);
+        self.0.answer(message.consistency, answer).await.map(Response::new)
+    }
+
+    async fn watch_events(
+        &self,
+        request: Request<WatchEventsRequest>,
+    ) -> Result<Response<Self::WatchEventsStream>, Status> {
+        let wanted = wanted(&request, about(request.get_ref().filter.as_ref())?)?;
+        let after = request.get_ref().after_event;
+        Ok(Response::new(watch(self.0.clone(), wanted, after)))
+    }
+
+    async fn get_journal(
+        &self,
+        request: Request<GetJournalRequest>,
+    ) -> Result<Response<GetJournalReply>, Status> {
+        let _caller = Caller::of(request.extensions())?;
+        let consistency = request.get_ref().consistency;
+        let (stamp, (event_count, root)) = self
+            .0
+            .read(consistency, |ledger| Ok((ledger.journal().leaves(), ledger.journal().root())))
+            .await?;
+        let root_sha256 = encode::digest(root);
+        Ok(Response::new(GetJournalReply { stamp: Some(stamp), event_count, root_sha256 }))
+    }
+}
+
+impl Events {
+    async fn events(
+        &self,
+        basis: Basis,
+        wanted: EventSelection,
+        message: &ListEventsRequest,
+        limit: usize,
+    ) -> Result<ListEventsReply, Status> {
+        let journal = |ledger: &Ledger| {
+            wanted.check_party(ledger)?;
+            check_position(ledger, message.after_event)?;
+            Ok((ledger.journal().leaves(), ledger.ledger_time()))
+        };
+        let (stamp, (last, now)) = self.0.look(basis, journal).await?;
+        let end = End { event: last, log_index: stamp.log_index, now };
+        let history = LiveHistory::of(&self.0, basis);
+        let after = match message.after_log_index {
+            0 => message.after_event,
+            index => event_of(history.clone(), end, index).await?,
+        };
+        let limit = PageLimit { events: limit, bytes: LIST_PAGE_BYTES };
+        let page = page(history, wanted, after, last, limit).await?;
+        let next_after_event = if page.through < last { page.through } else { 0 };
+        #[cfg(feature = "planted")]
+        let next_after_event = match next_after_event {
+            after @ 1.. if crate::planted::is(crate::planted::Bug::EventPageSkipsOne) => after + 1,
+            after => after,
+        };
+        Ok(ListEventsReply { stamp: Some(stamp), events: page.events, next_after_event })
+    }
+}
+
+/// Refuses a position beyond the journal's end. The caller has seen events that this registry
+/// does not have, for example before a restore, and would miss the new events with those numbers.
+fn check_position(ledger: &Ledger, after_event: u64) -> Result<(), Rejection> {
+    let last = ledger.journal().leaves();
+    if after_event <= last {
+        return Ok(());
+    }
+    let message =
+        format!("event {after_event} is beyond the end of the journal, whose last event is {last}");
+    Err(Rejection::new(Reason::PositionAhead, "after_event", message))
+}
+
+/// Streams the events after `after` as they occur, indefinitely.
+pub(in crate::services) fn watch(
+    gateway: Gateway,
+    wanted: EventSelection,
+    after: u64,
+) -> Pin<Box<dyn Stream<Item = Result<WatchEventsReply, Status>> + Send>> {
+    let last = gateway.replica.journal().last();
+    let (is_position_valid, pulse) = (after <= *last.borrow(), HeartbeatTimer::default());
+    let watch = Watch { gateway, wanted, after, is_position_valid, last, pulse };
+    let replies = futures::stream::unfold(Some(watch), |watch| async move {
+        let mut watch = watch?;
+        match watch.next().await {
+            Ok(reply) => Some((Ok(reply), Some(watch))),
+            Err(status) => Some((Err(status), None)),
+        }
+    });
+    replies.boxed()
+}
+
+/// Builds the selection for a filter. A firm or bank must filter by its own account or bank id.
+fn wanted<T>(request: &Request<T>, about: Option<Subject>) -> Result<EventSelection, Status> {
+    let caller = match about {
+        Some(Subject::Account(id)) => Caller::of_account(request.extensions(), id.0.into())?,
+        Some(Subject::Bank(id)) => Caller::of_bank(request.extensions(), id.0.into())?,
+        _ => Caller::of(request.extensions())?,
+    };
+    let only_own = match about {
+        Some(Subject::Account(id)) if caller.scope == Scope::Own => Some(Own::Account(id)),
+        Some(Subject::Bank(id)) if caller.scope == Scope::Own => Some(Own::Bank(id)),
+        _ => None,
+    };
+    Ok(EventSelection { about, only_own, only_pledged_to: None })
+}
+
+fn about(filter: Option<&EventFilter>) -> Result<Option<Subject>, Status> {
+    let about = filter.and_then(|filter| filter.about.as_ref());
+    about.map(subject).transpose().map_err(|refused| status::rejected(&refused))
+}
+
+fn subject(about: &About) -> Result<Subject, Rejection> {
+    Ok(match about {
+        About::AccountId(id) => Subject::Account(fields::account(*id, "filter.account_id")?),
+        About::Instrument(code) => {
+            Subject::Instrument(fields::instrument(code, "filter.instrument")?)
+        }
+        About::BankId(id) => {
+            let id = u16::try_from(*id).map_err(|_| {
+                let message = format!("filter.bank_id = {id}: no such bank");
+                Rejection::new(Reason::UnknownBank, "filter.bank_id", message)
+            })?;
+            Subject::Bank(BankId(id))
+        }
+        About::PledgeId(id) => Subject::Pledge(PledgeId(*id)),
+        About::Date(date) => Subject::Day(fields::date(date, "filter.date")?),
+        About::Trade(trade) => Subject::Trade(
+            fields::date(&trade.date, "filter.trade.date")?,
+            TradeNumber(trade.trade_number),
+        ),
+        About::PlatformId(id) => {
+            let id = u16::try_from(*id).map_err(|_| {
+                let message = format!("filter.platform_id = {id}: no such platform");
+                Rejection::new(Reason::UnknownPlatform, "filter.platform_id", message)
+            })?;
+            Subject::Platform(PlatformId(id))
+        }
+        About::RepoId(id) => Subject::Repo(RepoId(*id)),
+    })
+}
+
+/// The matching events, and the number of the last event that was scanned.
+struct Page {
+    events: Vec<proto::Event>,
+    through: u64,
+}
+
+/// Reads one page of the events after `after`, up to `last`.
+async fn page(
+    history: LiveHistory,
+    wanted: EventSelection,
+    after: u64,
+    last: u64,
+    limit: PageLimit,
+) -> Result<Page, Status> {
+    history
+        .read_without_permit(move |history| {
+            let (stored, through) = found(history, wanted, after, last, limit)?;
+            let shown = stored.into_iter().map(|stored| {
+                shown(stored, wanted).map_err(|error| history.damaged(error.to_string()))
+            });
+            Ok(Page { events: shown.collect::<Result<_, _>>()?, through })
+        })
+        .await
+}
+
+/// Returns the number of the last event at or before a log index.
+async fn event_of(history: LiveHistory, end: End, log_index: u64) -> Result<u64, Status> {
+    let at = Moment::LogIndex(log_index);
+    history
+        .read(move |history| history::through(history, end, at, Edge::Closing, "after_log_index"))
+        .await
+}
+
+fn found(
+    history: &LiveHistory,
+    wanted: EventSelection,
+    after: u64,
+    last: u64,
+    limit: PageLimit,
+) -> Result<(Vec<StoredEvent>, u64), HistoryError> {
+    let journal = history.journal();
+    if after >= last {
+        return Ok((Vec::new(), after));
+    }
+    let Some(subject) = wanted.about else {
+        let events = journal.read(after.saturating_add(1)..=last, limit.events, limit.bytes)?;
+        let through = events.last().map_or(after, |event| event.ordinal);
+        return Ok((events, through));
+    };
+    let numbers = match subject {
+        Subject::Trade(date, number) => {
+            let numbers = history::trade_events(history, date, number)?;
+            numbers.into_iter().filter(|event| *event > after).take(limit.events).collect()
+        }
+        subject => journal.history(subject, after, limit.events)?,
+    };
+    // If the result is shorter than the limit or extends past `last`, it has every matching event.
+    let all = numbers.len() < limit.events || numbers.last().is_some_and(|number| *number > last);
+    let (mut events, mut bytes, mut through) = (Vec::new(), 0, after);
+    for number in numbers.into_iter().filter(|number| *number <= last) {
+        if bytes > limit.bytes {
+            return Ok((events, through));
+        }
+        let event = journal.event(number)?;
+        bytes += event.bytes.len();
+        events.push(event);
+        through = number;
+    }
+    Ok((events, if all { last } else { through }))
+}
+
+fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, CorruptRecord> {
+    let mut event = Event::from_bytes(&stored.bytes)?;
+    if let Some(bank) = wanted.only_pledged_to {
+        event.postings.clear();
+        if let EventKind::Frozen { stayed, .. }
+        | EventKind::FreezeLifted { stayed, .. }
+        | EventKind::FreezeExpired { stayed, .. } = &mut event.what
+        {
+            stayed.retain(|pledge| pledge.pledgee == bank);
+        }
+        return Ok(events::event(&event, Vec::new()));
+    }
+    let Some(own) = wanted.only_own else {
+        return Ok(events::event(&event, stored.bytes));
+    };
+    if let Own::Bank(bank) = own {
+        hide_other_parties(&mut event, bank);
+    }
+    // The canonical bytes are omitted, because they would reveal the other parties' postings.
+    event.postings.retain(|posting| match (own, posting) {
+        (Own::Account(own), Posting::Goods { account, .. } | Posting::Cash { account, .. }) => {
+            *account == own
+        }
+        (Own::Bank(own), Posting::Cash { bank, .. } | Posting::CashControl { bank, .. }) => {
+            *bank == own
+        }
+        (Own::Account(_), Posting::GoodsControl { .. } | Posting::CashControl { .. })
+        | (Own::Bank(_), Posting::Goods { .. } | Posting::GoodsControl { .. }) => false,
+    });
+    Ok(events::event(&event, Vec::new()))
+}
+
+/// Hides a repo's parties that have no cash posting at this bank. A bank must not learn its
+/// customer's counterparty.
+fn hide_other_parties(event: &mut Event, own: BankId) {
+    let paid_there = |party: AccountId| {
+        event.postings.iter().any(|posting| {
+            matches!(posting, Posting::Cash { account, bank, .. }
+                if *account == party && *bank == own)
+        })
+    };
+    if let EventKind::RepoOpened { seller, buyer, .. }
+    | EventKind::RepoReturned { seller, buyer, .. } = &mut event.what
+    {
+        for party in [seller, buyer] {
+            if !paid_there(*party) {
+                *party = AccountId(0);
+            }
+        }
+        // The actor could be either party.
+        event.actor.clear();
+    }
+}
+
+/// The state of one event stream, including its position in the journal.
+struct Watch {
+    gateway: Gateway,
+    wanted: EventSelection,
+    after: u64,
+    /// Whether the journal is known to reach `after`.
+    is_position_valid: bool,
+    last: watch::Receiver<u64>,
+    pulse: HeartbeatTimer,
+}
+
+impl Watch {
+    async fn next(&mut self) -> Result<WatchEventsReply, Status> {
+        let reply = loop {
+            if !self.is_position_valid {
+                // Boxed, because few feeds need the quorum round and every feed would carry it.
+                self.is_position_valid = Box::pin(self.validate_position()).await?;
+            }
+            let after = self.after;
+            let gateway = self.gateway.clone();
+            let stopped = || gateway.unavailable(&Unavailable::Stopped);
+            let news = async {
+                let reached = self.last.wait_for(|last| *last > after).await;
+                reached.map(|last| *last).map_err(|_| stopped())
+            };
+            let news = tokio::select! {
+                news = self.pulse.news(news) => news.transpose()?,
+                _ = self.gateway.stopping.wait_for(|stopping| *stopping) => return Err(stopped()),
+            };
+            if let Some(last) = news {
+                break self.events(last).await?;
+            }
+            let (stamp, last) = self.gateway.heartbeat_stamp(self.pulse).await?;
+            // If `last` is greater, an event has just occurred, and the loop sends it instead.
+            if last <= after {
+                let (events, stamp) = (Vec::new(), Some(stamp));
+                break WatchEventsReply { events, through_event: after, stamp };
+            }
+        };
+        self.pulse.told();
+        Ok(reply)
+    }
+
+    /// Whether the journal reaches the feed's position. A follower that lags cannot tell from its
+    /// own state, so only a quorum round can refuse the position. Without a quorum the result is
+    /// false, and the check is repeated before the next message.
+    async fn validate_position(&self) -> Result<bool, Status> {
+        let check = |ledger: &Ledger| check_position(ledger, self.after);
+        match self.gateway.read(Consistency::StaleOk.into(), check).await {
+            Ok(_) => Ok(true),
+            Err(status) if status::is_not_known_here(&status) => Ok(false),
+            Err(status) => Err(status),
+        }
+    }
+
+    async fn events(&mut self, last: u64) -> Result<WatchEventsReply, Status> {
+        let (gateway, wanted, after) = (&self.gateway, self.wanted, self.after);
+        gateway.must_serve()?;
+        // `through_event` promises that no matching event up to it was omitted. Scan up to the
+        // stamp's last event, or until the message is full.
+        let (stamp, applied) = gateway.applied_here().await;
+        let last = last.max(applied);
+        let look = |basis| page(LiveHistory::of(gateway, basis), wanted, after, last, FEED_MESSAGE);
+        let page = gateway.answer(Consistency::StaleOk.into(), look).await?;
+        self.after = page.through;
+        Ok(WatchEventsReply {
+            events: page.events,
+            through_event: page.through,
+            stamp: Some(stamp),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::StreamExt as _;
+    use tokio::time::Instant;
+
+    use super::*;
+    use crate::services::rpc::feed::HEARTBEAT_INTERVAL;
+    use crate::services::rpc::reading_tests::{Served, reason};
+
+    /// A read-only copy never has a quorum.
+    #[tokio::test]
+    async fn a_feed_that_is_cut_off_says_how_old_it_is_and_ends() {
+        let copy = Served::new().await;
+        let last = *copy.gateway.replica.journal().last().borrow();
+        let everything = EventSelection { about: None, only_own: None, only_pledged_to: None };
+        tokio::time::pause();
+        for after in [0, last] {
+            let mut feed = watch(copy.gateway.clone(), everything, after);
+            let begun = Instant::now();
+            let first = feed.next().await.expect("a message").expect("no error");
+            assert_eq!((first.events.len() as u64, first.through_event), (last - after, last));
+            let stamp = first.stamp.expect("a stamp");
+            assert!(stamp.stale && stamp.stale_ms == -1 && stamp.log_index > 0, "{stamp:?}");
+            assert!(begun.elapsed() < HEARTBEAT_INTERVAL);
+
+            let ended = feed.next().await.expect("a message").expect_err("it knows nothing newer");
+            assert_eq!(reason(&ended), "READ_ONLY_COPY");
+            assert!(begun.elapsed() >= HEARTBEAT_INTERVAL);
+            assert!(feed.next().await.is_none());
+        }
+    }
+
+    /// The copy represents any node without a quorum: the other nodes may have more events.
+    #[tokio::test]
+    async fn a_node_without_a_quorum_never_says_that_a_position_is_beyond_the_end() {
+        let copy = Served::new().await;
+        let ahead = *copy.gateway.replica.journal().last().borrow() + 1;
+        let everything = EventSelection { about: None, only_own: None, only_pledged_to: None };
+        let request = ListEventsRequest { after_event: ahead, ..Default::default() };
+        let events = Events(copy.gateway.clone());
+        let listed = events.events(Basis::OwnState, everything, &request, 10).await;
+        assert_eq!(reason(&listed.expect_err("the page is not empty")), "NOT_KNOWN_HERE");
+
+        tokio::time::pause();
+        let mut feed = watch(copy.gateway.clone(), everything, ahead);
+        let first = feed.next().await.expect("a message").expect("a heartbeat");
+        assert_eq!(first.stamp.expect("a stamp").stale_ms, -1);
+        let ended = feed.next().await.expect("a message").expect_err("the node is cut off");
+        assert_eq!(reason(&ended), "READ_ONLY_COPY");
+    }
+}

@@ -1,0 +1,142 @@
+//! Heartbeats for endless streams (feeds).
+//!
+//! A subscriber must be able to tell an idle registry from a node without a quorum. An idle feed
+//! therefore sends heartbeats with the node's position, and a node without a quorum soon ends its
+//! feeds.
+//!
+//! All other streams respond to a request, within the request timeout.
+
+use std::time::Duration;
+
+use registry_proto::registry::Stamp;
+use tokio::time::Instant;
+use tonic::Status;
+
+use crate::raft::{Replica, Unavailable};
+use crate::services::rpc::gateway::Gateway;
+
+/// Heartbeat interval of an idle feed. Subscribers are promised 5 s, which leaves a margin for
+/// network latency.
+pub(in crate::services) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
+
+/// Tracks when a stream last sent a message.
+#[derive(Clone, Copy, Debug, Default)]
+pub(in crate::services) struct HeartbeatTimer {
+    told_at: Option<Instant>,
+}
+
+impl HeartbeatTimer {
+    /// Returns whether the stream has not sent any message yet.
+    pub(in crate::services) fn is_first(self) -> bool {
+        self.told_at.is_none()
+    }
+
+    /// Records that a message is being sent.
+    pub(in crate::services) fn told(&mut self) {
+        self.told_at = Some(Instant::now());
+    }
+
+    /// Returns the time since the last message.
+    pub(in crate::services) fn quiet_for(self) -> Duration {
+        self.told_at.map_or(Duration::ZERO, |at| at.elapsed())
+    }
+
+    /// Waits for `news`, and returns `None` if a heartbeat is due first. At the start of a stream,
+    /// a heartbeat is due immediately.
+    pub(in crate::services) async fn news<T>(self, news: impl Future<Output = T>) -> Option<T> {
+        let due_at = self.told_at.map_or_else(Instant::now, |at| at + HEARTBEAT_INTERVAL);
+        tokio::time::timeout_at(due_at, news).await.ok()
+    }
+}
+
+impl Gateway {
+    /// Returns the status that ends a feed when this node has no quorum.
+    pub(in crate::services) fn cut_off(&self) -> Status {
+        self.unavailable(match self.replica {
+            Replica::Member(_) => &Unavailable::NoQuorum,
+            Replica::Copy(_) => &Unavailable::ReadOnlyCopy,
+        })
+    }
+
+    /// Returns the stamp for a heartbeat, and the number of the last event.
+    ///
+    /// Even a node without a quorum sends a stream's first heartbeat, whose age shows that it is
+    /// stale. Clients of the first release keep retrying only if every node sends one.
+    ///
+    /// # Errors
+    /// Fails if this node has no quorum (except for the first heartbeat), or may not serve reads.
+    pub(in crate::services) async fn heartbeat_stamp(
+        &self,
+        pulse: HeartbeatTimer,
+    ) -> Result<(Stamp, u64), Status> {
+        self.must_serve()?;
+        match pulse.is_first() || !self.replica.is_cut_off() {
+            true => Ok(self.applied_here().await),
+            false => Err(self.cut_off()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+    use std::future::{pending, ready};
+
+    use tokio::time::sleep;
+
+    use super::*;
+    use crate::services::rpc::reading_tests::methods;
+
+    /// The heartbeat interval that the protos promise.
+    const PROMISED: Duration = Duration::from_secs(5);
+    /// Tolerance for the paused clock's resolution.
+    const TICK: Duration = Duration::from_millis(2);
+
+    #[tokio::test(start_paused = true)]
+    async fn a_quiet_stream_speaks_at_once_and_at_least_every_five_seconds() {
+        let (begun, mut pulse) = (Instant::now(), HeartbeatTimer::default());
+        assert_eq!(pulse.news(ready(7)).await, Some(7), "news that wait go first");
+        assert_eq!(pulse.news(pending::<u64>()).await, None);
+        assert!(begun.elapsed() < TICK, "a reader learns at once whom it listens to");
+        pulse.told();
+        for _ in 0..4 {
+            assert_eq!(pulse.news(pending::<u64>()).await, None);
+            assert!((HEARTBEAT_INTERVAL..PROMISED).contains(&pulse.quiet_for()));
+            pulse.told();
+        }
+
+        // Any other message postpones the heartbeat.
+        let soon = async { sleep(HEARTBEAT_INTERVAL / 2).await };
+        assert_eq!(pulse.news(soon).await, Some(()));
+        pulse.told();
+        let late = async { sleep(HEARTBEAT_INTERVAL * 2).await };
+        assert_eq!(pulse.news(late).await, None);
+        assert!((HEARTBEAT_INTERVAL..PROMISED).contains(&pulse.quiet_for()));
+    }
+
+    /// Every new streaming RPC must be added to one of the two lists.
+    #[test]
+    fn every_stream_is_a_feed_or_answers_what_was_asked() {
+        const FEEDS: [&str; 3] = [
+            "registry.v1.BackupService/FollowLog",
+            "registry.v1.EventService/WatchEvents",
+            "registry.v1.PledgeService/WatchPledges",
+        ];
+        const ANSWERS: [&str; 7] = [
+            "registry.v1.BackupService/FetchBackup",
+            "registry.v1.CashService/GetPaymentInstructions",
+            "registry.v1.PledgeService/VerifyPledges",
+            "registry.v1.SettlementService/DeliverDay",
+            "registry.v1.SettlementService/SettleTrades",
+            "registry.v1.SettlementService/SubmitSignedTrades",
+            "registry.v1.SettlementService/SubmitTrades",
+        ];
+        let streams = methods().into_iter().filter(|method| method.streams_replies);
+        let streams: BTreeSet<String> = streams.map(|method| method.rpc).collect();
+        let known = FEEDS.into_iter().chain(ANSWERS).map(str::to_owned).collect();
+        assert_eq!(streams, known);
+        for feed in methods().iter().filter(|method| FEEDS.contains(&&*method.rpc)) {
+            assert!(feed.reply.field.iter().any(|field| field.name() == "stamp"), "{}", feed.rpc);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! The services' shared entry point to the cluster. Writes go through the log from here. Reads are
+//! in [`reading`](super::reading).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use registry_ledger::{Answer, Reason, Receipt, Rejection};
+use registry_proto::registry::Stamp;
+use registry_proto::storage::log_command::Command;
+use registry_proto::storage::{LogCommand, Signature};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tonic::Status;
+
+use crate::config::Config;
+use crate::raft::{Replica, Unavailable, whole_ms};
+use crate::security::{Caller, Certificates};
+use crate::services::quota::Quotas;
+use crate::services::rpc::status;
+
+/// The handles that every service shares.
+#[derive(Clone)]
+pub(in crate::services) struct Gateway {
+    pub(in crate::services) config: Arc<Config>,
+    pub(in crate::services) certificates: Arc<Certificates>,
+    pub(in crate::services) replica: Replica,
+    pub(in crate::services) quotas: Arc<Quotas>,
+    /// Becomes true when the node stops, which ends the clients' open streams.
+    pub(in crate::services) stopping: watch::Receiver<bool>,
+    /// Limits concurrent reads that scan much more data than they return.
+    pub(in crate::services) long_reads: Arc<Semaphore>,
+}
+
+/// Maximum concurrent long reads. Each may need hundreds of megabytes and a whole core.
+pub(in crate::services) const LONG_READS: usize = 4;
+
+impl Gateway {
+    /// Queues a command immediately, in call order, and returns a future for its response.
+    ///
+    /// # Errors
+    /// Fails immediately, before the command reaches the log, if it is malformed or the rules
+    /// version in force does not support it.
+    pub(in crate::services) fn propose(
+        &self,
+        caller: &Caller,
+        command: Command,
+    ) -> Result<impl Future<Output = Result<(Stamp, Receipt), Status>> + Send + 'static, Status>
+    {
+        let signature = caller.signature.clone().map(|key_and_signature| {
+            Box::new(Signature { key_and_signature, cluster_id: self.config.cluster_id.clone() })
+        });
+        let actor = caller.principal.actor();
+        let command = LogCommand { actor, signature, command: Some(command) };
+        let proposed = self.replica.proposal().of_one(&command);
+        let answer = proposed.map_err(|rejection| status::rejected(&rejection))?;
+        let gateway = self.clone();
+        Ok(async move {
+            let answer = answer.await.map_err(|reason| gateway.unavailable(&reason))?;
+            gateway.answered(answer, gateway.cluster_stamp())
+        })
+    }
+
+    /// Proposes one command and waits for its response.
+    pub(in crate::services) async fn write(
+        &self,
+        caller: &Caller,
+        command: Command,
+    ) -> Result<(Stamp, Receipt), Status> {
+        self.propose(caller, command)?.await
+    }
+
+    /// Returns the cluster-wide fields that every stamp contains.
+    pub(in crate::services) fn cluster_stamp(&self) -> Stamp {
+        let directory = self.replica.directory();
+        Stamp {
+            one_city: directory.is_one_city(),
+            recovery_epoch: directory.recovery_epoch(),
+            ..Stamp::default()
+        }
+    }
+
+    /// Waits for a permit to run a long read. Dropping the permit admits the next one.
+    pub(in crate::services) async fn long_read(&self) -> Option<OwnedSemaphorePermit> {
+        // The semaphore is never closed.
+        self.long_reads.clone().acquire_owned().await.ok()
+    }
+
+    /// Builds the status for a cluster that is currently unavailable.
+    pub(in crate::services) fn unavailable(&self, reason: &Unavailable) -> Status {
+        let client_address = |id| {
+            let member = self.replica.directory().member(id);
+            member.map_or_else(String::new, |member| member.client_address)
+        };
+        status::unavailable(reason, client_address)
+    }
+
+    /// Converts the ledger's response to a stamp and receipt, or to an error status. `cluster` is
+    /// the result of [`Gateway::cluster_stamp`].
+    pub(in crate::services) fn answered(
+        &self,
+        answer: Answer,
+        cluster: Stamp,
+    ) -> Result<(Stamp, Receipt), Status> {
+        let stamp = Stamp {
+            term: answer.term,
+            log_index: answer.log_index,
+            ledger_time_ms: answer.ledger_time.0,
+            served_by_node: self.config.node.id,
+            ..cluster
+        };
+        match answer.outcome {
+            Ok(receipt) => Ok((stamp, receipt)),
+            Err(ref rejection) => Err(status::rejected_in_log(rejection, &answer)),
+        }
+    }
+}
+
+/// Converts an age to milliseconds, or to -1 if it is unknown.
+pub(in crate::services) fn milliseconds(age: Option<Duration>) -> i64 {
+    age.map_or(-1, |age| i64::try_from(whole_ms(age)).unwrap_or(i64::MAX))
+}
+
+/// Returns the fault for a receipt whose type does not match the command.
+pub(in crate::services) fn unexpected(receipt: &Receipt) -> Status {
+    status::fault(&format!("the ledger returned an unexpected type of receipt: {receipt:?}"))
+}
+
+/// Validates a page size of 1 to 1,000. Zero selects the default of 100.
+pub(in crate::services) fn page_size(asked: u32) -> Result<usize, Status> {
+    page_size_of(asked, 100, 1_000)
+}
+
+/// Validates a page size of 1 to `most`. Zero selects the default, `usual`.
+pub(in crate::services) fn page_size_of(
+    asked: u32,
+    usual: u32,
+    most: u32,
+) -> Result<usize, Status> {
+    match asked {
+        0 => Ok(usual as usize),
+        asked if asked <= most => Ok(asked as usize),
+        _ => Err(status::rejected(&Rejection::new(
+            Reason::OutOfRange,
+            "page_size",
+            format!("page_size = {asked}: must be at most {most}, or 0 for the default of {usual}"),
+        ))),
+    }
+}

@@ -1,0 +1,546 @@
+//! Writes the ledger's records to RocksDB, and loads all of them at startup.
+//!
+//! A record is stored under its key with the prefix `r`, or in a page (`pages`). Each write
+//! atomically includes the applied-state marker (`AppliedMark`), which holds the log position and
+//! digests of the records. A node refuses to start if its records do not match those digests.
+//! Records are encoded when they are flushed, not for every log entry.
+
+use std::fs;
+use std::hash::{BuildHasher as _, RandomState};
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::thread;
+
+use prost::Message as _;
+use registry_ledger::journal::SealedEvent;
+use registry_ledger::{
+    ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, Changes, CorruptRecord, DATED_PARAMETERS, Date,
+    FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS, Ledger, Loader, PROOFS, RULES_V9, is_dense,
+    record_hash,
+};
+use registry_proto::storage::AppliedMark;
+use rocksdb::{
+    BlockBasedOptions, DB, DBCompressionType, Direction, FlushOptions, IngestExternalFileOptions,
+    IteratorMode, MemtableFactory, Options, PrefixRange, ReadOptions, SliceTransform,
+    SstFileWriter, WriteBatch, WriteOptions,
+};
+
+use super::journal::{self, JOURNAL_FAMILY, has_event, put_events};
+use super::pages::{self, Step};
+use crate::env::simulation;
+use crate::storage::{StorageError, direct_io, io_error};
+
+const RECORD_PREFIX: u8 = b'r';
+const MARK_KEY: &[u8] = b"mark";
+/// The latest format of the store that this release writes and reads. It has the records of version
+/// 13 of the rules, which an older release would report as corruption.
+pub(crate) const MARK_FORMAT: u32 = 11;
+/// The format under version 12 of the rules.
+const MARK_FORMAT_OF_CONTROLS: u32 = 10;
+/// The format under version 11 of the rules.
+const MARK_FORMAT_OF_PROOFS: u32 = 9;
+/// The format under version 10 of the rules.
+const MARK_FORMAT_OF_FEWER_RECORDS: u32 = 8;
+/// The format under version 9 of the rules.
+const MARK_FORMAT_OF_RULES_V9: u32 = 7;
+/// The format under version 8 of the rules.
+const MARK_FORMAT_WITH_HOLDERS: u32 = 6;
+/// The format under version 7 of the rules.
+const MARK_FORMAT_WITH_PARAMETERS: u32 = 5;
+/// The format before version 7 of the rules, if the ledger has payment records.
+const MARK_FORMAT_WITH_PAYMENTS: u32 = 4;
+/// The format before version 7 of the rules, if the ledger has no payment records.
+const MARK_FORMAT_BEFORE_PAYMENTS: u32 = 3;
+/// Maximum overhead of one record in a write batch, in addition to its key and value.
+const FRAME_BYTES: usize = 16;
+/// A generous estimate of the applied-state marker's size.
+const MARK_BYTES: usize = 1 << 10;
+/// Number of level-0 tables that may accumulate before compaction.
+const L0_FILES: i32 = 192;
+/// Target size of the base level into which those tables are compacted.
+const L0_BYTES: u64 = 4 << 30;
+/// The compression of each RocksDB level.
+const PACKED_LEVELS: [DBCompressionType; 7] = [
+    DBCompressionType::None,
+    DBCompressionType::None,
+    DBCompressionType::Lz4,
+    DBCompressionType::Lz4,
+    DBCompressionType::Lz4,
+    DBCompressionType::Lz4,
+    DBCompressionType::Lz4,
+];
+/// Size of the memtable. Large writes bypass it and become tables directly, and an idle node
+/// flushes it.
+const WRITE_BUFFER_BYTES: usize = 64 << 20;
+/// Length of the key prefix of a day's trades: the record prefix, the record kind and the date.
+const DAY_PREFIX_BYTES: usize = 6;
+/// Bloom filter bits per key prefix, which gives about 1% false positives.
+const FILTER_BITS: f64 = 10.0;
+/// File name prefix of a table that the database has not ingested yet.
+const ARRIVING: &str = "arriving-";
+const TABLE: &str = "write a table of ledger records";
+const READ: &str = "read ledger records";
+/// A write with at least this many records is ingested as table files.
+pub(in crate::storage) const MANY_RECORDS: usize = 20_000;
+/// A write with at least this many bytes is ingested as table files. The memtable would copy it
+/// twice and then write it anyway.
+const MANY_BYTES: usize = 2 << 20;
+
+/// The changes between two applied-state markers.
+pub(crate) struct LedgerWrite {
+    pub(crate) changes: Changes,
+    pub(crate) events: Vec<Arc<SealedEvent>>,
+    /// The applied state of the records after these changes.
+    pub(crate) mark: AppliedMark,
+    /// Days whose trades the ledger may evict from memory after this write.
+    pub(crate) finished: Vec<Date>,
+}
+
+/// The ledger as found on disk.
+pub(crate) struct OpenedLedger {
+    pub(crate) ledger: Ledger,
+    /// The ledger's applied-state marker, or the default before the first write.
+    pub(crate) mark: AppliedMark,
+}
+
+pub(crate) fn open_database(folder: &Path) -> Result<DB, StorageError> {
+    tidy(folder)?;
+    let options = database_options(folder);
+    let mut families = [("default", options.clone()), (JOURNAL_FAMILY, journal_options())];
+    if simulation().is_some() {
+        // Background compaction is not determined by the seed, and it would change the size of
+        // snapshots.
+        families.iter_mut().for_each(|(_, options)| options.set_disable_auto_compactions(true));
+    }
+    DB::open_cf_with_opts(&options, folder, families)
+        .map_err(StorageError::rocks("open the ledger database"))
+}
+
+/// Opens the database without modifying any file.
+pub(in crate::storage) fn open_read_only(folder: &Path) -> Result<DB, StorageError> {
+    let options = record_options();
+    let families = [("default", options.clone()), (JOURNAL_FAMILY, journal_options())];
+    DB::open_cf_with_opts_for_read_only(&options, folder, families, false)
+        .map_err(StorageError::rocks("open the ledger database"))
+}
+
+/// Returns the options for events, which are written once, in order, and read while the node runs.
+fn journal_options() -> Options {
+    let mut options = Options::default();
+    options.set_write_buffer_size(16 << 20);
+    options.set_compression_type(DBCompressionType::Lz4);
+    options
+}
+
+/// The name of RocksDB's first manifest file.
+const FIRST_MANIFEST: &str = "MANIFEST-000001";
+
+/// Removes tables that a crash left before or during ingestion. Refuses a used folder without
+/// `CURRENT`, which RocksDB would treat as a new database.
+fn tidy(folder: &Path) -> Result<(), StorageError> {
+    let listing = match fs::read_dir(folder) {
+        Err(e) if e.kind() == ErrorKind::NotFound => return Ok(()),
+        listing => listing.map_err(|e| io_error("list", folder, e))?,
+    };
+    let (mut was_used, mut is_usable) = (false, false);
+    for item in listing {
+        let item = item.map_err(|e| io_error("list", folder, e))?;
+        let name = item.file_name().to_string_lossy().into_owned();
+        if name.starts_with(ARRIVING) {
+            fs::remove_file(item.path()).map_err(|e| io_error("remove", &item.path(), e))?;
+        }
+        // The first manifest is written before CURRENT, when there is nothing to lose.
+        let is_later = name.starts_with("MANIFEST-") && name != FIRST_MANIFEST;
+        was_used |= is_later || name.ends_with(".sst");
+        is_usable |= name == "CURRENT";
+    }
+    if was_used && !is_usable {
+        let why = "its file CURRENT is missing".to_owned();
+        return Err(StorageError::Corrupt { what: folder.display().to_string(), why });
+    }
+    Ok(())
+}
+
+fn database_options(folder: &Path) -> Options {
+    let mut options = record_options();
+    options.create_if_missing(true);
+    options.create_missing_column_families(true);
+    direct_io::use_where_possible(&mut options, folder);
+    options.set_keep_log_file_num(4);
+    options
+}
+
+fn record_options() -> Options {
+    let mut options = Options::default();
+    // There is no write-ahead log, so records and events must become durable
+    // together.
+    options.set_atomic_flush(true);
+    options.set_write_buffer_size(WRITE_BUFFER_BYTES);
+    // Recent data is soon rewritten, so only the lower levels are compressed.
+    options.set_compression_per_level(&PACKED_LEVELS);
+    // Only finished days are read while the node runs. Records therefore need no order before they
+    // are flushed, and files may accumulate before compaction.
+    options.set_merge_operator_associative("registry.page", pages::join);
+    // A lookup of such a day searches all files. The prefix filter skips those without it.
+    options.set_prefix_extractor(SliceTransform::create_fixed_prefix(DAY_PREFIX_BYTES));
+    let mut tables = BlockBasedOptions::default();
+    tables.set_bloom_filter(FILTER_BITS, false);
+    tables.set_whole_key_filtering(false);
+    options.set_block_based_table_factory(&tables);
+    options.set_memtable_factory(MemtableFactory::Vector);
+    options.set_allow_concurrent_memtable_write(false);
+    options.set_level_zero_file_num_compaction_trigger(L0_FILES);
+    options.set_max_bytes_for_level_base(L0_BYTES);
+    options.set_level_zero_slowdown_writes_trigger(2 * L0_FILES);
+    options.set_level_zero_stop_writes_trigger(3 * L0_FILES);
+    options
+}
+
+/// Writes the records and the applied-state marker atomically.
+pub(crate) fn write(db: &DB, write: &LedgerWrite) -> Result<(), StorageError> {
+    let many = is_many(write.changes.len(), write.changes.size_bytes());
+    if many { ingest(db, write) } else { put(db, write) }
+}
+
+pub(in crate::storage) fn is_many(records: usize, bytes: usize) -> bool {
+    records >= MANY_RECORDS || bytes >= MANY_BYTES
+}
+
+/// Writes a small number of records through the memtable.
+fn put(
+    db: &DB,
+    LedgerWrite { changes, events, mark, .. }: &LedgerWrite,
+) -> Result<(), StorageError> {
+    let room = changes.size_bytes() + changes.len() * FRAME_BYTES + MARK_BYTES;
+    let mut batch = WriteBatch::with_capacity_bytes(room);
+    let mut key = Vec::with_capacity(64);
+    pages::steps(changes, |record, step| {
+        stored_key(&mut key, record);
+        match step {
+            Step::Put(value) => batch.put(&key, value),
+            Step::Delete => batch.delete(&key),
+            Step::Merge(slots) => batch.merge(&key, slots),
+        }
+        Ok(())
+    })?;
+    batch.put(MARK_KEY, mark.encode_to_vec());
+    put_events(&mut batch, journal::family(db)?, events);
+    write_batch(db, batch)
+}
+
+fn write_batch(db: &DB, batch: WriteBatch) -> Result<(), StorageError> {
+    let mut options = WriteOptions::default();
+    options.disable_wal(true);
+    db.write_opt(batch, &options).map_err(StorageError::rocks("write ledger records"))
+}
+
+/// Writes a large, already sorted set of records directly as table files, which avoids sorting them
+/// and writing them twice.
+fn ingest(
+    db: &DB,
+    LedgerWrite { changes, events, mark, .. }: &LedgerWrite,
+) -> Result<(), StorageError> {
+    // There is no write-ahead log, so the memtable must be flushed before the new tables become
+    // durable. Events that end up ahead of the marker are rewritten identically when the log is
+    // replayed.
+    let mut batch = WriteBatch::default();
+    put_events(&mut batch, journal::family(db)?, events);
+    write_batch(db, batch)?;
+    flush(db)?;
+    let options = table_options();
+    let mut tables = ArrivingTables::new(db.path(), &options);
+    // The marker's key sorts before every record's key.
+    tables
+        .of_kind(None)?
+        .put(MARK_KEY, mark.encode_to_vec())
+        .map_err(StorageError::rocks(TABLE))?;
+    let mut key = Vec::with_capacity(64);
+    pages::steps(changes, |record, step| {
+        stored_key(&mut key, record);
+        let table = tables.of_kind(record.first().copied())?;
+        let written = match step {
+            Step::Put(value) => table.put(&key, value),
+            Step::Delete => table.delete(&key),
+            Step::Merge(slots) => table.merge(&key, slots),
+        };
+        written.map_err(StorageError::rocks(TABLE))
+    })?;
+    let mut options = IngestExternalFileOptions::default();
+    options.set_move_files(true);
+    db.ingest_external_file_opts(&options, tables.finish()?)
+        .map_err(StorageError::rocks("ingest tables of ledger records"))
+}
+
+/// Flushes the records and events to disk atomically.
+pub(crate) fn flush(db: &DB) -> Result<(), StorageError> {
+    let records = db.cf_handle("default");
+    let families: Vec<_> = records.into_iter().chain([journal::family(db)?]).collect();
+    db.flush_cfs_opt(&families, &FlushOptions::default())
+        .map_err(StorageError::rocks("flush ledger records"))
+}
+
+fn table_options() -> Options {
+    let mut options = Options::default();
+    options.set_compression_type(DBCompressionType::None);
+    options
+}
+
+/// Table files that await ingestion, one per kind of record. This way a kind that only grows is
+/// never compacted together with one that changes.
+struct ArrivingTables<'a> {
+    folder: &'a Path,
+    options: &'a Options,
+    open: Option<(Option<u8>, SstFileWriter<'a>)>,
+    paths: Vec<PathBuf>,
+}
+
+impl<'a> ArrivingTables<'a> {
+    fn new(folder: &'a Path, options: &'a Options) -> Self {
+        Self { folder, options, open: None, paths: Vec::new() }
+    }
+
+    /// Returns the table writer for a kind of record. Kinds must be requested in key order.
+    fn of_kind(&mut self, kind: Option<u8>) -> Result<&mut SstFileWriter<'a>, StorageError> {
+        if self.open.as_ref().is_none_or(|(open, _)| *open != kind) {
+            self.close()?;
+        }
+        let (_, table) = match self.open.take() {
+            Some(open) => self.open.insert(open),
+            None => {
+                let table = self.create()?;
+                self.open.insert((kind, table))
+            }
+        };
+        Ok(table)
+    }
+
+    fn create(&mut self) -> Result<SstFileWriter<'a>, StorageError> {
+        let path = self.folder.join(format!("{ARRIVING}{}.sst", self.paths.len()));
+        let table = SstFileWriter::create(self.options);
+        table.open(&path).map_err(StorageError::rocks(TABLE))?;
+        self.paths.push(path);
+        Ok(table)
+    }
+
+    fn close(&mut self) -> Result<(), StorageError> {
+        match self.open.take() {
+            Some((_, mut table)) => table.finish().map_err(StorageError::rocks(TABLE)),
+            None => Ok(()),
+        }
+    }
+
+    /// Closes the last table and returns the paths of all tables.
+    fn finish(mut self) -> Result<Vec<PathBuf>, StorageError> {
+        self.close()?;
+        Ok(self.paths)
+    }
+}
+
+fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
+    key.clear();
+    key.push(RECORD_PREFIX);
+    key.extend_from_slice(record);
+}
+
+/// Returns the oldest format that can represent this ledger, so that any release that reads that
+/// format can load it.
+pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
+    match (ledger.rules_version(), ledger.has_payments()) {
+        (FREEZES_HAVE_TERMS.., _) => MARK_FORMAT,
+        (FINANCIAL_CONTROLS, _) => MARK_FORMAT_OF_CONTROLS,
+        (PROOFS, _) => MARK_FORMAT_OF_PROOFS,
+        (COMPACT_RECORD_UPDATES, _) => MARK_FORMAT_OF_FEWER_RECORDS,
+        (RULES_V9, _) => MARK_FORMAT_OF_RULES_V9,
+        (ACCOUNT_LIFECYCLE, _) => MARK_FORMAT_WITH_HOLDERS,
+        (DATED_PARAMETERS, _) => MARK_FORMAT_WITH_PARAMETERS,
+        (_, true) => MARK_FORMAT_WITH_PAYMENTS,
+        (_, false) => MARK_FORMAT_BEFORE_PAYMENTS,
+    }
+}
+
+/// Returns whether this release can read records of the given format.
+pub(crate) fn is_read(format: u32) -> bool {
+    (MARK_FORMAT_BEFORE_PAYMENTS..=MARK_FORMAT).contains(&format)
+}
+
+/// Refuses records in a format that this release cannot read.
+pub(in crate::storage) fn check_format(mark: &AppliedMark, what: &str) -> Result<(), StorageError> {
+    if is_read(mark.format) {
+        return Ok(());
+    }
+    Err(StorageError::OtherFormat {
+        what: what.to_owned(),
+        found: mark.format.to_string(),
+        reads: MARK_FORMAT,
+    })
+}
+
+/// Loads the whole ledger into memory.
+pub(crate) fn load(db: &DB) -> Result<OpenedLedger, StorageError> {
+    load_with(db, Loader::default())
+}
+
+/// Loads the ledger with `loader`, and fails if its records do not match their digests.
+pub(in crate::storage) fn load_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
+    let opened = read_with(db, loader)?;
+    match damage(db, &opened)? {
+        None => Ok(opened),
+        Some(why) => Err(corrupt(why)),
+    }
+}
+
+fn corrupt(why: String) -> StorageError {
+    StorageError::Corrupt { what: "the ledger database".into(), why }
+}
+
+/// Loads the ledger without checking its records against their digests.
+pub(in crate::storage) fn read(db: &DB) -> Result<OpenedLedger, StorageError> {
+    read_with(db, Loader::default())
+}
+
+fn read_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
+    let mark = match db.get(MARK_KEY).map_err(StorageError::rocks("read the ledger mark"))? {
+        None => AppliedMark { format: MARK_FORMAT, ..Default::default() },
+        Some(bytes) => AppliedMark::decode(&bytes[..]).map_err(|e| corrupt(e.to_string()))?,
+    };
+    check_format(&mark, "the ledger database")?;
+    let secret = RandomState::new();
+    let loader = loader.with_seed([0, 1].map(|half| secret.hash_one(half)));
+    Ok(OpenedLedger { ledger: load_records(db, loader)?, mark })
+}
+
+/// Describes how the records differ from their applied-state marker, or returns `None` if they
+/// match.
+pub(in crate::storage) fn damage(
+    db: &DB,
+    OpenedLedger { ledger, mark }: &OpenedLedger,
+) -> Result<Option<String>, StorageError> {
+    let digests = [ledger.state_digest().0, ledger.answers_digest().0];
+    let expected = [&mark.state_digest, &mark.answers_digest];
+    if mark.last_applied.is_some()
+        && digests.iter().zip(expected).any(|(found, marked)| found[..] != marked[..])
+    {
+        let why = "its records do not have the digest that was written with them";
+        return Ok(Some(why.to_owned()));
+    }
+    let events = ledger.journal().leaves();
+    if events > 0 && !has_event(db, events)? {
+        return Ok(Some(format!("event {events} is missing")));
+    }
+    Ok(None)
+}
+
+/// Records and their hashes, with all keys and values in one buffer.
+#[derive(Default)]
+struct HashedRecords {
+    bytes: Vec<u8>,
+    /// For each record, the end offsets of its key and value, and its hash.
+    items: Vec<(usize, usize, [u8; 32])>,
+}
+
+impl HashedRecords {
+    fn push(&mut self, key: &[u8], value: &[u8]) {
+        self.bytes.extend_from_slice(key);
+        let key_end = self.bytes.len();
+        self.bytes.extend_from_slice(value);
+        self.items.push((key_end, self.bytes.len(), record_hash(key, value)));
+    }
+}
+
+/// Builds the ledger on this thread, while a second thread reads and hashes the records.
+fn load_records(db: &DB, mut loader: Loader) -> Result<Ledger, StorageError> {
+    const BATCHES_AHEAD: usize = 16;
+    let corrupt = |e: CorruptRecord| corrupt(e.to_string());
+    thread::scope(|scope| {
+        let (sender, batches) = sync_channel(BATCHES_AHEAD);
+        let reader = scope.spawn(move || read_records(db, &sender));
+        for batch in batches {
+            let mut start = 0;
+            for (key_end, value_end, hash) in &batch.items {
+                let (key, value) =
+                    (&batch.bytes[start..*key_end], &batch.bytes[*key_end..*value_end]);
+                loader.add_hashed(key, value, hash).map_err(corrupt)?;
+                start = *value_end;
+            }
+        }
+        match reader.join() {
+            Ok(read) => read?,
+            Err(panic) => std::panic::resume_unwind(panic),
+        }
+        loader.finish().map_err(corrupt)
+    })
+}
+
+/// Returns the read options for a single full scan.
+fn full_scan_options() -> ReadOptions {
+    let mut options = ReadOptions::default();
+    options.set_readahead_size(4 << 20);
+    options.fill_cache(false);
+    // Disable prefix filtering, so that no file is skipped.
+    options.set_total_order_seek(true);
+    options
+}
+
+/// Reads all records and events of an unused folder, which makes RocksDB verify every block's
+/// checksum.
+pub(in crate::storage) fn read_through(folder: &Path) -> Result<(), StorageError> {
+    let db = open_read_only(folder)?;
+    let records = db.cf_handle("default");
+    for family in records.into_iter().chain([journal::family(&db)?]) {
+        for item in db.iterator_cf_opt(family, full_scan_options(), IteratorMode::Start) {
+            item.map_err(StorageError::rocks("read a snapshot"))?;
+        }
+    }
+    Ok(())
+}
+
+/// Reads the records whose keys begin with `prefix`, in order.
+pub(in crate::storage) fn read_beginning(
+    db: &DB,
+    prefix: &[u8],
+    take: &mut dyn FnMut(&[u8], &[u8]),
+) -> Result<(), StorageError> {
+    let first = [&[RECORD_PREFIX], prefix].concat();
+    let mut options = ReadOptions::default();
+    options.set_iterate_range(PrefixRange(&first[..]));
+    options.fill_cache(false);
+    for item in db.iterator_opt(IteratorMode::From(&first, Direction::Forward), options) {
+        let (key, value) = item.map_err(StorageError::rocks(READ))?;
+        each_record(&key, &value, take)?;
+    }
+    Ok(())
+}
+
+/// Calls `take` for the record at a stored key, or for each record if the key is a page.
+fn each_record(
+    stored: &[u8],
+    value: &[u8],
+    take: &mut dyn FnMut(&[u8], &[u8]),
+) -> Result<(), StorageError> {
+    let key = &stored[1..];
+    if !is_dense(key) {
+        take(key, value);
+        return Ok(());
+    }
+    pages::records(key, value, take)
+        .map_err(|why| StorageError::Corrupt { what: format!("page {key:02x?}"), why: why.into() })
+}
+
+fn read_records(db: &DB, batches: &SyncSender<HashedRecords>) -> Result<(), StorageError> {
+    const BATCH_BYTES: usize = 1 << 20;
+    let from_first = IteratorMode::From(&[RECORD_PREFIX], Direction::Forward);
+    let mut batch = HashedRecords::default();
+    for item in db.iterator_opt(from_first, full_scan_options()) {
+        let (key, value) = item.map_err(StorageError::rocks(READ))?;
+        each_record(&key, &value, &mut |key, value| batch.push(key, value))?;
+        if batch.bytes.len() >= BATCH_BYTES && batches.send(std::mem::take(&mut batch)).is_err() {
+            // The loader has stopped on an error, which it reports.
+            return Ok(());
+        }
+    }
+    // If the loader has stopped, it reports the error.
+    drop(batches.send(batch));
+    Ok(())
+}

@@ -1,0 +1,58 @@
+//! Evicts the trades of finished days from the ledger's memory, and reads them back from the
+//! database on demand.
+//!
+//! A day is evicted when it is final, a later day is open and its records are written. A reader
+//! fetches the day before it locks the ledger (`services::reading`), so other tasks do not wait for
+//! the disk.
+
+use std::fmt;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use registry_ledger::{Date, DayStore, Ledger, StoredRecords};
+
+use super::journal::SharedDb;
+use super::records::read_beginning;
+
+/// The records of the ledger database. A snapshot may replace the database, but it has the same
+/// finished days.
+struct Records(SharedDb);
+
+impl fmt::Debug for Records {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("the ledger database")
+    }
+}
+
+impl StoredRecords for Records {
+    fn read(&self, prefix: &[u8], take: &mut dyn FnMut(&[u8], &[u8])) -> Result<(), String> {
+        let db = self.0.read();
+        let db = db.as_ref().ok_or("the ledger database is closed")?;
+        read_beginning(db, prefix, take).map_err(|error| error.to_string())
+    }
+}
+
+/// Tracks the days that the ledger may evict. Cheap to clone.
+#[derive(Clone)]
+pub(in crate::storage) struct StoredDays {
+    pub(in crate::storage) store: DayStore,
+    /// Days that are finished and written, but not evicted yet.
+    written: Arc<Mutex<Vec<Date>>>,
+}
+
+impl StoredDays {
+    pub(in crate::storage) fn new(db: &SharedDb) -> Self {
+        Self { store: DayStore::new(Records(Arc::clone(db))), written: Arc::default() }
+    }
+
+    /// Records that a write has completed, with the days that were finished when it began.
+    pub(in crate::storage) fn written(&self, finished: &[Date]) {
+        self.written.lock().extend_from_slice(finished);
+    }
+
+    pub(in crate::storage) fn evict_trades(&self, ledger: &mut Ledger) {
+        for date in std::mem::take(&mut *self.written.lock()) {
+            ledger.evict_trades(date, &self.store);
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! Finished days leave the memory for the disk, and come back from there: while the node
+//! runs, after a restart, and after a snapshot took the place of its records.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use registry_ledger::formats::TradesHasher;
+use registry_ledger::{
+    AccountId, AccountKind, BankId, Chunk, Command, Date, Entry, Fen, Genesis, InstrumentCode,
+    Ledger, LedgerTime, Manifest, Member, OpeningBooks, OpeningHolding, Price, Quantity, Trade,
+    TradeKind, TradeNumber, calendar, uscc,
+};
+use registry_proto::storage::AppliedMark;
+
+use crate::storage::{LedgerStore, LedgerWrite, MARK_FORMAT, StorageThreads};
+
+const BANK: BankId = BankId(102);
+/// Of a day: several chunks, and several records of statuses.
+const TRADES: u64 = 300;
+
+fn day(number: u32) -> Date {
+    Date::from_yyyymmdd(20_211_213 + number).expect("a Monday to Friday")
+}
+
+fn instrument() -> InstrumentCode {
+    InstrumentCode::parse("CEA-2020").expect("an instrument")
+}
+
+/// A ledger that keeps every day, and the one whose days go to the store.
+struct Books {
+    whole: Ledger,
+    lean: Ledger,
+    now: LedgerTime,
+    log_index: u64,
+}
+
+impl Books {
+    fn new(lean: Ledger) -> Self {
+        let mut books = Self { whole: Ledger::new(), lean, now: LedgerTime(0), log_index: 0 };
+        let member = Member { node_id: 11, storage_id: [0; 16] };
+        books.apply(Command::Genesis(Genesis {
+            cluster_id: "test".to_owned(),
+            layout: "single-city".to_owned(),
+            cities: vec![("shanghai".to_owned(), vec![member])],
+        }));
+        books.apply(Command::OpenBank { bank: BANK, name: "Bank".to_owned() });
+        let reference_price = Price(4_306);
+        books.apply(Command::RegisterInstrument { instrument: instrument(), reference_price });
+        let accounts = (1..=3).map(|number| {
+            let first_17 = format!("91440300{number:09}");
+            let check = uscc::check_character(&first_17).expect("digits");
+            let tonnes = Quantity(1_000_000);
+            OpeningBooks {
+                uscc: format!("{first_17}{check}"),
+                name: format!("Power plant {number}"),
+                kind: AccountKind::Emitter,
+                holdings: vec![OpeningHolding {
+                    instrument: instrument(),
+                    registered: tonnes,
+                    trading: tonnes,
+                }],
+                cash: vec![(BANK, Fen(1_000_000_000_000))],
+            }
+        });
+        let document = "books".to_owned();
+        books.apply(Command::LoadAccounts { books: accounts.collect(), document });
+        books
+    }
+
+    fn apply(&mut self, command: Command) {
+        self.log_index += 1;
+        let entry = Entry {
+            term: 1,
+            log_index: self.log_index,
+            proposed_at: self.now,
+            salt: [7; 32],
+            actor: "registry/officer-1".to_owned(),
+            request: None,
+            command,
+        };
+        let answer = self.whole.apply(&entry);
+        assert_eq!(self.lean.apply(&entry), answer);
+        answer.outcome.expect("a valid command");
+        assert_eq!(self.lean.seal(), self.whole.seal());
+    }
+
+    /// A day from its opening to its end.
+    fn settle(&mut self, date: Date) {
+        let midnight = calendar::beijing_midnight(date).0;
+        self.now = LedgerTime(midnight + 16 * 3_600_000);
+        self.apply(Command::OpenDay { date, topup_window_ms: 1_000 });
+        let trade = |number: u64| Trade {
+            number: TradeNumber(number),
+            kind: TradeKind::Listed,
+            instrument: instrument(),
+            buyer: AccountId(1 + (number % 3) as u32),
+            seller: AccountId(1 + ((number + 1) % 3) as u32),
+            buyer_bank: BANK,
+            seller_bank: BANK,
+            quantity: Quantity(1 + (number % 9) as i64),
+            price: Price(4_306),
+            traded_at: LedgerTime(midnight + 10 * 3_600_000),
+        };
+        let trades: Vec<Trade> = (1..=TRADES).map(trade).collect();
+        let mut hasher = TradesHasher::new(date);
+        trades.iter().for_each(|trade| hasher.add(trade));
+        for (number, trades) in (1..).zip(trades.chunks(70)) {
+            self.apply(Command::SubmitTrades(Chunk { date, number, trades: trades.to_vec() }));
+        }
+        let manifest = Manifest {
+            trade_count: TRADES,
+            quantity: Quantity(trades.iter().map(|trade| trade.quantity.0).sum()),
+            amount: Fen(trades.iter().map(|t| t.amount().expect("small").0).sum()),
+            trades_sha256: hasher.finish(),
+        };
+        self.apply(Command::SubmitManifest { date, manifest });
+        self.apply(Command::ClearDay(date));
+        let clearing_sha256 = self.whole.clearing(date).expect("cleared").sha256;
+        self.apply(Command::ConfirmClearing { date, clearing_sha256 });
+        self.apply(Command::DeliverTrades { date, from_sequence: 1, max_trades: 8_192 });
+        self.apply(Command::IssueStatements(date));
+        self.apply(Command::FinalizeDay(date));
+    }
+
+    fn changed(&mut self) -> LedgerWrite {
+        let finished = self.lean.finished_days();
+        LedgerWrite {
+            changes: self.lean.take_changes(),
+            events: self.lean.take_events().into_iter().map(Arc::new).collect(),
+            mark: AppliedMark {
+                format: MARK_FORMAT,
+                last_applied: None,
+                membership: None,
+                state_digest: self.lean.state_digest().0.to_vec().into(),
+                answers_digest: self.lean.answers_digest().0.to_vec().into(),
+            },
+            finished,
+        }
+    }
+
+    /// Which days are on the disk alone; of those and all others everybody is told the same.
+    fn check(&self) -> Vec<Date> {
+        assert_eq!(self.lean.recompute_digests(), self.whole.recompute_digests());
+        for date in (0..5).map(day) {
+            let trades = |of: &Ledger| of.trades_after(date, None, 0, usize::MAX);
+            assert_eq!(trades(&self.lean), trades(&self.whole));
+            let statement = |of: &Ledger| of.statement(date, AccountId(2));
+            assert_eq!(statement(&self.lean), statement(&self.whole));
+        }
+        (0..5).map(day).filter(|date| self.lean.evicted_day(*date).is_some()).collect()
+    }
+}
+
+fn open(folder: &Path) -> (StorageThreads, LedgerStore, Ledger) {
+    let threads = StorageThreads::default();
+    let (store, opened) = LedgerStore::open(&folder.join("ledger"), &threads).expect("opens");
+    (threads, store, opened.ledger)
+}
+
+#[tokio::test]
+async fn finished_days_are_on_the_disk_alone_and_nobody_can_tell() {
+    let folder = tempfile::tempdir().expect("temporary folder");
+    let (threads, store, ledger) = open(folder.path());
+    let mut books = Books::new(ledger);
+    books.settle(day(0));
+    books.settle(day(1));
+    assert_eq!(books.lean.finished_days(), [day(0)]);
+    store.evict_finished_days(&mut books.lean);
+    assert_eq!(books.check(), [], "nothing is written yet");
+
+    // What lies in the database's memory counts as well.
+    let snapshot = folder.path().join("snapshot");
+    let made = store.checkpoint(books.changed(), snapshot.clone()).await.expect("queued");
+    made.finished().await.expect("made");
+    store.evict_finished_days(&mut books.lean);
+    assert_eq!(books.check(), [day(0)]);
+
+    books.settle(day(2));
+    let written = store.flush(books.changed()).await.expect("queued");
+    written.finished().await.expect("written");
+    store.evict_finished_days(&mut books.lean);
+    assert_eq!(books.check(), [day(0), day(1)]);
+    drop(store);
+    tokio::task::spawn_blocking(move || threads.join()).await.expect("closed");
+
+    let (threads, store, ledger) = open(folder.path());
+    books.lean = ledger;
+    assert_eq!(books.check(), [day(0), day(1)], "after a restart");
+    books.settle(day(3));
+    assert_eq!(books.check(), [day(0), day(1)]);
+
+    // Another node's records, of an earlier day, take the place of this one's.
+    let prepared = store.prepare_replacement(snapshot).await.expect("queued");
+    let older = prepared.finished().await.expect("whole").ledger;
+    let replaced = store.replace(older.journal().leaves()).await.expect("queued");
+    replaced.finished().await.expect("replaced");
+    assert!(older.evicted_day(day(0)).is_some() && older.evicted_day(day(1)).is_none());
+    for date in [day(0), day(1)] {
+        let trades = |of: &Ledger| of.trades_after(date, None, 0, usize::MAX);
+        assert_eq!(trades(&older), trades(&books.whole));
+    }
+    drop(store);
+    tokio::task::spawn_blocking(move || threads.join()).await.expect("closed");
+}

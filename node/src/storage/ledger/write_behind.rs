@@ -1,0 +1,319 @@
+//! Writes the ledger's records to RocksDB asynchronously, on one thread (write-behind).
+//!
+//! Each write atomically stores the changed records and the applied-state marker, without a
+//! write-ahead log. After a crash the store is at an earlier marker, and the Raft log is replayed
+//! from there.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use parking_lot::RwLock;
+use registry_ledger::{Ledger, Loader};
+use rocksdb::DB;
+use rocksdb::checkpoint::Checkpoint;
+use tokio::sync::mpsc::{Receiver, Sender, channel};
+use tokio::sync::oneshot;
+
+use super::journal::{Journal, SharedDb};
+use super::records;
+use super::records::{LedgerWrite, OpenedLedger, flush, load_with, open_database, write};
+use super::stored_days::StoredDays;
+use crate::storage::{StorageError, StorageThreads, io_error, sync_folder};
+
+/// Maximum queued writes. When the queue is full, changes accumulate in the caller.
+const QUEUE: usize = 2;
+
+/// Suffix of the folder with a snapshot's records while they are being copied and verified.
+const ARRIVING: &str = ".arriving";
+/// Suffix of the folder with a snapshot's records when they are complete.
+const NEXT: &str = ".next";
+
+enum Job {
+    Write(Box<LedgerWrite>),
+    Checkpoint { into: PathBuf, done: oneshot::Sender<Result<(), StorageError>> },
+    Prepare { from: PathBuf, done: oneshot::Sender<Result<OpenedLedger, StorageError>> },
+    Replace { last_event: u64, done: oneshot::Sender<Result<(), StorageError>> },
+    Flush { done: oneshot::Sender<Result<(), StorageError>> },
+}
+
+/// Handle of the writer thread.
+#[derive(Clone)]
+pub(crate) struct LedgerStore {
+    jobs: Sender<Job>,
+    journal: Journal,
+    days: StoredDays,
+}
+
+impl LedgerStore {
+    /// Returns whether a write of this size is ingested as table files.
+    pub(crate) fn is_many(records: usize, bytes: usize) -> bool {
+        records::is_many(records, bytes)
+    }
+
+    /// Opens the records under `folder` and loads the ledger from them.
+    pub(crate) fn open(
+        folder: &Path,
+        threads: &StorageThreads,
+    ) -> Result<(Self, OpenedLedger), StorageError> {
+        finish_replacement(folder)?;
+        remove_if_there(&sibling(folder, ARRIVING))?;
+        let db: SharedDb = Arc::new(RwLock::new(Some(open_database(folder)?)));
+        let days = StoredDays::new(&db);
+        let load = |db: &DB| load_with(db, Loader::with_eviction(days.store.clone()));
+        let opened = db.read().as_ref().map_or_else(|| Err(stopped()), load)?;
+        #[cfg(feature = "planted")]
+        let opened = without_requests(opened, crate::planted::Bug::AnswersForgotten);
+        let (jobs, receiver) = channel(QUEUE);
+        let journal = Journal::new(Arc::clone(&db), opened.ledger.journal().leaves());
+        let writer =
+            Writer { folder: folder.to_owned(), db, journal: journal.clone(), days: days.clone() };
+        threads
+            .spawn("ledger-writer", writer.run(receiver))
+            .map_err(|e| io_error("start the ledger writer for", folder, e))?;
+        Ok((Self { jobs, journal, days }, opened))
+    }
+
+    /// Returns the journal of events.
+    pub(crate) fn journal(&self) -> &Journal {
+        &self.journal
+    }
+
+    /// Evicts finished days from the ledger's memory, if their trades are in the database.
+    pub(crate) fn evict_finished_days(&self, ledger: &mut Ledger) {
+        self.days.evict_trades(ledger);
+    }
+
+    /// Returns whether a write would be queued without waiting.
+    pub(crate) fn has_room(&self) -> bool {
+        self.jobs.capacity() > 0
+    }
+
+    /// Queues a write, waiting for capacity if necessary.
+    pub(crate) async fn write(&self, write: LedgerWrite) -> Result<(), StorageError> {
+        self.send(Job::Write(Box::new(write))).await
+    }
+
+    /// Queues a write and then a checkpoint of exactly that state.
+    pub(crate) async fn checkpoint(
+        &self,
+        write: LedgerWrite,
+        into: PathBuf,
+    ) -> Result<PendingJob<()>, StorageError> {
+        self.write(write).await?;
+        self.call(|done| Job::Checkpoint { into, done }).await
+    }
+
+    /// Queues a write and then a flush to disk, for a clean shutdown.
+    pub(crate) async fn flush(&self, write: LedgerWrite) -> Result<PendingJob<()>, StorageError> {
+        self.write(write).await?;
+        self.call(|done| Job::Flush { done }).await
+    }
+
+    /// Flushes the memtables to disk and waits for completion.
+    pub(crate) async fn settle(&self) -> Result<(), StorageError> {
+        self.call(|done| Job::Flush { done }).await?.finished().await
+    }
+
+    /// Copies a snapshot's records to a sibling folder and loads them. This node's own records are
+    /// not changed.
+    pub(crate) async fn prepare_replacement(
+        &self,
+        from: PathBuf,
+    ) -> Result<PendingJob<OpenedLedger>, StorageError> {
+        self.call(|done| Job::Prepare { from, done }).await
+    }
+
+    /// Replaces all records with the last prepared snapshot, whose last event is `last_event`.
+    pub(crate) async fn replace(&self, last_event: u64) -> Result<PendingJob<()>, StorageError> {
+        self.call(|done| Job::Replace { last_event, done }).await
+    }
+
+    async fn send(&self, job: Job) -> Result<(), StorageError> {
+        self.jobs.send(job).await.map_err(|_| stopped())
+    }
+
+    async fn call<T>(
+        &self,
+        job: impl FnOnce(oneshot::Sender<Result<T, StorageError>>) -> Job,
+    ) -> Result<PendingJob<T>, StorageError> {
+        let (done, finished) = oneshot::channel();
+        self.send(job(done)).await?;
+        Ok(PendingJob { finished })
+    }
+}
+
+/// A queued job whose result can be awaited.
+pub(crate) struct PendingJob<T> {
+    finished: oneshot::Receiver<Result<T, StorageError>>,
+}
+
+impl<T> PendingJob<T> {
+    /// Resolves when the writer has finished the job.
+    pub(crate) async fn finished(self) -> Result<T, StorageError> {
+        self.finished.await.map_err(|_| stopped())?
+    }
+}
+
+fn stopped() -> StorageError {
+    StorageError::Corrupt { what: "the ledger writer".into(), why: "its thread has stopped".into() }
+}
+
+/// The only thread that writes to the database.
+struct Writer {
+    folder: PathBuf,
+    /// The database, which other threads only read.
+    db: SharedDb,
+    journal: Journal,
+    days: StoredDays,
+}
+
+impl Writer {
+    async fn run(self, mut jobs: Receiver<Job>) {
+        while let Some(job) = jobs.recv().await {
+            match job {
+                Job::Write(changed) => {
+                    if let Err(error) = self.with_db(|db| write(db, &changed)) {
+                        tracing::error!(%error, "ledger records could not be written; stopping this node");
+                        std::process::abort();
+                    }
+                    self.journal.written(&changed.events);
+                    self.days.written(&changed.finished);
+                }
+                Job::Checkpoint { into, done } => {
+                    let make = |db: &DB| {
+                        Checkpoint::new(db)
+                            .and_then(|checkpoint| checkpoint.create_checkpoint(&into))
+                            .map_err(StorageError::rocks("create a checkpoint"))
+                    };
+                    drop(done.send(self.with_db(make)));
+                }
+                Job::Flush { done } => drop(done.send(self.with_db(flush))),
+                Job::Prepare { from, done } => drop(done.send(self.prepare(&from))),
+                Job::Replace { last_event, done } => drop(done.send(self.replace(last_event))),
+            }
+        }
+    }
+
+    fn with_db<T>(
+        &self,
+        work: impl FnOnce(&DB) -> Result<T, StorageError>,
+    ) -> Result<T, StorageError> {
+        self.db.read().as_ref().map_or_else(|| Err(stopped()), work)
+    }
+
+    /// Loads a snapshot's ledger. Its finished days refer to this node's database, because they are
+    /// read only after the snapshot's records have been swapped in.
+    fn prepare(&self, from: &Path) -> Result<OpenedLedger, StorageError> {
+        prepare(&self.folder, from, Loader::with_eviction(self.days.store.clone()))
+    }
+
+    fn replace(&self, last_event: u64) -> Result<(), StorageError> {
+        let mut open = self.db.write();
+        *open = None;
+        *open = Some(replace(&self.folder)?);
+        self.journal.replaced(last_event);
+        Ok(())
+    }
+}
+
+impl Drop for Writer {
+    fn drop(&mut self) {
+        // Readers may still hold the handle, so close the database explicitly.
+        *self.db.write() = None;
+    }
+}
+
+fn sibling(folder: &Path, suffix: &str) -> PathBuf {
+    let mut name = folder.file_name().unwrap_or_default().to_os_string();
+    name.push(suffix);
+    folder.with_file_name(name)
+}
+
+/// Copies the snapshot to a sibling of the live folder, and loads all of it.
+fn prepare(folder: &Path, from: &Path, loader: Loader) -> Result<OpenedLedger, StorageError> {
+    let next = sibling(folder, ARRIVING);
+    remove_if_there(&next)?;
+    fs::create_dir_all(&next).map_err(|e| io_error("create", &next, e))?;
+    for item in fs::read_dir(from).map_err(|e| io_error("list", from, e))? {
+        let item = item.map_err(|e| io_error("list", from, e))?;
+        let target = next.join(item.file_name());
+        let is_table = item.path().extension().is_some_and(|extension| extension == "sst");
+        if is_table {
+            // Tables never change, so hard-link them where possible.
+            fs::hard_link(item.path(), &target)
+                .or_else(|_| fs::copy(item.path(), &target).map(drop))
+                .map_err(|e| io_error("copy", &target, e))?;
+        } else {
+            fs::copy(item.path(), &target).map_err(|e| io_error("copy", &target, e))?;
+        }
+    }
+    let arrived = load_with(&open_database(&next)?, loader);
+    #[cfg(feature = "planted")]
+    let arrived =
+        arrived.map(|it| without_requests(it, crate::planted::Bug::SnapshotWithoutAnswers));
+    arrived
+}
+
+#[cfg(feature = "planted")]
+fn without_requests(mut opened: OpenedLedger, bug: crate::planted::Bug) -> OpenedLedger {
+    if crate::planted::is(bug) {
+        opened.ledger.forget_requests();
+    }
+    opened
+}
+
+/// Swaps the prepared records in for the live ones, by renaming folders.
+fn replace(folder: &Path) -> Result<DB, StorageError> {
+    let next = sibling(folder, ARRIVING);
+    // Opening the database may have written or renamed files.
+    sync_files(&next)?;
+    let complete = sibling(folder, NEXT);
+    remove_if_there(&complete)?;
+    fs::rename(&next, &complete).map_err(|e| io_error("rename", &next, e))?;
+    // Sync before removing the old records, so that one complete set exists at every moment.
+    sync_parent(folder)?;
+    finish_replacement(folder)?;
+    open_database(folder)
+}
+
+fn sync_files(folder: &Path) -> Result<(), StorageError> {
+    for item in fs::read_dir(folder).map_err(|e| io_error("list", folder, e))? {
+        let path = item.map_err(|e| io_error("list", folder, e))?.path();
+        fs::File::open(&path)
+            .and_then(|file| file.sync_all())
+            .map_err(|e| io_error("sync", &path, e))?;
+    }
+    sync_folder(folder)
+}
+
+/// Completes a swap that a crash may have interrupted. A `.next` folder is always complete, so the
+/// old records can be discarded.
+fn finish_replacement(folder: &Path) -> Result<(), StorageError> {
+    let complete = sibling(folder, NEXT);
+    if !complete.exists() {
+        return Ok(());
+    }
+    if !complete.join("CURRENT").exists() {
+        let why = "it should replace the current ledger folder but is incomplete".to_owned();
+        return Err(StorageError::Corrupt { what: complete.display().to_string(), why });
+    }
+    remove_if_there(folder)?;
+    fs::rename(&complete, folder).map_err(|e| io_error("rename", &complete, e))?;
+    sync_parent(folder)
+}
+
+fn sync_parent(folder: &Path) -> Result<(), StorageError> {
+    match folder.parent() {
+        Some(parent) => sync_folder(parent),
+        None => Ok(()),
+    }
+}
+
+fn remove_if_there(path: &Path) -> Result<(), StorageError> {
+    match fs::remove_dir_all(path) {
+        Err(e) if e.kind() != ErrorKind::NotFound => Err(io_error("remove", path, e)),
+        _ => Ok(()),
+    }
+}

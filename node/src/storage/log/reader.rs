@@ -1,0 +1,150 @@
+//! Reads log entries: the newest from memory, older ones from RocksDB.
+
+use std::fmt::Debug;
+use std::io;
+use std::ops::{Bound, Range, RangeBounds};
+use std::sync::Arc;
+
+use openraft::{OptionalSend, RaftLogReader};
+use prost::Message as _;
+use prost::bytes::Bytes;
+use registry_proto::peer;
+
+use super::store::{LogStore, Shared};
+use crate::consensus_types::wire;
+use crate::consensus_types::{Entry, TypeConfig, Vote};
+use crate::storage::StorageError;
+
+/// Maximum size of one replication message, so that a huge message never stalls a slow link.
+const MESSAGE_BYTES: usize = 2 << 20;
+
+/// Reads one node's log.
+pub(crate) struct LogReader {
+    pub(in crate::storage) shared: Arc<Shared>,
+}
+
+impl LogReader {
+    fn read(&self, range: Range<u64>, limit_bytes: usize) -> Result<Vec<Entry>, StorageError> {
+        loop {
+            let truncations = self.shared.cache.read().truncations();
+            let entries = self.read_once(range.clone(), limit_bytes)?;
+            // Retry after a concurrent truncation. The result could otherwise combine a truncated
+            // entry from disk with a later replacement from the cache, a sequence that no log ever
+            // had.
+            if self.shared.cache.read().truncations() == truncations {
+                return Ok(entries);
+            }
+        }
+    }
+
+    fn read_once(&self, range: Range<u64>, limit_bytes: usize) -> Result<Vec<Entry>, StorageError> {
+        let mut entries: Vec<Entry> = Vec::new();
+        let mut bytes = 0;
+        let mut next = range.start;
+        while next < range.end && (entries.is_empty() || bytes < limit_bytes) {
+            {
+                let cache = self.shared.cache.read();
+                if cache.first_index().is_some_and(|first| first <= next) {
+                    entries.extend(cache.read(next..range.end, limit_bytes - bytes));
+                    break;
+                }
+            }
+            // An entry that has left the cache is on disk, because it is evicted only after its
+            // fsync.
+            if !self.read_stored(next..range.end, limit_bytes, &mut bytes, &mut entries)? {
+                // The log may begin after the requested index.
+                if let Some(first) = self.shared.cache.read().first_index() {
+                    next = next.max(first);
+                    if next < range.end && entries.is_empty() {
+                        continue;
+                    }
+                }
+                break;
+            }
+            next = entries.last().map_or(range.start, |entry| entry.log_id.index + 1);
+        }
+        Ok(entries)
+    }
+
+    /// Appends entries from disk to `entries`, and returns whether it found any.
+    fn read_stored(
+        &self,
+        range: Range<u64>,
+        limit_bytes: usize,
+        bytes: &mut usize,
+        entries: &mut Vec<Entry>,
+    ) -> Result<bool, StorageError> {
+        let before = entries.len();
+        self.shared.disk.read(range.start, &mut |index, value| {
+            let entry = decode_entry(value)?;
+            if index != entry.log_id.index {
+                return Err(StorageError::Corrupt {
+                    what: format!("log entry {}", entry.log_id),
+                    why: "it is stored under a different index".into(),
+                });
+            }
+            let gap = entries.last().is_some_and(|last| index != last.log_id.index + 1);
+            if index >= range.end || gap {
+                return Ok(false);
+            }
+            *bytes = bytes.saturating_add(value.len());
+            if !entries.is_empty() && *bytes > limit_bytes {
+                return Ok(false);
+            }
+            entries.push(entry);
+            Ok(true)
+        })?;
+        Ok(entries.len() > before)
+    }
+}
+
+impl LogStore {
+    /// Returns every entry after an index, including those that are not durable yet.
+    pub(crate) fn entries_after_index(&self, index: u64) -> Result<Vec<Entry>, StorageError> {
+        LogReader { shared: self.shared.clone() }.read(index + 1..u64::MAX, usize::MAX)
+    }
+}
+
+/// Decodes a stored entry.
+pub(crate) fn decode_entry(bytes: &[u8]) -> Result<Entry, StorageError> {
+    let corrupt = |why: String| StorageError::Corrupt { what: "a log entry".into(), why };
+    // One copy, after which the payload stays a slice of it.
+    let entry =
+        peer::Entry::decode(Bytes::copy_from_slice(bytes)).map_err(|e| corrupt(e.to_string()))?;
+    wire::entry_in(entry).map_err(|e| corrupt(e.to_string()))
+}
+
+impl RaftLogReader<TypeConfig> for LogReader {
+    async fn try_get_log_entries<RB>(&mut self, range: RB) -> io::Result<Vec<Entry>>
+    where
+        RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
+    {
+        let start = match range.start_bound() {
+            Bound::Included(index) => *index,
+            Bound::Excluded(index) => index + 1,
+            Bound::Unbounded => 0,
+        };
+        let end = match range.end_bound() {
+            Bound::Included(index) => index + 1,
+            Bound::Excluded(index) => *index,
+            Bound::Unbounded => u64::MAX,
+        };
+        Ok(self.read(start..end, usize::MAX)?)
+    }
+
+    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
+        let entries = self.read(start..end, MESSAGE_BYTES)?;
+        // A message that starts after a purged entry would leave a gap in the follower's log. Given
+        // no entries, replication retries and then sends a snapshot.
+        let whole = entries.first().is_some_and(|first| first.log_id.index == start);
+        Ok(if whole { entries } else { Vec::new() })
+    }
+
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
+        Ok(*self.shared.vote.lock())
+    }
+}
+
+#[cfg(test)]
+#[path = "reader_tests.rs"]
+mod tests;

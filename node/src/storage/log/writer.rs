@@ -1,0 +1,190 @@
+//! The thread that makes the log durable. All waiting jobs share one write batch and one fsync
+//! (group commit), and then each waiter is notified.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+use openraft::storage::IOFlushed;
+use tokio::sync::mpsc::UnboundedReceiver;
+use tokio::sync::oneshot;
+
+use super::disk::{LogChange, LogDisk, Note};
+use super::durability_watermark::{Acknowledged, DurabilityWatermark};
+use super::store::Shared;
+use crate::consensus_types::{LeaderId, LogId, TypeConfig};
+use crate::env::end_process;
+
+/// Maximum jobs per group. It bounds the memory of one fsync, not the throughput.
+const GROUP_LIMIT: usize = 256;
+
+/// Work for the writer, in order.
+pub(in crate::storage) enum Job {
+    Append {
+        records: Vec<(u64, Vec<u8>)>,
+        last: Option<LeaderId>,
+        flushed: IOFlushed<TypeConfig>,
+    },
+    Vote {
+        bytes: Vec<u8>,
+        leader: LeaderId,
+        done: oneshot::Sender<()>,
+    },
+    Truncate {
+        from_index: u64,
+        last: Option<LeaderId>,
+        done: oneshot::Sender<()>,
+    },
+    Purge {
+        through: LogId,
+        log_id: Vec<u8>,
+        done: oneshot::Sender<()>,
+    },
+    /// Records the committed log id. It becomes durable with the next synced write.
+    Committed(Vec<u8>),
+    /// Writes a note durably.
+    Note {
+        note: Note,
+        bytes: Vec<u8>,
+        done: oneshot::Sender<()>,
+    },
+}
+
+impl Job {
+    /// Returns the first index that the job removes, if it is a truncation.
+    fn cuts_from(&self) -> Option<u64> {
+        match self {
+            Self::Truncate { from_index, .. } => Some(*from_index),
+            _ => None,
+        }
+    }
+}
+
+enum Waiter {
+    Entries(IOFlushed<TypeConfig>),
+    Call(oneshot::Sender<()>),
+}
+
+/// Closes the log when its writer ends. A recovery then opens the log again in the same process, so
+/// closing must not depend on the last handle being dropped.
+struct CloseOnDrop<'a>(&'a dyn LogDisk);
+
+impl Drop for CloseOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.close();
+    }
+}
+
+/// Runs until every sender is dropped. A failed write or fsync ends the process, because the disk's
+/// content is then unknown and a retry could falsely report success.
+pub(in crate::storage) async fn run(
+    shared: Arc<Shared>,
+    mut jobs: UnboundedReceiver<Job>,
+    mark: DurabilityWatermark,
+    mut acknowledged: Acknowledged,
+) {
+    let _close = CloseOnDrop(&*shared.disk);
+    while let Some(first) = jobs.recv().await {
+        let mut group = vec![first];
+        while group.len() < GROUP_LIMIT {
+            let Ok(job) = jobs.try_recv() else { break };
+            group.push(job);
+        }
+        *shared.writing_since.lock() = Some(tokio::time::Instant::now());
+        let written = write_group(&shared, group, &mark, &mut acknowledged).await;
+        *shared.writing_since.lock() = None;
+        if let Err(error) = written {
+            tracing::error!(%error, "the log could not be made durable; stopping this node");
+            end_process().await;
+        }
+    }
+}
+
+pub(in crate::storage) async fn write_group(
+    shared: &Shared,
+    group: Vec<Job>,
+    mark: &DurabilityWatermark,
+    acknowledged: &mut Acknowledged,
+) -> Result<(), crate::storage::StorageError> {
+    let mut changes = Vec::with_capacity(group.len());
+    let mut waiters = Vec::with_capacity(group.len());
+    let mut purged_through = None;
+    if let Some(from_index) = group.iter().filter_map(Job::cuts_from).min() {
+        // Lower the mark first, so that the truncated log satisfies it after a crash between the
+        // two writes.
+        let next_index = acknowledged.next_index.min(from_index);
+        mark.write_durably(Acknowledged { next_index, last: None, ..*acknowledged })?;
+    }
+    for job in group {
+        match job {
+            Job::Append { records, last, flushed } => {
+                shared.counters.appended_entries.fetch_add(records.len() as u64, Ordering::Relaxed);
+                for (index, bytes) in records {
+                    shared.counters.appended_bytes.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+                    acknowledged.next_index = index + 1;
+                    changes.push(LogChange::Put { index, bytes });
+                }
+                acknowledged.last = last;
+                waiters.push(Waiter::Entries(flushed));
+            }
+            Job::Vote { bytes, leader, done } => {
+                changes.push(LogChange::Write(Note::Vote, bytes));
+                acknowledged.vote = Some(leader);
+                waiters.push(Waiter::Call(done));
+            }
+            Job::Truncate { from_index, last, done } => {
+                changes.push(LogChange::CutFrom(from_index));
+                acknowledged.next_index = from_index;
+                acknowledged.last = last;
+                waiters.push(Waiter::Call(done));
+            }
+            Job::Purge { through, log_id, done } => {
+                changes.push(LogChange::CutThrough(through.index));
+                changes.push(LogChange::Write(Note::Purged, log_id));
+                if acknowledged.next_index <= through.index {
+                    // A snapshot replaced the log. Its last entry may have an older leader than the
+                    // uncommitted entries that it replaced.
+                    acknowledged.next_index = through.index + 1;
+                    acknowledged.last = Some(through.leader_id);
+                }
+                purged_through = Some(through.index);
+                waiters.push(Waiter::Call(done));
+            }
+            Job::Committed(bytes) => changes.push(LogChange::Write(Note::Committed, bytes)),
+            Job::Note { note, bytes, done } => {
+                changes.push(LogChange::Write(note, bytes));
+                waiters.push(Waiter::Call(done));
+            }
+        }
+    }
+    // A commit note alone needs no fsync. The next synced write makes it durable.
+    let started = Instant::now();
+    let durably = !waiters.is_empty();
+    #[cfg(feature = "planted")]
+    let durably = durably && !crate::planted::is(crate::planted::Bug::FsyncSkipped);
+    match shared.disk.sync_takes().filter(|_| durably) {
+        None => shared.disk.write(changes, durably)?,
+        Some(takes) => {
+            shared.disk.write(changes, false)?;
+            tokio::time::sleep(takes).await;
+            shared.disk.write(Vec::new(), true)?;
+        }
+    }
+    if waiters.is_empty() {
+        return Ok(());
+    }
+    let micros = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
+    shared.counters.fsyncs.fetch_add(1, Ordering::Relaxed);
+    shared.counters.fsync_total_us.fetch_add(micros, Ordering::Relaxed);
+    shared.durable_next_index.store(acknowledged.next_index, Ordering::Release);
+    // Write the mark before acknowledging, so that it never lags behind an acknowledgement.
+    mark.write(*acknowledged)?;
+    for waiter in waiters {
+        match waiter {
+            Waiter::Entries(flushed) => flushed.io_completed(Ok(())),
+            // The write is valid even if the caller has gone.
+            Waiter::Call(done) => drop(done.send(())),
+        }
+    }
+    purged_through.map_or(Ok(()), |through| shared.disk.give_back(through))
+}

@@ -1,0 +1,209 @@
+//! Stores a data folder's recovery epoch, as the signed statement that began it.
+//!
+//! The statement has its own file, because it is needed before the ledger is read. A missing file
+//! means epoch 0. If other nodes recovered without this one, a second file has the statement of
+//! their later epoch.
+//!
+//! Each file is a SHA-256 of the remaining bytes, followed by an encoded
+//! `registry.v1.SignedDocument`. The text form of an epoch is its number and the SHA-256 of its
+//! plan: `0`, or for example `1:` followed by 64 hexadecimal digits.
+
+use std::fmt;
+use std::fs::{self, File};
+use std::io::{ErrorKind, Write as _};
+use std::path::Path;
+use std::str::FromStr;
+
+use prost::Message as _;
+use registry_proto::registry::{EpochStatement, Evidence, RecoveryPlan, SignedDocument};
+use sha2::{Digest as _, Sha256};
+
+use crate::storage::{StorageError, io_error, sync_folder};
+
+const OWN: &str = "recovery.epoch";
+const LATER: &str = "recovery.later";
+const CHECK_BYTES: usize = 32;
+/// Format version of the statements that this release writes and reads.
+pub(crate) const FORMAT: u32 = 1;
+
+/// Identifies an epoch. The number alone is not enough, because two independently planned
+/// recoveries can have the same number.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct EpochId {
+    /// The epoch number. It is 0 before the first recovery.
+    pub(crate) number: u64,
+    /// The SHA-256 of the recovery plan, or zeros for epoch 0.
+    pub(crate) plan_sha256: [u8; 32],
+}
+
+impl fmt::Display for EpochId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.number)?;
+        match self.number {
+            0 => Ok(()),
+            _ => write!(f, ":{}", registry_core::ids::hex(&self.plan_sha256)),
+        }
+    }
+}
+
+impl FromStr for EpochId {
+    type Err = ();
+
+    fn from_str(text: &str) -> Result<Self, ()> {
+        if text == "0" {
+            return Ok(Self::default());
+        }
+        let (number, plan) = text.split_once(':').ok_or(())?;
+        let number = number.parse().map_err(|_| ())?;
+        let plan = registry_core::ids::unhex(plan).ok_or(())?;
+        Ok(Self { number, plan_sha256: plan.try_into().map_err(|_| ())? })
+    }
+}
+
+/// A recovery epoch, with a survivor's signed statement that it began.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct RecoveryEpochRecord {
+    pub(crate) id: EpochId,
+    pub(crate) plan: RecoveryPlan,
+    pub(crate) approved_by: Vec<String>,
+    /// The format version of the statement.
+    pub(crate) format: u32,
+    /// The signer's evidence of how much of the log was acknowledged before the recovery.
+    pub(crate) evidence: Option<Evidence>,
+    /// The id of the signing node, as claimed in the statement.
+    pub(crate) said_by: u64,
+    /// Whether the ledger has recorded this recovery. If so, no other plan with its number can
+    /// succeed.
+    pub(crate) recorded: bool,
+    /// The signed document, with purpose "recovery-epoch" and an `EpochStatement` as content.
+    pub(crate) document: SignedDocument,
+}
+
+impl RecoveryEpochRecord {
+    /// Decodes a document without verifying its signature.
+    pub(crate) fn of(document: SignedDocument) -> Result<Self, String> {
+        let statement = EpochStatement::decode(&document.content[..]).map_err(|e| e.to_string())?;
+        let plan = RecoveryPlan::decode(&statement.plan[..]).map_err(|e| e.to_string())?;
+        let id = EpochId {
+            number: plan.recovery_epoch,
+            plan_sha256: Sha256::digest(&statement.plan).into(),
+        };
+        let EpochStatement { format, node_id: said_by, approved_by, recorded, evidence, .. } =
+            statement;
+        Ok(Self { id, plan, approved_by, format, evidence, said_by, recorded, document })
+    }
+
+    /// Returns whether the plan lists this node as a survivor.
+    pub(crate) fn names(&self, node_id: u64) -> bool {
+        self.plan.survivors.iter().any(|survivor| survivor.node_id == node_id)
+    }
+}
+
+/// Reads the statement that began the folder's epoch. Returns `None` in epoch 0.
+pub(crate) fn read(folder: &Path) -> Result<Option<RecoveryEpochRecord>, StorageError> {
+    read_file(folder, OWN)
+}
+
+/// Durably stores the statement that began the folder's epoch.
+pub(crate) fn write(folder: &Path, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
+    write_file(folder, OWN, begun)
+}
+
+/// Reads the statement of a later epoch that other nodes began and this folder has not joined.
+pub(crate) fn read_later(folder: &Path) -> Result<Option<RecoveryEpochRecord>, StorageError> {
+    read_file(folder, LATER)
+}
+
+/// Durably stores the statement of a later epoch that other nodes began.
+pub(crate) fn write_later(folder: &Path, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
+    write_file(folder, LATER, begun)
+}
+
+fn read_file(folder: &Path, name: &str) -> Result<Option<RecoveryEpochRecord>, StorageError> {
+    let path = folder.join(name);
+    let corrupt = |why: String| StorageError::Corrupt { what: path.display().to_string(), why };
+    let bytes = match fs::read(&path) {
+        Ok(bytes) => bytes,
+        Err(e) if e.kind() == ErrorKind::NotFound => return Ok(None),
+        Err(e) => return Err(io_error("read", &path, e)),
+    };
+    let checked = bytes.split_at_checked(CHECK_BYTES);
+    let (check, document) = checked.ok_or_else(|| corrupt("it is truncated".to_owned()))?;
+    if Sha256::digest(document)[..] != *check {
+        return Err(corrupt("its checksum is wrong".to_owned()));
+    }
+    let document = SignedDocument::decode(document).map_err(|e| corrupt(e.to_string()))?;
+    let begun = RecoveryEpochRecord::of(document).map_err(corrupt)?;
+    if begun.format != FORMAT {
+        let (what, found) = (path.display().to_string(), begun.format.to_string());
+        return Err(StorageError::OtherFormat { what, found, reads: FORMAT });
+    }
+    Ok(Some(begun))
+}
+
+fn write_file(folder: &Path, name: &str, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
+    let staged = folder.join(format!("{name}.new"));
+    let document = begun.document.encode_to_vec();
+    File::create(&staged)
+        .and_then(|mut file| {
+            file.write_all(&Sha256::digest(&document))?;
+            file.write_all(&document)?;
+            file.sync_all()
+        })
+        .map_err(|e| io_error("write", &staged, e))?;
+    fs::rename(&staged, folder.join(name)).map_err(|e| io_error("rename", &staged, e))?;
+    sync_folder(folder)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn begun() -> RecoveryEpochRecord {
+        of_format(FORMAT)
+    }
+
+    fn of_format(format: u32) -> RecoveryEpochRecord {
+        let plan = RecoveryPlan { recovery_epoch: 3, ..RecoveryPlan::default() };
+        let plan = plan.encode_to_vec().into();
+        let statement = EpochStatement { format, plan, ..EpochStatement::default() };
+        let content = statement.encode_to_vec().into();
+        RecoveryEpochRecord::of(SignedDocument { content, ..SignedDocument::default() })
+            .expect("a statement")
+    }
+
+    #[test]
+    fn an_epoch_is_what_was_written_or_a_fault() {
+        let folder = tempfile::tempdir().expect("temporary folder");
+        assert_eq!(read(folder.path()).expect("no file"), None);
+        write(folder.path(), &begun()).expect("written");
+        assert_eq!(read(folder.path()).expect("whole"), Some(begun()));
+        assert_eq!(read_later(folder.path()).expect("another file"), None);
+        let path = folder.path().join(OWN);
+        let mut bytes = fs::read(&path).expect("the file");
+        for place in 0..bytes.len() {
+            bytes[place] ^= 1;
+            fs::write(&path, &bytes).expect("altered");
+            assert!(read(folder.path()).is_err(), "byte {place}");
+            bytes[place] ^= 1;
+        }
+        fs::write(&path, &bytes[..7]).expect("cut");
+        assert!(read(folder.path()).is_err());
+        write(folder.path(), &of_format(2)).expect("written");
+        let later = read(folder.path()).expect_err("of a later version");
+        assert!(matches!(later, StorageError::OtherFormat { .. }), "{later}");
+    }
+
+    #[test]
+    fn an_epoch_is_known_by_its_number_and_its_plan() {
+        let id = begun().id;
+        for id in [EpochId::default(), id] {
+            assert_eq!(id.to_string().parse(), Ok(id));
+        }
+        let other = EpochId { plan_sha256: [7; 32], ..id };
+        assert_ne!(other.to_string(), id.to_string(), "the same number");
+        for text in ["", "1", "0:", "x:00", "3:abcd", "-1"] {
+            assert!(text.parse::<EpochId>().is_err(), "{text:?}");
+        }
+    }
+}
