@@ -42,7 +42,9 @@ class Books:
         """Follows the installation page. From then on, only the bank can book a deposit."""
         (switch,) = Section("install", "Strict controls").commands("parameter set")
         show = Command("registryctl control show --proposal N").typed_by(CHECKER)
-        approve = Command("registryctl control approve --proposal N --sha256 HASH").typed_by(CHECKER)
+        approve = Command("registryctl control approve --proposal N --sha256 HASH").typed_by(
+            CHECKER
+        )
         self.cluster.approve(self.cluster.office.query(switch.typed_by(OFFICER)), show, approve)
         self.cluster.office.run(self._next_deposit(), EXIT_REJECTED)
         self._depositor = "bank-102"
