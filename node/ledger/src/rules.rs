@@ -26,8 +26,8 @@
 //! 5. **Tests.** Compare the old and the new version in `node/ledger/tests/ledger/rules.rs` and
 //!    `rules/`. They must differ only as the change intends. A log that spans the activation must
 //!    give the same state wherever a node starts.
-//! 6. **Docs.** Add any new reason to `docs/reference/errors.md`, and a line to the table in
-//!    decision 10. Describe the effect on callers in
+//! 6. **Docs.** Add any new reason to `docs/reference/errors.md`, and a section for the version
+//!    to `docs/internals/decisions/0010-changing-a-rule.md`. Describe the effect on callers in
 //!    `client/registryctl/src/commands/controls/effect/rules.rs`.
 //!
 //! To rehearse an upgrade, run `registry-node --rules-up-to N`. The node then behaves like a
