@@ -1,5 +1,7 @@
 //! The node's configuration: one TOML file, overridden by `REGISTRY__SECTION__KEY` variables.
 //!
+//! The doc comments of the fields are also the text of `docs/reference/configuration.md`.
+//!
 //! No other module reads the file or the environment. Unknown keys are rejected. All values are
 //! validated once, so the rest of the node can rely on them.
 
@@ -21,7 +23,8 @@ use serde::Deserialize;
 pub struct Config {
     /// Cluster name, sent with every peer call. It is the same on every member and never changes.
     pub cluster_id: String,
-    /// How the members form quorums.
+    /// How the members form quorums: `dual-city`, `witnessed` or `single-city`. It is the same on
+    /// every member.
     pub layout: Layout,
     /// This node's identity and listen addresses.
     pub node: NodeConfig,
@@ -36,7 +39,8 @@ pub struct Config {
     /// Logging settings.
     #[serde(default)]
     pub log: LogConfig,
-    /// The initial members of the cluster, including this node.
+    /// The members with which the cluster is bootstrapped, including this node. A node that joins
+    /// later lists the current members and itself.
     pub members: Vec<MemberConfig>,
     /// Peer address overrides for members that joined later. Needed only if this node cannot use
     /// the address recorded in the ledger.
@@ -74,18 +78,19 @@ pub enum Layout {
 pub struct NodeConfig {
     /// Raft node id. It must be greater than 0 and is never reused.
     pub id: u64,
-    /// Display name, e.g. `sh-1`.
+    /// Display name, such as `sh-1`. It must match this node's entry in `members`.
     pub name: String,
-    /// City in which the node runs, e.g. `shanghai`.
+    /// City in which the node runs, such as `shanghai`. It must match this node's entry in
+    /// `members`.
     pub city: String,
     /// Folder for the Raft log and the ledger. It must contain nothing else.
     pub data_dir: PathBuf,
-    /// Address of the client port.
+    /// Address and port on which the node listens for clients.
     pub client_listen: SocketAddr,
     /// Address of the plain HTTP metrics endpoint. The endpoint is disabled if this is unset.
     #[serde(default)]
     pub metrics_listen: Option<SocketAddr>,
-    /// Address of the peer port.
+    /// Address and port on which the node listens for other nodes.
     pub peer_listen: SocketAddr,
 }
 
@@ -119,27 +124,28 @@ pub struct TlsConfig {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RaftConfig {
-    /// Interval between the leader's heartbeats. Default: 200.
+    /// Interval between the leader's heartbeats. It must exceed the round-trip time between the
+    /// cities.
     pub heartbeat_interval_ms: u64,
     /// Minimum time that a node waits before it starts an election, counted from the expiry of the
-    /// unreachable leader's lease. Default: 450.
+    /// unreachable leader's lease.
     pub election_timeout_min_ms: u64,
     /// Maximum time that a node waits before it starts an election. Also the length of the leader
-    /// lease, during which followers do not vote for another node. Default: 900.
+    /// lease, during which followers do not vote for another node.
     pub election_timeout_max_ms: u64,
-    /// Number of log bytes written between snapshots. Default: 268,435,456.
+    /// Number of log bytes written between snapshots.
     pub snapshot_log_bytes: u64,
-    /// Number of log entries retained after a snapshot, for lagging members. Default: 4,096.
+    /// Number of log entries retained after a snapshot, for lagging members.
     pub snapshot_keep_entries: u64,
     /// Maximum log bytes retained for members that lag or are receiving a snapshot. A member that
-    /// lags further is sent a new snapshot. 0 retains no extra log. Default: 1,073,741,824.
+    /// lags further is sent a new snapshot. 0 retains no extra log.
     pub lagging_log_bytes: u64,
     /// Rate limit for sending snapshots while entries are being written, in MB (millions of bytes)
-    /// per second. An idle cluster has no limit, and 0 disables the limit. Default: 50.
+    /// per second. An idle cluster has no limit, and 0 disables the limit.
     pub snapshot_rate_mb_per_s: u64,
-    /// Maximum number of log entries that the leader has proposed but not yet applied. Default: 16.
+    /// Maximum number of log entries that the leader has proposed but not yet applied.
     pub max_in_flight_batches: usize,
-    /// How far the leader's clock may be ahead of a majority of the voters. Default: 10,000.
+    /// Largest difference between the leader's clock and the clocks of a majority of the voters.
     pub clock_ahead_limit_ms: u64,
 }
 
@@ -147,26 +153,25 @@ pub struct RaftConfig {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LimitsConfig {
-    /// Largest message accepted on the client port. Default: 1,048,576.
+    /// Size of the largest message that is accepted on the client port.
     pub max_message_bytes: usize,
-    /// Timeout of one request. The outcome of a write that times out is unknown. Default: 10,000.
+    /// Timeout of one request. The outcome of a write that times out is unknown.
     pub request_timeout_ms: u64,
-    /// Maximum number of concurrent calls on one connection. Default: 512.
+    /// Maximum number of concurrent calls on one connection.
     pub concurrent_requests_per_connection: u32,
-    /// Rate limit for one participant while trades are being processed. 0 disables the limit.
-    /// Default: 100.
+    /// Rate limit for one participant on this node while trades are being processed. 0 disables
+    /// the limit.
     pub calls_per_second_per_caller: u32,
-    /// Client connections in total. At most half of the limit of open files is used.
-    /// Default 16,384.
+    /// Maximum number of client connections. The node lowers it to half of its limit of open files.
     pub max_connections: u64,
-    /// Connections of one participant. Default 256.
+    /// Maximum number of connections of one participant.
     pub connections_per_caller: u64,
-    /// Open calls of one participant, including streams. Default 2,048.
+    /// Maximum number of open calls of one participant, including streams.
     pub open_calls_per_caller: u64,
-    /// Open streams of one participant. Default 256.
+    /// Maximum number of open streams of one participant.
     pub streams_per_caller: u64,
-    /// Bytes of unfinished requests and unread responses of one participant.
-    /// Default 67,108,864.
+    /// Maximum bytes of unfinished requests and unread responses of one participant. It must be at
+    /// least twice `limits.max_message_bytes`.
     pub buffered_bytes_per_caller: u64,
 }
 
@@ -174,9 +179,9 @@ pub struct LimitsConfig {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LogConfig {
-    /// Output format. Default: `text`.
+    /// Format of the log lines on standard error: `text` or `json`.
     pub format: LogFormat,
-    /// A level, or directives such as `info,registry_node=debug`. Default `info`.
+    /// A log level, or directives such as `info,registry_node=debug`.
     pub level: String,
 }
 
@@ -194,9 +199,9 @@ pub enum LogFormat {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MemberConfig {
-    /// Raft id.
+    /// The member's Raft node id.
     pub id: u64,
-    /// Display name.
+    /// The member's display name.
     pub name: String,
     /// City in which the member runs.
     pub city: String,
@@ -212,7 +217,7 @@ pub struct MemberConfig {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DialConfig {
-    /// Raft id.
+    /// The member's Raft node id.
     pub id: u64,
     /// `host:port` that this node dials to reach the member's peer port.
     pub peer_address: String,
@@ -357,5 +362,7 @@ impl Default for LogConfig {
     }
 }
 
+#[cfg(test)]
+mod reference_tests;
 #[cfg(test)]
 mod tests;

@@ -141,3 +141,20 @@ async fn every_metric_and_label_that_an_alert_names_is_told_by_every_node() -> a
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn the_reference_lists_every_metric() -> anyhow::Result<()> {
+    let plan = scratch::plan("operation-metric-names", Layout::SingleCity, |_| {})?;
+    let cluster = Cluster::start_bootstrapped(plan.with_metrics()?, RTT).await?;
+    let request = "GET /metrics HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\r\n";
+    let response = cluster.monitoring_request(cluster.leader().await?.node_id, request).await?;
+    let described = |prefix: &'static str| {
+        response.lines().filter_map(move |line| line.strip_prefix(prefix)?.split_once(' '))
+    };
+    let rows = described("# HELP ").zip(described("# TYPE "));
+    let rows =
+        rows.map(|((name, help), (_, kind))| [format!("`{name}`"), kind.into(), help.into()]);
+    let table = registry_docs::table(["Metric", "Type", "Meaning"], rows);
+    registry_docs::assert_generated("docs/reference/metrics.md", &table);
+    Ok(())
+}

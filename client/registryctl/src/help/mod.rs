@@ -4,6 +4,8 @@
 mod examples;
 mod line;
 mod meant;
+#[cfg(test)]
+mod reference_tests;
 mod refusal;
 #[cfg(test)]
 mod texts_tests;
@@ -72,7 +74,20 @@ fn command_in(language: Language) -> Command {
         let place = ORDER.iter().position(|name| *name == group.get_name());
         group.display_order(place.unwrap_or(ORDER.len()))
     });
-    with_help(command.max_term_width(WIDTH), &[], language)
+    without_repeated_globals(with_help(command.max_term_width(WIDTH), &[], language))
+}
+
+/// Lists the global flags in the root's help only. Each group gets its own hidden copy of a global
+/// flag, which clap then passes to the group's commands instead of the root's flag.
+fn without_repeated_globals(root: Command) -> Command {
+    let globals = root.get_arguments().filter(|argument| argument.is_global_set());
+    let globals: Vec<Arg> = globals.map(|flag| flag.clone().hide_long_help(true)).collect();
+    root.mut_subcommands(|group| {
+        let is_missing =
+            |flag: &&Arg| group.get_arguments().all(|own| own.get_id() != flag.get_id());
+        let missing: Vec<Arg> = globals.iter().filter(is_missing).cloned().collect();
+        group.args(missing)
+    })
 }
 
 /// Returns the purpose of each example, with its command.
@@ -89,7 +104,9 @@ pub(crate) fn parse<T: Into<OsString>>(line: impl IntoIterator<Item = T>) -> Res
         // A group without a subcommand should print its help, but clap counts environment variables
         // as arguments. Parse again without them.
         ErrorKind::MissingSubcommand => {
-            read(command().mut_args(|argument| argument.env(Resettable::Reset)), &line)
+            let without_env =
+                |command: Command| command.mut_args(|flag| flag.env(Resettable::Reset));
+            read(without_env(command()).mut_subcommands(without_env), &line)
         }
         _ => Err(error),
     });
@@ -118,9 +135,13 @@ fn read(command: Command, line: &[OsString]) -> Result<Cli, clap::Error> {
 /// root to the command.
 fn with_help(command: Command, path: &[&str], language: Language) -> Command {
     let command = usage::in_short_lines(with_own_version(command.mut_args(shown)), path);
-    let command = match examples::shown(path, command.get_styles()) {
-        Some(examples) => command.after_help(examples),
-        None => command,
+    let examples = examples::shown(path, command.get_styles());
+    let pointer =
+        language.say("Run `registryctl --help` for the global options, such as --context.");
+    let command = match examples {
+        Some(examples) if path.is_empty() => command.after_help(examples),
+        Some(examples) => command.after_help(format!("{pointer}\n\n{}", examples.ansi())),
+        None => command.after_help(pointer.into_owned()),
     };
     let command = match language {
         Language::En => command,
@@ -143,8 +164,7 @@ fn with_own_version(command: Command) -> Command {
     command.arg(program.help("Print version"))
 }
 
-/// Configures a flag's help. `-h` shows only a command's own flags, and `--help` adds the global
-/// flags.
+/// Configures a flag's help. The root's `-h` omits the global flags, and its `--help` shows them.
 fn shown(argument: Arg) -> Arg {
     let says_nothing = argument.get_default_values().iter().any(|value| value.is_empty());
     let is_hidden = says_nothing || argument.is_hide_default_value_set();

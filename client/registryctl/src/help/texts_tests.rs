@@ -80,13 +80,15 @@ fn every_flag_and_every_value_says_what_it_means() {
 }
 
 #[test]
-fn a_commands_short_help_has_its_own_flags_and_the_long_one_all() {
+fn only_the_root_help_lists_the_global_flags() {
     let mut tree = command();
     tree.build();
+    assert!(tree.render_long_help().to_string().contains("--endpoints"));
     let day = tree.find_subcommand_mut("day").and_then(|day| day.find_subcommand_mut("open"));
     let day = day.expect("a command");
     let (short, long) = (day.render_help().to_string(), day.render_long_help().to_string());
     assert!(short.contains("--topup-window-ms") && !short.contains("--endpoints"), "{short}");
-    assert!(long.contains("--topup-window-ms") && long.contains("--endpoints"), "{long}");
+    assert!(long.contains("--topup-window-ms") && !long.contains("--endpoints"), "{long}");
+    assert!(long.contains("Run `registryctl --help` for the global options"), "{long}");
     assert!(short.contains("Examples:\n  # ") && long.contains("Examples:\n  # "), "{short}");
 }

@@ -13,7 +13,17 @@ use registry_client::hex;
 use sha2::{Digest as _, Sha256};
 
 /// Below `docs`; the Chinese page has the same path below `docs/zh`.
-const PAGES: [&str; 3] = ["controls.md", "reference/errors.md", "getting-started/first-hour.md"];
+const PAGES: [&str; 9] = [
+    "concepts.md",
+    "controls.md",
+    "getting-started/first-hour.md",
+    "guides/bank.md",
+    "guides/exchange.md",
+    "guides/firm.md",
+    "guides/officer.md",
+    "guides/province.md",
+    "reference/errors.md",
+];
 const FOLDERS: [&str; 2] = ["market", "runbooks"];
 const MADE_FROM: &str = "<!-- made from ";
 

@@ -37,6 +37,7 @@ const SOURCES: [(&str, &[&str]); 3] = [
 const NOT_HEARD: &[&str] = &[
     "/planted",
     "/invariants",
+    "/encoding",
     "/codec",
     "/records",
     "/consensus_types",

@@ -71,6 +71,7 @@ pub(crate) const RUNBOOKS: &[Page] = runbooks! {
 /// The background pages that the runbooks refer to.
 pub(crate) const BACKGROUND: &[Page] = pages! {
     "operation" "docs/operation/two-cities.md"
+    "alarms" "docs/reference/alarms.md"
     "configuration" "docs/reference/configuration.md"
     "install" "docs/operation/install.md"
     "limits" "docs/reference/limits.md"
@@ -118,9 +119,9 @@ impl Page {
 
 /// Returns the runbook that the table of alarms links for an alarm code.
 fn of_alarm(code: &str) -> Option<Page> {
-    let operation = BACKGROUND.iter().find(|page| page.name == "operation")?;
+    let alarms = BACKGROUND.iter().find(|page| page.name == "alarms")?;
     let row = format!("| `{}` | ", code.to_uppercase());
-    let row = operation.markdown.lines().find_map(|line| line.strip_prefix(&row))?;
+    let row = alarms.markdown.lines().find_map(|line| line.strip_prefix(&row))?;
     let (_, link) = row.split_once("](../runbooks/")?;
     let (name, _) = link.split_once(".md)")?;
     RUNBOOKS.iter().find(|page| page.name == name).copied()

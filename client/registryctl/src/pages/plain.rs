@@ -36,11 +36,10 @@ fn command(target: &str) -> Option<String> {
     match page.rsplit('/').next()? {
         "README" => Some("registryctl runbook".to_owned()),
         "errors" => Some("registryctl explain".to_owned()),
-        "two-cities" => Some("registryctl runbook operation".to_owned()),
-        "registryctl" => Some("registryctl runbook commands".to_owned()),
-        name => {
-            let is_carried = RUNBOOKS.iter().chain(BACKGROUND).any(|page| page.name == name);
-            is_carried.then(|| format!("registryctl runbook {name}"))
+        stem => {
+            let file = format!("/{stem}.md");
+            let page = RUNBOOKS.iter().chain(BACKGROUND).find(|page| page.path.ends_with(&file));
+            page.map(|page| format!("registryctl runbook {}", page.name))
         }
     }
 }

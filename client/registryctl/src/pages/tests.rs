@@ -31,8 +31,8 @@ fn a_page_is_found_by_name_by_path_and_by_an_alarm() {
 
 #[test]
 fn every_alarm_of_the_manual_leads_to_a_page() {
-    let operation = Page::find("operation").expect("carried").markdown;
-    let codes = operation.lines().filter(|line| line.contains("](../runbooks/"));
+    let alarms = Page::find("alarms").expect("carried").markdown;
+    let codes = alarms.lines().filter(|line| line.contains("](../runbooks/"));
     let codes = codes.filter_map(|line| line.strip_prefix("| `")?.split_once('`'));
     let mut seen = 0;
     for (code, _) in codes {

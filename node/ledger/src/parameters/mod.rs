@@ -6,6 +6,8 @@
 
 mod lists;
 mod plausible;
+#[cfg(test)]
+mod reference_tests;
 mod table;
 mod terms;
 mod value;

@@ -43,13 +43,13 @@ pub(super) enum Dated {
 
 macro_rules! parameters {
     ($(
-        $(#[$doc:meta])+
+        $(#[doc = $doc:literal])+
         $number:literal $name:ident $code:literal: $form:expr, $scoped:ident, $dated:ident,
             |$year:pat_param $(, $on:pat_param)?| $default:expr;
     )+) => {
         /// A value that a regulator sets and changes from time to time.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        pub enum ParameterName { $($(#[$doc])+ $name = $number,)+ }
+        pub enum ParameterName { $($(#[doc = $doc])+ $name = $number,)+ }
 
         stored_numbers!(ParameterName, "parameter": $($name = $number),+);
 
@@ -65,6 +65,11 @@ macro_rules! parameters {
             #[must_use]
             pub fn scoped(self) -> Scoped {
                 match self { $(Self::$name => Scoped::$scoped,)+ }
+            }
+
+            #[cfg(test)]
+            pub(super) fn description(self) -> &'static str {
+                match self { $(Self::$name => concat!($($doc),+),)+ }
             }
 
             pub(super) fn form(self) -> Form {

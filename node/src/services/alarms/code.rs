@@ -2,21 +2,28 @@
 
 /// Declares each code with its name in status and metrics, and its runbook.
 macro_rules! codes {
-    ($($(#[$about:meta])* $code:ident $name:literal $runbook:literal;)*) => {
+    ($($(#[doc = $about:literal])+ $code:ident $name:literal $runbook:literal;)*) => {
         /// The condition that an alarm reports.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub(crate) enum Code {
-            $($(#[$about])* $code,)*
+            $($(#[doc = $about])+ $code,)*
         }
 
         impl Code {
-            /// All codes, in the order of `docs/operation/two-cities.md`.
+            /// All codes, grouped by topic.
             pub(crate) const ALL: &[Self] = &[$(Self::$code,)*];
 
             /// Returns the name used in status and metrics.
             pub(crate) fn name(self) -> &'static str {
                 match self {
                     $(Self::$code => $name,)*
+                }
+            }
+
+            #[cfg(test)]
+            fn description(self) -> &'static str {
+                match self {
+                    $(Self::$code => concat!($($about),+),)*
                 }
             }
 
@@ -31,13 +38,14 @@ macro_rules! codes {
 }
 
 codes! {
-    /// Nothing was committed in the last few seconds.
+    /// Nothing was committed in the last few seconds. A node that reaches no other voter cannot
+    /// know this, and raises only `CITY_WITHOUT_QUORUM`.
     CommitsStall "COMMITS_STALL" "commits-stall";
     /// Too few voters of a city respond to form a majority.
     CityWithoutQuorum "CITY_WITHOUT_QUORUM" "commits-stall";
-    /// A write to the Raft log is stalled on the disk.
+    /// A write to the Raft log has waited for the disk for more than three seconds.
     DiskStalls "DISK_STALLS" "disk";
-    /// The data folder's disk is nearly full.
+    /// Less than 5% of the data folder's disk is free.
     DiskLow "DISK_LOW" "disk";
     /// A recovery would be unable to copy the data folder.
     DataFolderNotCopyable "DATA_FOLDER_NOT_COPYABLE" "disk";
@@ -77,7 +85,8 @@ codes! {
     CertificateEnds "CERTIFICATE_ENDS" "certificates";
     /// The TLS certificate files on disk cannot be used.
     CertificateNotTaken "CERTIFICATE_NOT_TAKEN" "certificates";
-    /// A member has a revocation list that this node needs and cannot verify.
+    /// A member has a revocation list that this node cannot verify, so this node may accept
+    /// revoked TLS certificates.
     RevocationListBehind "REVOCATION_LIST_BEHIND" "certificates";
     /// A member has not confirmed that it has this node's revocation lists.
     RevocationListUnconfirmed "REVOCATION_LIST_UNCONFIRMED" "certificates";
@@ -111,29 +120,30 @@ codes! {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
+    use registry_docs::repository;
 
     use super::*;
-
-    fn repository() -> &'static Path {
-        Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
-    }
 
     fn read(path: &str) -> String {
         std::fs::read_to_string(repository().join(path)).unwrap_or_else(|e| panic!("{path}: {e}"))
     }
 
     #[test]
-    fn every_alarm_has_a_runbook_that_names_it_and_a_line_in_the_manual() {
-        let manual = read("docs/operation/two-cities.md");
+    fn the_reference_lists_every_alarm() {
+        let rows = Code::ALL.iter().map(|code| {
+            let file = code.runbook().strip_prefix("docs/runbooks/").expect("a runbook");
+            let link = format!("[{}](../runbooks/{file})", file.trim_end_matches(".md"));
+            [format!("`{}`", code.name()), code.description().to_owned(), link]
+        });
+        let table = registry_docs::table(["Code", "Meaning", "Runbook"], rows);
+        registry_docs::assert_generated("docs/reference/alarms.md", &table);
+    }
+
+    #[test]
+    fn every_alarm_has_a_runbook_that_names_it() {
         for code in Code::ALL {
             let (name, runbook) = (code.name(), code.runbook());
-            assert!(read(runbook).contains(&format!("`{name}`")), "{runbook}: no word of {name}");
-            let page = runbook.strip_prefix("docs/").expect("a page");
-            let row = manual.lines().find(|line| line.starts_with(&format!("| `{name}` |")));
-            let row =
-                row.unwrap_or_else(|| panic!("docs/operation/two-cities.md has no row for {name}"));
-            assert!(row.contains(&format!("](../{page})")), "{row}");
+            assert!(read(runbook).contains(&format!("`{name}`")), "{runbook} does not name {name}");
         }
     }
 

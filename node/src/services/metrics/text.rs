@@ -277,8 +277,8 @@ fn of_requests(text: &mut Text, requests: &Requests) {
         text.line(&format!("{DURATION}_sum"), &labels, method.seconds());
         text.line(&format!("{DURATION}_count"), &labels, cumulative[BOUNDS.len()] as f64);
     }
-    let help = "Calls that ended in an error. refused: the caller must deal with it. failed: the \
-         registry could not respond.";
+    let help = "Calls that ended in an error. The kind is `refused` if the caller must correct the \
+         call, and `failed` if the registry could not respond.";
     text.about("counter", "request_errors_total", help);
     for method in requests.called() {
         for (kind, count) in method.errors() {
