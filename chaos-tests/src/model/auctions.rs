@@ -139,7 +139,7 @@ impl Model {
     }
 
     pub(super) fn announce(&mut self, notice: &AuctionNotice, by: Option<ProvinceCode>) -> Outcome {
-        self.check_ninth_rules()?;
+        self.check_rules_v9()?;
         self.check_notice(notice)?;
         let is_replaced = |it: &AuctionNotice| {
             (&it.reference, it.date, it.applicant)

@@ -46,7 +46,7 @@ fn check_count(count: usize, field: &str) -> Result<(), Refused> {
 
 impl Model {
     pub(super) fn decide_carry_over(&mut self, command: &CarryOverCommand) -> Outcome {
-        self.check_ninth_rules()?;
+        self.check_rules_v9()?;
         match command {
             CarryOverCommand::FixLimits { to, cut_off, firms, document } => {
                 self.fix_limits(*to, *cut_off, firms, document)

@@ -437,7 +437,7 @@ impl Model {
         if tonnes > self.may_carry(*account, *to, sold - by_repo) {
             return refuse(Reason::CarryOverLimit, QUANTITY);
         }
-        if self.has_ninth_rules() {
+        if self.has_rules_v9() {
             self.check_not_excluded(*account, *to, "account_id")?;
         }
         if self.left_of_limit(*account, *to).is_some_and(|left| tonnes > left) {

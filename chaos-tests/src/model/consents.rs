@@ -13,7 +13,7 @@ impl Model {
         bank: BankId,
         until: Option<Date>,
     ) -> Outcome {
-        self.check_ninth_rules()?;
+        self.check_rules_v9()?;
         self.check_open(account, "account_id")?;
         self.check_bank(bank)?;
         if let Some(until) = until {

@@ -143,7 +143,7 @@ impl Model {
 
     pub(super) fn retry_held(&mut self, date: Date, numbers: &[TradeNumber]) -> Outcome {
         let places = self.held_places(date, numbers)?;
-        if self.now > self.deadline(date) && !self.has_ninth_rules() {
+        if self.now > self.deadline(date) && !self.has_rules_v9() {
             return refuse(Reason::TopupDeadline, "date");
         }
         for place in &places {
@@ -159,7 +159,7 @@ impl Model {
             return refuse(Reason::TopupOpen, "date");
         }
         for place in &places {
-            if self.has_ninth_rules() {
+            if self.has_rules_v9() {
                 let trade = self.days[&date].deals[*place].trade;
                 self.day_mut(date).deals[*place].status = self.end_default(date, &trade);
                 self.note_end_of_hold(date, *place);

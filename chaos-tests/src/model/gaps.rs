@@ -22,7 +22,7 @@ impl Model {
         price: Price,
         document: &str,
     ) -> Outcome {
-        self.check_ninth_rules()?;
+        self.check_rules_v9()?;
         let day = self.live_day(date, "date")?;
         if day.state != DayState::Open {
             return refuse(Reason::DayClosed, "date");

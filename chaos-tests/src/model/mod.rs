@@ -405,13 +405,13 @@ impl Model {
         }
     }
 
-    fn has_ninth_rules(&self) -> bool {
+    fn has_rules_v9(&self) -> bool {
         self.later_rules >= 8
     }
 
     /// For what earlier rules do not know.
-    fn check_ninth_rules(&self) -> Result<(), Refused> {
-        if self.has_ninth_rules() { Ok(()) } else { refuse(Reason::RulesVersion, "rules_version") }
+    fn check_rules_v9(&self) -> Result<(), Refused> {
+        if self.has_rules_v9() { Ok(()) } else { refuse(Reason::RulesVersion, "rules_version") }
     }
 
     fn has_thirteenth_rules(&self) -> bool {

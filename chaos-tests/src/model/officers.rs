@@ -18,11 +18,10 @@ impl Model {
     /// A day whose statements can be objected to.
     fn day_with_statements(&self, date: Date) -> Result<&Day, Refused> {
         let day = self.live_day(date, "date")?;
-        let is_late =
-            match self.has_ninth_rules() && !self.plants(Planted::FinalDayTakesNoObjection) {
-                true => self.days.keys().any(|later| *later > date),
-                false => day.state == DayState::Final,
-            };
+        let is_late = match self.has_rules_v9() && !self.plants(Planted::FinalDayTakesNoObjection) {
+            true => self.days.keys().any(|later| *later > date),
+            false => day.state == DayState::Final,
+        };
         if is_late {
             return refuse(Reason::ObjectionLate, "date");
         }
@@ -48,7 +47,7 @@ impl Model {
         if day.objections.contains(&account) {
             return refuse(Reason::ObjectionOpen, "account_id");
         }
-        if self.has_ninth_rules() && day.objected.iter().filter(|by| **by == account).count() >= 3 {
+        if self.has_rules_v9() && day.objected.iter().filter(|by| **by == account).count() >= 3 {
             return refuse(Reason::TooManyRequests, "account_id");
         }
         self.day_mut(date).objections.insert(account);

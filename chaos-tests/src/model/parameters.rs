@@ -115,7 +115,7 @@ impl Model {
             self.check_eighth_rules()?;
         }
         if setting.name() >= Name::CcerBridge {
-            self.check_ninth_rules()?;
+            self.check_rules_v9()?;
         }
         if setting.name() >= Name::Controls {
             self.check_twelfth_rules()?;

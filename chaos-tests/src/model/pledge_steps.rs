@@ -242,7 +242,7 @@ impl Model {
         let called = contract.cure_deadline.map(|deadline| deadline.0);
         let (_, priced) = self.last_close(contract.instrument);
         let confirmed = [DayState::Confirmed, DayState::Delivered, DayState::Final];
-        let doubtful = priced.is_some_and(|date| match self.has_ninth_rules() {
+        let doubtful = priced.is_some_and(|date| match self.has_rules_v9() {
             true => !confirmed.contains(&self.days[&date].state),
             false => self.in_dispute(date),
         });

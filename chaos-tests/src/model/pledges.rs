@@ -384,7 +384,7 @@ impl Model {
     /// Since the ninth version of the rules: none begins at a close in dispute, or too late for
     /// its vintage.
     pub(super) fn refuse_doubtful(&self, contract: &Contract) -> Result<(), Refused> {
-        if !self.has_ninth_rules() {
+        if !self.has_rules_v9() {
             return Ok(());
         }
         // What waiting does not mend is told first.

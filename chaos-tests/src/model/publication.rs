@@ -55,7 +55,7 @@ fn shortfall(line: &Obligation) -> i64 {
 
 impl Model {
     pub(super) fn set_earlier_totals(&mut self, totals: &EarlierTotals) -> Outcome {
-        self.check_ninth_rules()?;
+        self.check_rules_v9()?;
         self.check_instrument(totals.instrument, "instrument")?;
         if self.days.keys().next().is_some_and(|first| *first <= totals.through) {
             return refuse(Reason::OutOfRange, "through_date");

@@ -263,7 +263,7 @@ impl Model {
         if self.instruments.contains_key(&instrument) {
             return refuse(Reason::InstrumentExists, "instrument");
         }
-        if self.has_ninth_rules() && instrument.to_string() == "CEA-2019" {
+        if self.has_rules_v9() && instrument.to_string() == "CEA-2019" {
             return refuse(Reason::NotIssuedHere, "instrument");
         }
         self.instruments.insert(instrument, reference_price);

@@ -117,7 +117,7 @@ impl Model {
 
     fn check_returns_usable(&self, terms: &RepoTerms) -> Result<(), Refused> {
         let last = self.pledges.usable_until.get(&terms.instrument);
-        if self.has_ninth_rules() && last.is_some_and(|last| terms.return_date > *last) {
+        if self.has_rules_v9() && last.is_some_and(|last| terms.return_date > *last) {
             return refuse(Reason::VintageExpiring, "return_date");
         }
         Ok(())

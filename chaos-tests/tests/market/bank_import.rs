@@ -11,7 +11,7 @@ use registry_chaos_tests::market::{bank_of, credit_code};
 use serde_json::Value;
 use tokio::process::Child;
 
-use super::real_market::{CHECKER, OFFICER, Scene, column};
+use super::rules_v9::{CHECKER, OFFICER, Scene, column};
 
 /// The bank of account 1, which holds that account's 10,000 yuan and nothing else.
 const BANK: u32 = 103;

@@ -17,7 +17,7 @@ use registry_client::proto::{
 };
 use serde_json::Value;
 
-use super::real_market::{CHECKER, HUBEI, OFFICER, Scene, approval, column};
+use super::rules_v9::{CHECKER, HUBEI, OFFICER, Scene, approval, column};
 
 const CUT_OFF: &str = "2025-12-31";
 const DAY_AFTER: &str = "2026-01-01";

@@ -8,7 +8,7 @@ use registry_client::proto::{Reversal, ReversalKind};
 use registry_ledger::calendar::is_weekend;
 use serde_json::Value;
 
-use super::real_market::{CHECKER, OFFICER, Scene, approval};
+use super::rules_v9::{CHECKER, OFFICER, Scene, approval};
 use super::strict::{DAY, OFFICERS};
 
 /// An account's latest event, in JSON.

@@ -4,7 +4,7 @@ use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::{INSTRUMENT, bank_of, opening_ms};
 use registry_client::proto::{Trade, TradeKind};
 
-use super::real_market::{CHECKER, OFFICER, Scene, approval};
+use super::rules_v9::{CHECKER, OFFICER, Scene, approval};
 use super::words;
 
 const FIRST_DAY: &str = "2021-12-16";

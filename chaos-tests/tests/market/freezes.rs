@@ -7,7 +7,7 @@ use registry_chaos_tests::market::{bank_of, opening_ms};
 use registry_chaos_tests::wait::eventually;
 use serde_json::Value;
 
-use super::real_market::{CHECKER, OFFICER, Scene, approval, column};
+use super::rules_v9::{CHECKER, OFFICER, Scene, approval, column};
 use super::strict::OFFICERS;
 
 const IMPOSE: &str = "freeze impose --account 1 --document order";

@@ -3,7 +3,7 @@
 use registry_chaos_tests::ccer::{ReferenceRegistry, Tally, item};
 use serde_json::json;
 
-use super::real_market::{CHECKER, HUBEI, OFFICER, Scene, column};
+use super::rules_v9::{CHECKER, HUBEI, OFFICER, Scene, column};
 
 const FIRM: &str = "firm-1";
 const SEED: u64 = 1;

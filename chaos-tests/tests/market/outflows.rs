@@ -4,7 +4,7 @@ use registry_chaos_tests::market::bank_of;
 use registry_client::journal::audit_node;
 use registry_client::proto::Consistency;
 
-use super::real_market::{CHECKER, OFFICER, Scene};
+use super::rules_v9::{CHECKER, OFFICER, Scene};
 
 const OFFICERS: [&str; 2] = [OFFICER, CHECKER];
 

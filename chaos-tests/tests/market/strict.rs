@@ -9,8 +9,8 @@ use registry_client::proto::ChargeFeeRequest;
 use registry_ledger::RULES_KNOWN;
 use serde_json::Value;
 
-use super::real_market::{CHECKER, OFFICER, Scene, approval};
 use super::reason;
+use super::rules_v9::{CHECKER, OFFICER, Scene, approval};
 
 pub(super) const OFFICERS: [&str; 2] = [OFFICER, CHECKER];
 pub(super) const DAY: &str = "2021-12-16";

@@ -10,8 +10,8 @@
 //! - [`types`](Trade), [`command`](Command), [`receipt`](Receipt) and [`rejection`](Reason) define
 //!   the vocabulary.
 //! - `ledger` applies entries.
-//! - `account`, `instrument` and `settlement` hold the core rules.
-//! - `records` and `digest` define how state is stored and compared.
+//! - `holder`, `instrument` and `settlement` hold the core rules.
+//! - `records` and `encoding` define how state is stored and compared.
 //! - `invariants` checks the properties that must always hold.
 
 #![deny(clippy::float_arithmetic, clippy::arithmetic_side_effects, clippy::wildcard_enum_match_arm)]

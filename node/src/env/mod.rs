@@ -4,7 +4,7 @@
 //! all of them and every node of the cluster runs on that thread. Every source of nondeterminism
 //! must go through this module or `registry_core::ids::random_bytes`.
 //!
-//! The log's disk is replaced through the trait in `storage::log_disk`. A simulated disk can lose
+//! The log's disk is replaced through the trait in `storage::log::disk`. A simulated disk can lose
 //! unsynced writes, corrupt data, fill up, fail or be slow. The ledger's records stay in RocksDB.
 //! Compaction is disabled in a simulation, so that its background threads cannot affect the run.
 

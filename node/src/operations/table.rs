@@ -34,7 +34,7 @@ operations! {
     }
     CashService {
         13 OpenBank: cash::open_bank, by &[REGISTRY];
-        // A bank may book its own receipts only under `strict` controls. See `services/cash.rs`.
+        // A bank may book its own receipts only under `strict` controls. See `services/cash`.
         14 Deposit: cash::deposit, by &[REGISTRY, BANK_OWN], of bank |asked| asked.bank_id;
         70 RequestWithdrawal: cash::withdraw, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id;

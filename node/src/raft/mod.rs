@@ -28,9 +28,9 @@
 //!   responded within the last second count as caught up.
 //! - A partitioned leader accepts entries until its lease ends. Our leader returns `NO_QUORUM`
 //!   after an election timeout without a majority of each city.
-//! - RocksDB can silently drop a damaged tail of the log. `storage::durability_watermark` detects
+//! - RocksDB can silently drop a damaged tail of the log. `storage::log::durability_watermark` detects
 //!   that.
-//! - After a failed fsync the state on disk is unknown, so `storage::log_writer` ends the process.
+//! - After a failed fsync the state on disk is unknown, so `storage::log::writer` ends the process.
 
 mod at_rest;
 mod batcher;

@@ -7,7 +7,7 @@ use registry_ledger::{
 
 use super::compliance::registered;
 use super::parameters::row;
-use super::real_market::by_firm;
+use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{beijing_day, date_of, day_number};

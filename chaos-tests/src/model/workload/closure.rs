@@ -60,7 +60,7 @@ impl Workload {
             let calls = vec![(self.officer(), Command::Compliance(assignment)), claim];
             return self.in_a_row(calls);
         }
-        match self.rng.below(if model.has_ninth_rules() { 12 } else { 9 }) {
+        match self.rng.below(if model.has_rules_v9() { 12 } else { 9 }) {
             9.. if model.kind_of(account) == Some(AccountKind::Emitter) => {
                 self.new_item(model, account)
             }

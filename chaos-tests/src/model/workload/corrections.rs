@@ -8,7 +8,7 @@ use registry_ledger::{
 use super::calls::last_day_in;
 use super::compliance::{registered, still_owed};
 use super::parameters::{COVER_LIMITS, switch};
-use super::real_market::by_firm;
+use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{DAY_MS, beijing_midnight_ms};

@@ -63,7 +63,7 @@ impl Workload {
             });
         }
         let account = day.objected.last().copied().or(day.counted().first().map(|it| it.seller))?;
-        let objects = model.has_ninth_rules() && self.rng.chance(35);
+        let objects = model.has_rules_v9() && self.rng.chance(35);
         objects.then(|| Command::RaiseObjection { date, account, text: self.letter() })
     }
 
@@ -183,7 +183,7 @@ impl Workload {
             self.advance_to(deadline.0 + later);
         }
         if over
-            && model.has_ninth_rules()
+            && model.has_rules_v9()
             && let Some(asked) = self.before_default(model, day)
         {
             return asked;

@@ -10,7 +10,7 @@ use super::calls::last_day;
 use super::compliance::still_owed;
 use super::help::by_party;
 use super::parameters::row;
-use super::real_market::by_firm;
+use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, date_of};

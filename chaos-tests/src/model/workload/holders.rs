@@ -70,7 +70,7 @@ impl Workload {
     }
 
     fn maybe_a_deed(&mut self, model: &Model) -> Option<Asked> {
-        let command = match self.rng.below(if model.has_ninth_rules() { 14 } else { 12 }) {
+        let command = match self.rng.below(if model.has_rules_v9() { 14 } else { 12 }) {
             12 => return self.apply_with_offset(model),
             13 => {
                 let house = self.some_house(model)?;

@@ -48,7 +48,7 @@ impl Workload {
     fn register(&mut self, model: &Model) -> Command {
         let mut codes = INSTRUMENTS.map(|text| InstrumentCode::parse(text).expect("a code"));
         // Since the ninth version of the rules the third is refused, and so mostly comes last.
-        if model.has_ninth_rules() && self.rng.chance(85) {
+        if model.has_rules_v9() && self.rng.chance(85) {
             codes[2..].rotate_left(1);
         }
         let mut new = codes.into_iter().filter(|code| !model.instruments.contains_key(code));

@@ -37,10 +37,10 @@ mod pledge_faults;
 mod pledges;
 mod proofs;
 mod publication;
-mod real_market;
 mod remedies;
 mod repo;
 mod restrictions;
+mod rules_v9;
 mod strict;
 mod trade_faults;
 mod trades;
@@ -178,7 +178,7 @@ impl Workload {
         if let Some(asked) = self.eighth_rules_call(model) {
             return asked;
         }
-        if let Some(asked) = self.ninth_rules_call(model) {
+        if let Some(asked) = self.rules_v9_call(model) {
             return asked;
         }
         if let Some(asked) = self.twelfth_rules_call(model) {

@@ -7,7 +7,7 @@ use registry_ledger::{
 
 use super::compliance::{reductions_left, still_owed};
 use super::parameters::{DATES, switch};
-use super::real_market::by_firm;
+use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::offsets::offset_of;

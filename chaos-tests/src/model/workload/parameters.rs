@@ -69,7 +69,7 @@ impl Workload {
             None if model.has_twelfth_rules() || self.rng.chance(10) => {
                 *self.rng.pick(Name::ALL)?
             }
-            None if model.has_ninth_rules() => *self.rng.pick(&Name::ALL[..34])?,
+            None if model.has_rules_v9() => *self.rng.pick(&Name::ALL[..34])?,
             None => *self.rng.pick(&Name::ALL[..16])?,
         };
         let for_all = self.rng.chance(50);

@@ -11,7 +11,7 @@ use super::calls::last_day_in;
 use super::compliance::registered;
 use super::parameters::switch;
 use super::pledges::trade_of;
-use super::real_market::by_firm;
+use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
 use crate::model::calendar::{DAY_MS, beijing_midnight_ms};

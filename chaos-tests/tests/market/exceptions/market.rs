@@ -9,7 +9,7 @@ use registry_chaos_tests::scratch;
 use registry_client::pki::{self, Role};
 use serde_json::Value;
 
-use crate::real_market::{CHECKER, OFFICER, approval};
+use crate::rules_v9::{CHECKER, OFFICER, approval};
 use crate::words;
 
 /// The day of the registry's set-up, a Tuesday.

@@ -2,7 +2,7 @@
 
 use super::super::*;
 use super::compliance::{HUBEI, allocated, applied, assigned, code, declined, part, pot};
-use super::seventh::{Deed, after, assert_listed, expired, frozen, officer, under};
+use super::dated_parameters::{Deed, after, assert_listed, expired, frozen, officer, under};
 use super::story::{BUYER, POOR, SELLER, Step, audit, caught, cea, goods};
 use PositionPart::Registered;
 

@@ -2,8 +2,8 @@
 
 use super::super::*;
 use super::compliance::{HUBEI, applied, approved, assigned, code, corrected, pot};
+use super::dated_parameters::{Deed, assert_listed, by, expired, frozen, next_day, officer, under};
 use super::parameters::set;
-use super::seventh::{Deed, assert_listed, by, expired, frozen, next_day, officer, under};
 use super::story::{BUYER, DAY, OFFICER, POOR, SELLER, audit, caught, cea, goods};
 use PositionPart::{PendingOut, Registered};
 

@@ -2,9 +2,9 @@
 
 use super::super::*;
 use super::compliance::{carried, prepared};
+use super::dated_parameters::{after, officer, under};
 use super::money::Change;
 use super::rules::activated;
-use super::seventh::{after, officer, under};
 use super::story::{DAY, Step, audit, caught, cea, date, life, place_of};
 use crate::parameters::Parameters;
 use ParameterName::*;

@@ -4,10 +4,10 @@ use super::super::*;
 use super::compliance::{
     HUBEI, allocated, applied, approved, carried, code, declined, emitted, recalled,
 };
+use super::dated_parameters::{Deed, after, expired, next_day, officer, under};
 use super::money::Change;
 use super::parameters::set;
 use super::rules::activated;
-use super::seventh::{Deed, after, expired, next_day, officer, under};
 use super::story::{DAY, POOR, SELLER, audit, caught, cea, goods};
 use ParameterName::*;
 

@@ -7,8 +7,8 @@ use registry_ledger::{
 
 use crate::compliance::{NOBODY, OWN, code, holding, hubei, shanghai};
 use crate::holder::{OFFICER, proposed_by, restrict};
-use crate::real_market::{Checked, Plays, freeze, market};
 use crate::rejections::Row;
+use crate::rules_v9::{Checked, Plays, freeze, market};
 use crate::world::{
     BUYER, HOUR_MS, POOR, SELLER, World, amend, cea, date, open_day, settle, submit, today, trade,
 };

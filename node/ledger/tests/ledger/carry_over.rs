@@ -13,8 +13,8 @@ use crate::compliance::{
 };
 use crate::freeze::{impose, lift};
 use crate::holder::{firms, order, repo_offer};
-use crate::real_market::{Checked, Plays, freeze, market, of_market, under_real_market};
 use crate::rejections::Row;
+use crate::rules_v9::{Checked, Plays, freeze, market, of_market, under_rules_v9};
 use crate::world::{BUYER, GOODS, HOUR_MS, POOR, SELLER, World, cea, date, trade};
 use crate::{locks, repo};
 
@@ -272,7 +272,7 @@ fn any_holder_turns_2019_into_2020_at_once_and_without_a_limit() {
         Command::RegisterInstrument { instrument, reference_price },
         issue(FUND, instrument, 50_000),
     ];
-    let mut it = Checked::new(under_real_market(compliance::world().after(old)));
+    let mut it = Checked::new(under_rules_v9(compliance::world().after(old)));
     assert_eq!(it.refused(apply_of(FUND, "CEA-2019", "CEA-2021", 1)).reason, Reason::AccountKind);
     it.play(apply_of(FUND, "CEA-2019", "CEA-2020", 50_000));
     let all = EntryFilter::default();
@@ -290,7 +290,7 @@ fn held_are_pledged_frozen_locked_and_repo_tonnes_at_the_cut_off_and_none_applie
             .0
     };
     // Firm 1 has pledged 2,000 t, and firm 2 has bought 100 t.
-    let (mut it, all) = (Checked::new(under_real_market(firms())), GOODS.0 - 100 + 10_000);
+    let (mut it, all) = (Checked::new(under_rules_v9(firms())), GOODS.0 - 100 + 10_000);
     let frozen = FreezeTarget::Tonnes { account: SELLER, instrument: cea(), quantity: Quantity(9) };
     let steps = [
         (impose(frozen), all),

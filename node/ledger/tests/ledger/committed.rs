@@ -8,9 +8,9 @@ use crate::cash::withdraw;
 use crate::default::{overdue, purchase};
 use crate::holder::{deposit, firms, first_chunk, order, pay, repo_offer, trade_at_noon};
 use crate::pledge::{PLEDGOR, add, offer, offered, other_tonnes, substitute};
-use crate::real_market::{Checked, Plays, market, under_real_market};
 use crate::rejections::Row;
 use crate::repo::accept;
+use crate::rules_v9::{Checked, Plays, market, under_rules_v9};
 use crate::world::{ABC, BUYER, GOODS, ICBC, MONEY, POOR, SELLER, World, amend, cea, fail, trade};
 
 pub(crate) fn take_out(tonnes: i64) -> Command {
@@ -30,7 +30,7 @@ fn all_but_a_little() -> World {
     let sold = Trade { kind, quantity: Quantity(GOODS.0 - 199), ..trade_at_noon(1) };
     let bought =
         Trade { buyer: SELLER, seller: POOR, quantity: Quantity(2_309), ..trade_at_noon(2) };
-    under_real_market(firms()).after([first_chunk(&[sold, bought])])
+    under_rules_v9(firms()).after([first_chunk(&[sold, bought])])
 }
 
 pub(crate) const ROWS: &[Row] = &[

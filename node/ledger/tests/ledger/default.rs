@@ -9,8 +9,8 @@ use registry_ledger::{
 use crate::cash::{fee, fund, repay, withdraw};
 use crate::compliance::{FUND, NOBODY, OWN, holding, issue};
 use crate::holder::{close, deposit};
-use crate::real_market::{Checked, Plays, freeze, market, set};
 use crate::rejections::Row;
+use crate::rules_v9::{Checked, Plays, freeze, market, set};
 use crate::world::{
     ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, fail, retry, to_trading, today,
     trade,

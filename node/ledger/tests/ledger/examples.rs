@@ -18,7 +18,7 @@ use crate::offsets::{bridged, item, offset_for, receive};
 use crate::parameters::{set, under_market_rules};
 use crate::prices::listed;
 use crate::publication::volume;
-use crate::real_market::{Checked, Plays, market, traded_on, under_real_market};
+use crate::rules_v9::{Checked, Plays, market, traded_on, under_rules_v9};
 use crate::served::{
     FIRM, VINTAGE, entrust, frozen, of_receipt, owing, pre_allocate, shortfall, tonnes,
 };
@@ -94,7 +94,7 @@ fn example_3_7_auctions_of_any_size_are_outside_open_high_low_and_close() {
 fn example_5_2_a_pre_allocation_is_a_share_of_the_last_emissions_rounded_down() {
     // 70 % of 2,557 t are 1,789.9 t. Emissions of the vintage's own year do not count.
     let mut world =
-        under_real_market(owing()).after([record(BUYER, 2019, 2_557), record(BUYER, 2020, 9_000)]);
+        under_rules_v9(owing()).after([record(BUYER, 2019, 2_557), record(BUYER, 2020, 9_000)]);
     world.ok(pre_allocate("CEA-2020", 1_000));
     assert_eq!(world.refused(pre_allocate("CEA-2020", 790)).reason, Reason::PreAllocationLimit);
     world.ok(pre_allocate("CEA-2020", 789));
@@ -143,7 +143,7 @@ fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrear
         }
         ready.ok(issue(FIRM, instrument, 1));
     }
-    let ready = under_real_market(ready);
+    let ready = under_rules_v9(ready);
     for (of, day, expected) in rows {
         let mut world = ready.clone().after([record(FIRM, of, 100)]);
         world.now = calendar::beijing_midnight(date(day));
@@ -161,7 +161,7 @@ fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrear
 #[test]
 fn example_6_3_a_frozen_firm_gets_the_surplus_and_owes_the_gap() {
     for (withheld, surplus, gap) in [(1_200_000, 200_000, 0), (800_000, 0, 200_000)] {
-        let mut world = frozen(under_real_market(owing()), FIRM);
+        let mut world = frozen(under_rules_v9(owing()), FIRM);
         let done = of_receipt(world.ok(entrust(withheld)));
         let ComplianceReceipt::Entrusted { surrender, surplus: got, shortfall: owes } = done else {
             panic!("{done:?}");
@@ -233,7 +233,7 @@ fn example_7_4_what_a_firm_held_bounds_what_its_net_sales_allow() {
 #[test]
 fn example_8_4_reductions_are_a_share_of_the_obligation_rounded_down() {
     let mut world =
-        under_real_market(owing()).after([correct(1, 1_234_567), issue(FIRM, ccer(), 200_000)]);
+        under_rules_v9(owing()).after([correct(1, 1_234_567), issue(FIRM, ccer(), 200_000)]);
     for (share, limit) in [("5", 61_728), ("7.5", 92_592)] {
         let mut world = world.clone().after([set(Name::CcerShare, Scope::All, share, None)]);
         assert_eq!(world.refused(apply(FIRM, 2025, ccer(), limit + 1)).reason, Reason::CcerShare);

@@ -5,8 +5,8 @@ use registry_ledger::{
 };
 
 use crate::pledge::{DAY_MS, PLEDGEE, PLEDGOR};
-use crate::real_market::Plays;
 use crate::rules::activate;
+use crate::rules_v9::Plays;
 use crate::world::{BUYER, ICBC, POOR, SELLER, World, cea};
 use crate::{cash, compliance, freeze, locks, pledge};
 

@@ -6,8 +6,8 @@ use registry_ledger::{
 
 use crate::compliance::NOBODY;
 use crate::default::{money, purchase};
-use crate::real_market::{Checked, Plays, freeze, market, of_market, set};
 use crate::rejections::Row;
+use crate::rules_v9::{Checked, Plays, freeze, market, of_market, set};
 use crate::world::{ABC, BUYER, ICBC, POOR, SELLER, WINDOW_MS, World, date, fail, trade};
 
 pub(crate) fn charge(account: AccountId, bank: BankId, through: &str) -> Command {

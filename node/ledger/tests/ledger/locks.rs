@@ -9,8 +9,8 @@ use crate::freeze::impose;
 use crate::holder::{
     CHECKER, OFFICER, allowance, close, ok_as, order, proposed_by, restrict, set_limits,
 };
-use crate::real_market::{Checked, Plays, freeze, market};
 use crate::rejections::Row;
+use crate::rules_v9::{Checked, Plays, freeze, market};
 use crate::world::{BUYER, POOR, World, cea, to_trading};
 
 pub(crate) fn offer(account: AccountId, house: AccountId, tonnes: i64) -> Command {

@@ -13,8 +13,8 @@ use crate::compliance::{
     record, shanghai, year,
 };
 use crate::holder::{allowance, close, order, set_limits};
-use crate::real_market::{Checked, Plays, freeze, market, of_market, set};
 use crate::rejections::Row;
+use crate::rules_v9::{Checked, Plays, freeze, market, of_market, set};
 use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, credit_code, date, open_account};
 use crate::{opening, parameters};
 

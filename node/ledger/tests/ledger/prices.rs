@@ -4,8 +4,8 @@ use registry_ledger::{Command, DayState, LedgerTime, Price, Reason, Trade};
 
 use crate::auctions::{announce, bid, notice};
 use crate::compliance::code;
-use crate::real_market::{Checked, Plays, market, traded_on};
 use crate::rejections::Row;
+use crate::rules_v9::{Checked, Plays, market, traded_on};
 use crate::world::{World, amend, cea, date, open_day, settle, today, trade};
 
 pub(crate) fn previous_close(day: &str, price: i64) -> Command {

@@ -13,9 +13,9 @@ use registry_ledger::{
 };
 
 use crate::compliance::{self, apply, approve, cancel, hubei, record, year};
-use crate::real_market::{Plays as _, of_market};
 use crate::rejections::Row;
 use crate::rules::activate;
+use crate::rules_v9::{Plays as _, of_market};
 use crate::world::{BUYER, SELLER, World, cea, date, issue};
 use crate::{pledge, restoration};
 

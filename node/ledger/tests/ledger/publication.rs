@@ -11,8 +11,8 @@ use crate::compliance::{
 };
 use crate::default::sale;
 use crate::prices::listed;
-use crate::real_market::{Checked, Plays, market, set, under_real_market};
 use crate::rejections::Row;
+use crate::rules_v9::{Checked, Plays, market, set, under_rules_v9};
 use crate::world::{
     HOUR_MS, SELLER, WINDOW_MS, World, cea, date, fail, open_account, today, trade,
 };
@@ -97,7 +97,7 @@ fn earlier_totals_of_allowances_count_once_and_2019_is_in_one_line_with_2020() {
     let old =
         compliance::world().after([Command::RegisterInstrument { instrument, reference_price }]);
     let trades = [trade(1), of("CEA-2019", trade(2))];
-    let it = Checked::new(under_real_market(old).day("2021-12-16", &trades, DayState::Closed));
+    let it = Checked::new(under_rules_v9(old).day("2021-12-16", &trades, DayState::Closed));
     let it = it.after([earlier(&ccer().to_string(), "2021-12-15", volume(5, 5))]);
     assert_eq!(it.lean.daily_report(None).unwrap().counted_from, Some(today()));
 

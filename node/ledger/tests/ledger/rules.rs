@@ -7,7 +7,7 @@ mod fewer_records;
 mod market;
 mod money;
 mod outflows;
-mod real_market;
+mod rules_v9;
 mod salt;
 
 use registry_ledger::{

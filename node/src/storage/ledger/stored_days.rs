@@ -2,7 +2,7 @@
 //! database on demand.
 //!
 //! A day is evicted when it is final, a later day is open and its records are written. A reader
-//! fetches the day before it locks the ledger (`services::reading`), so other tasks do not wait for
+//! fetches the day before it locks the ledger (`services::rpc::reading`), so other tasks do not wait for
 //! the disk.
 
 use std::fmt;

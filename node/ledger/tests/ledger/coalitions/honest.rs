@@ -18,7 +18,7 @@ use crate::controls::{
     set_pending_recall,
 };
 use crate::holder::{lift, restrict};
-use crate::real_market::freeze;
+use crate::rules_v9::freeze;
 use crate::world::{HOUR_MS, cea, open_day, trade};
 use crate::{auctions, cash};
 

@@ -22,7 +22,7 @@ use crate::controls::{document, strict, version_13};
 use crate::holder::{allowance, order, set_limits};
 use crate::pledge::{self, DAY_MS};
 use crate::random::Random;
-use crate::real_market::{Plays, set};
+use crate::rules_v9::{Plays, set};
 use crate::world::{ABC, HOUR_MS, ICBC, World, cea, credit_code, date, genesis, to_trading, trade};
 
 /// Two honest firms that can always deliver and pay.

@@ -14,7 +14,7 @@ use crate::controls::{available, payment, set_pending_recall, strict_13};
 use crate::default::{overdue, purchase, sale};
 use crate::holder::{deposit, ok_as};
 use crate::pledge;
-use crate::real_market::{Plays, market};
+use crate::rules_v9::{Plays, market};
 use crate::world::{GOODS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, today, trade};
 
 fn auction_at_any_price(day: &str) -> AuctionNotice {

@@ -9,8 +9,8 @@ use super::{
 use crate::cash::{confirm, fund, report, suspense, withdraw};
 use crate::holder::{OFFICER, deposit};
 use crate::opening::{books, load};
-use crate::real_market::{Checked, Plays, market};
 use crate::repo;
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::{ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, date, trade};
 
 const NOT_THE_BANK: (Reason, &str) = (Reason::BankMustConfirm, "bank_id");

@@ -7,8 +7,8 @@ use super::{basic, both_modes, version_13};
 use crate::carry_over::{figures, later_vintage, limit};
 use crate::compliance::issue;
 use crate::holder::deposit;
-use crate::real_market::{Checked, Plays, market};
 use crate::repo;
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::{
     BUYER, GOODS, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, to_trading, trade,
 };

@@ -7,7 +7,7 @@ use crate::cash::{confirm, withdraw};
 use crate::compliance::{FUND, issue, record};
 use crate::fees;
 use crate::holder::{OFFICER, close};
-use crate::real_market::{Plays, market, set};
+use crate::rules_v9::{Plays, market, set};
 use crate::world::{ABC, POOR, cea, to_trading, trade};
 
 const IN_USE: (Reason, &str) = (Reason::AccountInUse, "account_id");

@@ -10,7 +10,7 @@ use super::{assert_needs_version_13, assert_rejected, cash_at, version_13};
 use crate::compliance::{holding, issue};
 use crate::freeze::{execute, impose, lift};
 use crate::holder::{OFFICER, deposit};
-use crate::real_market::{Checked, Plays, market};
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::{ABC, BUYER, ICBC, POOR, World, cea, date, to_trading};
 
 pub(crate) fn impose_with(target: FreezeTarget, queues: bool, last_day: Option<&str>) -> Command {

@@ -13,7 +13,7 @@ use crate::cash::{cover, fund, repay};
 use crate::compliance::{FUND, holding};
 use crate::default::{overdue, purchase, sale, tonnes};
 use crate::holder::{OFFICER, deposit};
-use crate::real_market::{Checked, Plays, freeze, set};
+use crate::rules_v9::{Checked, Plays, freeze, set};
 use crate::world::{ABC, HOUR_MS, ICBC, POOR, World, cea, date, fail, today, trade};
 
 const BEYOND: (Reason, &str) = (Reason::CoverLimit, "trade_number");

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::default::sale;
 use crate::holder::OFFICER;
-use crate::real_market::{Checked, Plays, market};
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::{BUYER, HOUR_MS, POOR, WINDOW_MS, World, date, fail, open_day, today, trade};
 
 const SECOND_OFFICER: (Reason, &str) = (Reason::SecondOfficerNeeded, "");

@@ -12,7 +12,7 @@ use crate::default::{overdue, purchase};
 use crate::holder::{
     OFFICER, allowance, ask_help, deposit, give_help, ok_as, pay, set_limits, transfer,
 };
-use crate::real_market::Plays;
+use crate::rules_v9::Plays;
 use crate::world::{BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, fail, to_trading};
 use crate::{locks, pledge, repo};
 

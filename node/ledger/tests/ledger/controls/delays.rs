@@ -10,7 +10,7 @@ use super::{document, version_13, versions_12_and_13};
 use crate::compliance::{apply, approve, decline, hubei, issue, record, year};
 use crate::default::sale;
 use crate::holder::{ask_help, give_help};
-use crate::real_market::{Checked, Plays, market};
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::{ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, to_trading, trade};
 
 fn status(it: &Checked, account: AccountId, on: &str) -> ObligationStatus {

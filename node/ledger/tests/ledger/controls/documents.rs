@@ -8,7 +8,7 @@ use super::{
 };
 use crate::compliance::{self, allocate, code, recall};
 use crate::holder::OFFICER;
-use crate::real_market::{Checked, Plays, market, set};
+use crate::rules_v9::{Checked, Plays, market, set};
 use crate::world::{BUYER, POOR, SELLER, cea};
 
 const USED: (Reason, &str) = (Reason::DocumentUsed, "document");

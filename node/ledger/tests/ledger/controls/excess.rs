@@ -7,7 +7,7 @@ use super::punctuality::{apply, owing, status, surrendered};
 use super::{assert_rejected, basic, document};
 use crate::compliance::{approve, correct, holding, hubei, issue};
 use crate::holder::{OFFICER, ask_help, give_help};
-use crate::real_market::{Checked, Plays};
+use crate::rules_v9::{Checked, Plays};
 use crate::world::{BUYER, SELLER, cea};
 
 const TOO_MUCH: (Reason, &str) = (Reason::OutOfRange, "quantity_tco2e");

@@ -11,7 +11,7 @@ use super::{
 use crate::freeze::{impose, lift};
 use crate::holder::OFFICER;
 use crate::pledge;
-use crate::real_market::{Checked, Plays};
+use crate::rules_v9::{Checked, Plays};
 use crate::world::{HOUR_MS, ICBC, POOR, date};
 
 pub(super) fn until(target: FreezeTarget, last_day: &str) -> Command {

@@ -15,7 +15,7 @@ use crate::cash::{fee, withdraw};
 use crate::compliance::NOBODY;
 use crate::freeze::{execute, impose, lift};
 use crate::holder::OFFICER;
-use crate::real_market::{Checked, Plays, freeze};
+use crate::rules_v9::{Checked, Plays, freeze};
 use crate::world::{ABC, BUYER, ICBC, MONEY, POOR, World};
 
 const TOO_LITTLE: (Reason, &str) = (Reason::InsufficientCash, "amount_yuan");

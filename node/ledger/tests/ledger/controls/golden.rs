@@ -9,8 +9,8 @@ use super::{days, documents, excess, persons, pledges, punctuality, sectors};
 use crate::cash::{repay, report};
 use crate::compliance::correct;
 use crate::holder::{OFFICER, deposit, ok_as};
-use crate::real_market::{Plays, market};
-use crate::real_market_golden::{
+use crate::rules_v9::{Plays, market};
+use crate::rules_v9_golden::{
     CEA, DAY, FIRST, assert_events, assert_record, has_record, signed, text,
 };
 use crate::world::{BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, date, fail, hex};

@@ -16,8 +16,8 @@ use crate::compliance::{decline, hubei, issue, record};
 use crate::default::{self, give_back, overdue, sale};
 use crate::freeze::{impose, lift};
 use crate::holder::{ask_help, deposit, give_help, ok_as, restarted};
-use crate::real_market::{Checked, Plays, freeze, market};
-use crate::real_market_golden::{
+use crate::rules_v9::{Checked, Plays, freeze, market};
+use crate::rules_v9_golden::{
     CEA, DAY, FIRST, assert_events, assert_record, has_record, signed, text,
 };
 use crate::world::{ABC, BUYER, ICBC, POOR, SELLER, World, cea, fail, hex, object, resolve, trade};

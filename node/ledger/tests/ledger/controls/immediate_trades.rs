@@ -7,7 +7,7 @@ use super::{assert_accepted, assert_strict_since_13};
 use crate::compliance::issue;
 use crate::default::{purchase, sale};
 use crate::holder::{OFFICER, deposit};
-use crate::real_market::{Plays, market};
+use crate::rules_v9::{Plays, market};
 use crate::world::{POOR, cea, settle, to_trading};
 
 fn of(tonnes: i64, trade: Trade) -> registry_ledger::Command {

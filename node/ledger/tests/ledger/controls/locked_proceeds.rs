@@ -13,7 +13,7 @@ use crate::compliance::issue;
 use crate::default::{give_back, overdue, sale, tonnes};
 use crate::freeze::impose;
 use crate::holder::OFFICER;
-use crate::real_market::{Checked, Plays, freeze};
+use crate::rules_v9::{Checked, Plays, freeze};
 use crate::world::{ABC, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, trade};
 
 pub(super) fn take_proceeds(bank: BankId) -> Command {

@@ -48,9 +48,9 @@ use crate::control::{approval, propose};
 use crate::default::{overdue, purchase};
 use crate::holder::{OFFICER, deposit, why};
 use crate::parameters;
-use crate::real_market::{Checked, Plays, market, set};
 use crate::rejections::Row;
 use crate::rules::activate;
+use crate::rules_v9::{Checked, Plays, market, set};
 use crate::world::{BUYER, ICBC, POOR, World, cea};
 
 fn under_version(version: u32, mut world: World) -> World {

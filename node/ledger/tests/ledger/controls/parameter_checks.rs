@@ -6,7 +6,7 @@ use super::{assert_newly_rejected, basic, both_modes, both_versions, set_for_yea
 use crate::compliance::{record, year};
 use crate::holder::OFFICER;
 use crate::parameters;
-use crate::real_market::{Plays, market};
+use crate::rules_v9::{Plays, market};
 use crate::world::date;
 
 const IMPLAUSIBLE: (Reason, &str) = (Reason::Implausible, "value");

@@ -12,7 +12,7 @@ use super::{
 use crate::compliance::{FUND, NOBODY, apply, cancel, code, holding, hubei, issue, recall, record};
 use crate::default::{overdue, sale};
 use crate::holder::{OFFICER, ask_help, close, give_help, ok_as, transfer};
-use crate::real_market::{Checked, Plays, market};
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, cea, fail, to_trading, today, trade};
 use crate::{locks, pledge, repo};
 

@@ -6,7 +6,7 @@ use super::{assert_accepted, assert_rejected, basic, both_modes, document, propo
 use crate::cash::withdraw;
 use crate::compliance::issue;
 use crate::holder::{ANNA, BO, CHECKER, OFFICER, order};
-use crate::real_market::{Checked, Plays, market};
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::{ICBC, POOR, SELLER, cea};
 
 const SPARE: &str = "registry/officer-1-spare";

@@ -13,7 +13,7 @@ use super::{
 use crate::auctions::{announce, bid, notice};
 use crate::holder::{OFFICER, allowance, ok_as, set_limits};
 use crate::pledge::{self, DAY_MS, PLEDGEE, PLEDGOR, active, after_maturity, offer, offered};
-use crate::real_market::{Checked, Plays, set, traded_on};
+use crate::rules_v9::{Checked, Plays, set, traded_on};
 use crate::world::{BUYER, ICBC, POOR, SELLER, WINDOW_MS, World, date, open_day, trade};
 
 const PLEDGE: PledgeId = PledgeId(1);

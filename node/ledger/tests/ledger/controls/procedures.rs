@@ -11,7 +11,7 @@ use crate::compliance::{OWN, apply, assign, code, record, shanghai};
 use crate::holder::{
     ANNA, BO, CHECKER, OFFICER, allowance, deeds, deposit, firms, order, set_limits,
 };
-use crate::real_market::{Checked, Plays, market, set};
+use crate::rules_v9::{Checked, Plays, market, set};
 use crate::world::{BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, cea, date};
 use crate::{carry_over, parameters};
 

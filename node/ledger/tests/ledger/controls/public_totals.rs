@@ -4,7 +4,7 @@ use registry_ledger::{AccountId, Command, ComplianceGroup, ParameterName as Name
 
 use super::basic;
 use crate::compliance::{apply, approve, assign, correct, hubei, issue, record, year};
-use crate::real_market::{Checked, Plays, market, set};
+use crate::rules_v9::{Checked, Plays, market, set};
 use crate::world::{cea, date, open_account};
 
 /// Firms 6 to 11 of Hubei emitted 100 t each. The minimum group is three firms.

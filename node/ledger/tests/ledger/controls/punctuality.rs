@@ -7,7 +7,7 @@ use super::{assert_rejected, basic, both_modes, both_versions};
 use crate::carry_over::{figures, fix};
 use crate::compliance::{self, approve, correct, decline, holding, hubei, issue, record, year};
 use crate::holder::OFFICER;
-use crate::real_market::{Checked, Plays, market, set};
+use crate::rules_v9::{Checked, Plays, market, set};
 use crate::world::{BUYER, HOUR_MS, SELLER, World, cea, date, trade};
 
 pub(super) fn apply(tonnes: i64) -> registry_ledger::Command {
@@ -103,7 +103,7 @@ fn a_corrected_punctual_firm_may_still_carry_over() {
 fn todays_purchases_can_be_surrendered_once_the_day_accepts_no_more_trades() {
     let world = market().after([issue(BUYER, cea(), 30), record(BUYER, 2020, 500)]);
     let world = world.day("2021-12-31", &[], DayState::Open);
-    let purchase = crate::real_market::traded_on(date("2021-12-31"), trade(1));
+    let purchase = crate::rules_v9::traded_on(date("2021-12-31"), trade(1));
     let settle =
         registry_ledger::Command::SettleTrade { date: date("2021-12-31"), trade: purchase };
     let apply = |tonnes| compliance::apply(BUYER, 2020, cea(), tonnes);

@@ -7,8 +7,8 @@ use super::{
 };
 use crate::compliance::issue;
 use crate::holder::{OFFICER, deposit, order};
-use crate::real_market::{Checked, Plays, market};
 use crate::repo;
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::{ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, cea, date, to_trading, trade};
 
 fn offer(opening: i64, back: i64) -> Command {

@@ -8,7 +8,7 @@ use crate::cash::{fee, suspense, withdraw};
 use crate::compliance::{holding, issue};
 use crate::fees;
 use crate::holder::{OFFICER, deposit};
-use crate::real_market::{Checked, Plays, freeze, market};
+use crate::rules_v9::{Checked, Plays, freeze, market};
 use crate::world::{BUYER, ICBC, MONEY, POOR, World, cea, to_trading, trade};
 
 /// Applies a mistake. Returns its event's number and what a reversal needs to know of it.

@@ -9,7 +9,7 @@ use super::{assert_rejected, basic, document};
 use crate::carry_over::{cut_off, figures, later_vintage, limit};
 use crate::compliance::{FUND, OWN, hubei, issue, record};
 use crate::holder::OFFICER;
-use crate::real_market::{Checked, Plays, market};
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::SELLER;
 
 pub(super) fn set_sectors(account: AccountId, sectors: &[Sector]) -> Command {

@@ -17,7 +17,7 @@ use crate::compliance::{holding, issue, recall};
 use crate::default::{overdue, purchase};
 use crate::fees;
 use crate::holder::OFFICER;
-use crate::real_market::{Checked, Plays, freeze, market, set};
+use crate::rules_v9::{Checked, Plays, freeze, market, set};
 use crate::world::{
     ABC, BUYER, GOODS, ICBC, MONEY, POOR, SELLER, World, cea, date, fail, object, resolve,
     to_trading, today, trade,

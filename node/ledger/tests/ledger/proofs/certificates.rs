@@ -5,7 +5,7 @@ use registry_ledger::{PledgeState, Quantity, Reason};
 
 use super::{complied, event_of, of_cancellation, of_pledge, of_surrender, of_year, pledged};
 use crate::pledge::{PLEDGEE, PLEDGOR, release};
-use crate::real_market::{Checked, Plays as _};
+use crate::rules_v9::{Checked, Plays as _};
 use crate::world::{SELLER, cea, credit_code};
 
 fn standing(world: &mut Checked) -> (PledgeState, i64, u32) {

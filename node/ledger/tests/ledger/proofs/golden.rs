@@ -14,7 +14,7 @@ use super::{
     pledged, register, revoke, set_policy,
 };
 use crate::pledge::{PLEDGEE, release};
-use crate::real_market::Plays as _;
+use crate::rules_v9::Plays as _;
 use crate::world::{ICBC, SELLER, World, cea, hex, today};
 
 fn lived_through() -> [World; 2] {

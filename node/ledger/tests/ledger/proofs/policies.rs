@@ -4,7 +4,7 @@ use registry_ledger::{ClusterCommand, Command, ProofCommand, Reason, Recovery};
 
 use super::{event_of, of_pledge, pledged, restored, set_policy};
 use crate::cluster::{asked, recovery};
-use crate::real_market::{Checked, Plays as _};
+use crate::rules_v9::{Checked, Plays as _};
 use crate::world::World;
 
 pub(super) fn hand_over(policy_event: u64, checkpoint: &str) -> Command {

@@ -6,7 +6,7 @@ use registry_ledger::{Command, Reason, Receipt, Request, Signed, SigningRole};
 use super::{KEY, demand, pledged, register, revoke};
 use crate::control::{approval, propose};
 use crate::pledge::{PLEDGEE, controlled, release};
-use crate::real_market::Plays as _;
+use crate::rules_v9::Plays as _;
 use crate::world::{BUYER, ICBC, World};
 
 pub(super) fn signed(key: [u8; 32], made_for: Option<&str>) -> Option<Signed> {

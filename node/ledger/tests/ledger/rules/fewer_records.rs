@@ -7,7 +7,7 @@ use registry_ledger::{
 
 use super::activate;
 use crate::holder::restarted;
-use crate::real_market::{Checked, Plays, traded_on, under_real_market};
+use crate::rules_v9::{Checked, Plays, traded_on, under_rules_v9};
 use crate::world::{
     ABC, BUYER, ICBC, MONEY, POOR, SELLER, World, cea, date, hex, open_day, settle, trade,
 };
@@ -16,7 +16,7 @@ const BALANCES: u8 = 7;
 const ANSWERS: u8 = 14;
 
 fn ninth() -> World {
-    let mut world = under_real_market(World::market());
+    let mut world = under_rules_v9(World::market());
     world.ok(Command::Deposit { account: POOR, bank: ICBC, amount: MONEY });
     world
 }

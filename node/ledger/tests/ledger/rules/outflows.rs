@@ -13,7 +13,7 @@ use crate::compliance::{FUND, OWN, holding, recall};
 use crate::default::{overdue, purchase, sale, tonnes};
 use crate::holder::{OFFICER, deposit, firms, ok_as, repo_offer, restarted, restrict, why};
 use crate::pledge::{self, PLEDGEE, PLEDGOR, offer, offered};
-use crate::real_market::{Checked, Plays, market};
+use crate::rules_v9::{Checked, Plays, market};
 use crate::world::{
     ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, cea, fail, open_day, settle, submit,
     to_trading, today, trade,

@@ -1,0 +1,106 @@
+//! A reversal is the exact opposite of one earlier deposit, fee or issuance.
+
+use super::*;
+use crate::tests::account_lifecycle::stories::frozen;
+use crate::tests::compliance::applied;
+use crate::tests::dated_parameters::{officer, under};
+use crate::tests::rules::activated;
+use crate::tests::story::{add_event, approved, deposit, issued, proposed};
+use crate::{AuditState, Posting, Reader, Wire as _};
+
+/// The issuance of 1,500 t to `SELLER` before the story.
+const ISSUANCE: u64 = 12;
+
+fn reversal(reversed: u64, postings: Vec<Posting>) -> Entry {
+    officers((EventKind::Reversed { reversed, document: document() }, postings))
+}
+
+fn tonnes_back(reversed: u64, tonnes: i64) -> Entry {
+    reversal(reversed, vec![goods(SELLER, PositionPart::Registered, -tonnes), issued(tonnes)])
+}
+
+/// The number of a story's last event of a kind.
+fn last(kind: &str, entries: &[Entry]) -> u64 {
+    let steps = story(12, entries);
+    steps.iter().rfind(|step| step.event.what.name() == kind).expect("an event").event.number
+}
+
+#[test]
+fn a_reversal_has_the_documented_bytes() {
+    let what = EventKind::Reversed { reversed: 300, document: "D".to_owned() };
+    let mut bytes = Vec::new();
+    what.put(&mut bytes);
+    assert_eq!(bytes, [170, 0xac, 2, 1, b'D']);
+    assert_eq!(Reader::new(&bytes).read::<EventKind>().expect("an event"), what);
+}
+
+#[test]
+fn an_issuance_is_reversed_in_full_once_and_by_two_officers() {
+    let right = tonnes_back(ISSUANCE, 1_500);
+    sound(&all![right]);
+    forged(&[tonnes_back(ISSUANCE, 1_499)], "opposite of event 12");
+    forged(&all![right, right], "was reversed before");
+    forged(&[right.clone().by(OFFICER)], "Approval");
+    forged(&all![frozen(SELLER), right], "frozen");
+    forged_under(11, &[right], "version");
+}
+
+#[test]
+fn only_an_earlier_deposit_fee_or_issuance_is_reversed() {
+    forged(&[tonnes_back(ISSUANCE + 2, 1_000)], "a deposit, a fee or an issuance");
+    forged(&[tonnes_back(9_999, 1_500)], "reversed event");
+}
+
+#[test]
+fn a_reversed_deposit_leaves_its_own_account_and_frees_its_reference() {
+    let booked = all![received(BUYER, 500, "R1"), received(POOR, 500, "R2")];
+    let reversed = last("Deposited", &booked);
+    let back = |account| reversal(reversed, deposit(account, -500).1);
+    sound(&all![booked, back(POOR), received(SELLER, 500, "R2")]);
+    forged(&all![booked, back(BUYER)], "opposite of event");
+    forged(&all![booked, back(POOR), received(SELLER, 500, "R1")], "payment R1");
+}
+
+#[test]
+fn a_fee_is_refunded_from_the_fees_even_to_a_frozen_account() {
+    let charged = all![alone(OFFICER, fee(700))];
+    let reversed = last("FeeCharged", &charged);
+    sound(&all![charged, frozen(BUYER), reversal(reversed, fee(-700).1)]);
+    forged(&all![charged, reversal(reversed, deposit(BUYER, 700).1)], "opposite of event");
+}
+
+#[test]
+fn an_older_state_accepts_one_reversal_of_an_event_that_it_does_not_know() {
+    let written = include_bytes!("../rules_v9/state-of-rules-8.bin");
+    let state = AuditState::read(&written[..]).expect("an earlier release wrote it");
+    let before = under(8, &[officer(applied(1, 2020, cea(), 600))]);
+    let known = before.len();
+    let mut steps = (9..=12).fold(before, activated);
+    for _ in 0..2 {
+        let last = &steps.last().expect("an event").event;
+        let (log_index, now_ms) = (last.log_index, last.ledger_time_ms);
+        let made = steps.iter().filter(|step| step.event.what.name() == "Proposed").count();
+        let proposal = made as u64 + 1;
+        let (what, postings) = tonnes_back(ISSUANCE, 1_500).events.remove(0);
+        add_event(&mut steps, (log_index + 1, now_ms, MAKER), proposed(proposal), vec![]);
+        add_event(&mut steps, (log_index + 2, now_ms, OFFICER), what, postings);
+        add_event(&mut steps, (log_index + 2, now_ms, OFFICER), approved(proposal), vec![]);
+    }
+    let (_, mut auditor) = state.into_parts();
+    let finding = steps[known..].iter().find_map(|step| {
+        let taken = auditor.take(&step.event.to_bytes(), &step.event, &[]);
+        taken.err().map(|finding| (step.event.number, finding.to_string()))
+    });
+    let (number, finding) = finding.expect("the second reversal is wrong");
+    assert_eq!(number, steps.len() as u64 - 1);
+    assert!(finding.contains("was reversed before"), "{finding}");
+}
+
+#[test]
+fn a_document_issues_once_unless_its_issuance_was_reversed() {
+    let (first, again) = (issuance(10, "no 7"), issuance(20, "ＮＯ７"));
+    only_under_basic(&all![first, again], "earlier event with this document");
+    let issued = all![strict(), first];
+    sound(&all![issued, issuance(20, "no 8")]);
+    sound(&all![issued, tonnes_back(last("Issued", &issued), 10), again]);
+}

@@ -1,0 +1,138 @@
+//! Auctions against their notices.
+
+use super::*;
+use crate::PositionPart::{Registered, Trading};
+use crate::tests::account_lifecycle::stories::{frozen, restricted};
+use crate::tests::account_lifecycle::{HOUR_MS, settled, traded};
+use crate::tests::story::{BUYER, MAKER, POOR, SELLER, goods};
+use crate::{AuctionNotice, AuctionSide, RestrictionScope};
+
+fn notice() -> AuctionNotice {
+    AuctionNotice {
+        reference: "N-1".to_owned(),
+        date: date(OPEN_DAY),
+        instrument: cea(),
+        side: AuctionSide::Sells,
+        applicant: SELLER,
+        tonnes: 150,
+        lowest_price_fen: 8_000,
+        highest_price_fen: Some(9_000),
+        hours: "10:00-11:00".to_owned(),
+    }
+}
+
+fn announced(auction: u64, notice: AuctionNotice) -> Entry {
+    alone(EXCHANGE, (EventKind::AuctionAnnounced { auction, notice }, vec![]))
+}
+
+fn first() -> Entry {
+    announced(1, notice())
+}
+
+/// Far beyond the day's bands.
+fn bid() -> TradeLine {
+    TradeLine { way: TradeWay::Auction, price_fen: 8_000, ..traded(SELLER, BUYER) }
+}
+
+#[test]
+fn a_trade_keeps_to_its_notice_and_is_in_no_close() {
+    let books = sound(&all![first(), delivered(bid(), None), finished()]).books;
+    assert_eq!(books.instruments[&cea()].last_close_fen, 4_310);
+    assert_eq!(books.tonnes(SELLER, cea(), Trading), 500);
+    let buys = AuctionNotice {
+        side: AuctionSide::Buys,
+        applicant: BUYER,
+        hours: String::new(),
+        ..notice()
+    };
+    sound(&[announced(1, buys), settled(bid())]);
+    let late = bid().traded_at_ms + HOUR_MS + 1_000;
+    for (trade, what) in [
+        (TradeLine { price_fen: 7_999, ..bid() }, "price of auction trade"),
+        (TradeLine { price_fen: 9_001, ..bid() }, "price of auction trade"),
+        (TradeLine { tonnes: 151, ..bid() }, "tonnes of auction trade"),
+        (TradeLine { traded_at_ms: late, ..bid() }, "notice of auction trade"),
+        (TradeLine { seller: BUYER, buyer: SELLER, ..bid() }, "notice of auction trade"),
+        (TradeLine { instrument: code("CCER"), ..bid() }, "notice of auction trade"),
+    ] {
+        forged(&[first(), streamed(trade)], what);
+    }
+    forged(&[settled(bid())], "notice of auction trade");
+}
+
+#[test]
+fn all_trades_that_stand_share_the_tonnes_of_a_notice() {
+    let second = |tonnes| {
+        let mut entry = settled(TradeLine { number: 22, tonnes, ..bid() });
+        let EventKind::TradesSettled { first, .. } = &mut entry.events[0].0 else { unreachable!() };
+        *first = 2;
+        entry
+    };
+    sound(&[first(), streamed(bid()), second(50)]);
+    forged(&[first(), streamed(bid()), second(51)], "tonnes of auction trade 22");
+    let amended = |tonnes: Option<i64>| {
+        let after = tonnes.map(|tonnes| TradeLine { tonnes, ..bid() });
+        let what = EventKind::TradeAmended {
+            date: date(OPEN_DAY),
+            before: bid(),
+            after,
+            reason: String::new(),
+        };
+        all![first(), cleared(bid()), disputed(), plain(what)]
+    };
+    sound(&amended(Some(150)));
+    forged(&amended(Some(151)), "tonnes of auction trade");
+    sound(&all![amended(None), first()]);
+    forged(&all![amended(Some(1)), first()], "a notice that is replaced");
+}
+
+#[test]
+fn no_trade_can_be_of_two_notices() {
+    let other = |side, applicant, hours: &str| {
+        let (reference, hours) = ("N-2".to_owned(), hours.to_owned());
+        [first(), announced(2, AuctionNotice { reference, side, applicant, hours, ..notice() })]
+    };
+    sound(&other(AuctionSide::Sells, SELLER, "11:01-12:00"));
+    sound(&other(AuctionSide::Sells, BUYER, ""));
+    sound(&other(AuctionSide::Buys, SELLER, ""));
+    forged(&other(AuctionSide::Sells, SELLER, "11:00-12:00"), "share trades");
+    forged(&other(AuctionSide::Buys, BUYER, ""), "share trades");
+    forged(&[first(), announced(2, notice())], "number of an auction");
+}
+
+#[test]
+fn a_notice_is_the_exchanges_for_a_day_that_takes_trades() {
+    let on = |day| announced(1, AuctionNotice { date: date(day), ..notice() });
+    sound(&[
+        on(20_211_220),
+        officers((EventKind::DaySuspended { date: date(OPEN_DAY) }, vec![])),
+        first(),
+    ]);
+    forged(&[on(DAY)], "still takes trades");
+    forged(&[on(20_211_218)], "still takes trades");
+    forged(&all![cleared(traded(SELLER, BUYER)), first()], "still takes trades");
+    forged(&[first().by("firm/1")], "expected the exchange");
+    forged(&[first().by_two(MAKER, OFFICER)], "kind of account 1");
+    forged(&[announced(1, AuctionNotice { lowest_price_fen: 9_001, ..notice() })], "lowest price");
+}
+
+#[test]
+fn an_authority_sells_by_a_proposal_of_its_province_or_an_officer() {
+    let of_hubei = |side, moved: i64| {
+        let what = EventKind::AuctionAnnounced {
+            auction: 1,
+            notice: AuctionNotice { applicant: POOR, side, ..notice() },
+        };
+        let lines = vec![goods(POOR, Registered, -moved), goods(POOR, Trading, moved)];
+        alone(OFFICER, (what, lines)).by_two("province/42", OFFICER)
+    };
+    let sells = || of_hubei(AuctionSide::Sells, 50);
+    assert_eq!(sound(&[sells()]).books.tonnes(POOR, cea(), Trading), 150);
+    forged(&[of_hubei(AuctionSide::Sells, 150)], "postings");
+    forged(&[of_hubei(AuctionSide::Buys, 50)], "what an authority does");
+    forged(&[sells().by(EXCHANGE)], "Approval");
+    sound(&[sells().by_two(MAKER, OFFICER)]);
+    forged(&[sells().by_two("province/31", OFFICER)], "first person");
+    forged(&[frozen(POOR), sells()], "account 3 frozen");
+    forged(&[restricted(POOR, RestrictionScope::Units), sells()], "restrictions of account 3");
+}
