@@ -14,17 +14,18 @@ const RUNS: [&[&str]; 3] = [
 /// Of the years 2023 to 2025, which are the same whatever the day.
 const YEARS: [&str; 12] = [
     "2024-12-31",
-    "the firm gets 200,000 t and still owes 0 t",
-    "one tonne more than 5 %: CCER_SHARE",
-    "while that registry is down: 61,728 t stay open; 0 t once it has cancelled them",
-    "meets arrears of 1,000 t with allowances of 2024",
-    "the firm gets 0 t and still owes 200,000 t",
-    "helps with 200,000 t",
-    "gets no limit: DEADLINE_MISSED",
-    "sold 20,001 t net and held 36,000 t on 2025-12-31: it may carry 36,000 t over until 2026-06-10",
-    "36,000 t of CEA-2025 are carried over",
+    "the firm receives 200,000 t and still owes 0 t",
+    "one tonne more than the 5% cap, and is rejected: CCER_SHARE",
+    "is down: the shortfall is 61,728 t, and 0 t once that registry cancels the CCER",
+    "pays arrears of 1,000 t with 2024 allowances",
+    "the firm receives 0 t and still owes 200,000 t",
+    "surrenders 200,000 t on the firm's behalf",
+    "may not carry allowances over: DEADLINE_MISSED",
+    "sold 20,001 t net and held 36,000 t on 2025-12-31, so it may carry over 36,000 t until \
+     2026-06-10",
+    "36,000 t are carried over into CEA-2025",
     "2026-12-31",
-    "185,184 t met obligations and as many are cancelled there",
+    "185,184 t were surrendered here and cancelled in the CCER registry",
 ];
 
 #[tokio::test]
@@ -43,7 +44,7 @@ async fn every_act_is_shown_whatever_the_day() -> anyhow::Result<()> {
         for part in [
             "INSUFFICIENT_HOLDING",
             "a margin call",
-            "the bank releases all of it",
+            "the bank releases the pledge",
             "every firm surrenders",
             "add up to every holding, balance and obligation",
         ]

@@ -113,7 +113,7 @@ async fn a_file_is_refused_before_the_work_folder_is_touched() -> anyhow::Result
     fs::write(folder.join("days.csv"), BROUGHT.replace("3/8", "3/6"))?;
     let cases = [
         ("days.csv", "days.csv: line 2, column previous_close_yuan: 52.00 cannot follow 51.00"),
-        ("work/days.csv", "lies in the work folder"),
+        ("work/days.csv", "is in the work folder"),
     ];
     for (file, expected) in cases {
         let done = demo(&folder, &["--figures", file]).await?;

@@ -1,5 +1,5 @@
-//! `demo cluster`: a cluster with accounts to write to that stays until `demo stop`,
-//! for drills and for trying things out.
+//! `demo cluster`: starts a cluster with a few funded accounts, for drills and experiments. The
+//! cluster runs until `demo stop`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,31 +17,31 @@ use registry_client::proto::BootstrapRequest;
 use crate::console::Console;
 use crate::kept;
 
-/// Stand by: three in the city that a drill gives up, to take the place of its nodes, and one
-/// in the other, for a node that is lost there.
+/// Spare nodes (id, name, city) of the `dual-city` layout. Three replace Shanghai's nodes after a
+/// drill fails over to Wuhan, and one replaces a lost node in Wuhan.
 const SPARES: [(u64, &str, &str); 4] = [
     (14, "sh-4", "shanghai"),
     (15, "sh-5", "shanghai"),
     (16, "sh-6", "shanghai"),
     (24, "wh-4", "wuhan"),
 ];
-/// The same where no city is given up.
+/// The spare node of the `witnessed` layout, whose drills never replace a whole city.
 const SPARES_OF_WITNESSED: [(u64, &str, &str); 1] = [(23, "wh-3", "wuhan")];
-/// The city that may recover alone.
+/// The city that may continue alone after the other city is lost.
 const RECOVERY_CITY: &str = "wuhan";
-/// Accounts, each with a balance.
+/// Number of funded accounts to open.
 const ACCOUNTS: u64 = 4;
 const TARGET: &str = "drill-target.toml";
-/// Folder and name of the cluster that waits for a backup, below the first one's.
+/// Subfolder and drill target name of the second cluster, into which a drill restores a backup.
 const RESTORED: &str = "restored";
 const RESTORED_CLUSTER_ID: &str = "carbon-registry-restored";
 
 #[derive(Args)]
 pub(crate) struct ClusterArgs {
-    /// Who must agree to a commit.
+    /// Cluster layout, which determines the nodes that must store a write before it is committed.
     #[arg(long, value_enum, default_value_t = LayoutName::DualCity)]
     layout: LayoutName,
-    /// Round-trip time between the cities.
+    /// Emulated round-trip time between the cities, in milliseconds.
     #[arg(long, default_value_t = 12)]
     rtt_ms: u64,
 }
@@ -68,12 +68,13 @@ impl LayoutName {
     }
 }
 
-/// All folders below this one in which processes may have been left.
+/// Returns the folders in which processes may still be running: `work_dir` and the subfolder of the
+/// restored cluster.
 pub(crate) fn folders(work_dir: &Path) -> [PathBuf; 2] {
     [work_dir.to_owned(), work_dir.join(RESTORED)]
 }
 
-/// Starts it in the folder, which is emptied, and leaves it running.
+/// Empties `work_dir`, starts a cluster in it, and leaves the cluster running.
 pub(crate) async fn start(
     console: &Console,
     of: &ClusterArgs,
@@ -83,7 +84,7 @@ pub(crate) async fn start(
     for folder in folders(work_dir) {
         ensure!(
             kept::running(&folder)?.is_empty(),
-            "a cluster runs in {} already: end it with `demo stop --work-dir {}`",
+            "a cluster is already running in {}: stop it with `demo stop --work-dir {}`",
             folder.display(),
             work_dir.display()
         );
@@ -108,7 +109,8 @@ pub(crate) async fn start(
     write_target(of, cluster.plan(), "local", Some(&restored), None)?;
     let mut processes = cluster.processes();
     processes.push(("link-emulator".to_owned(), links.pid()));
-    // Recorded first: whatever fails after this can still be stopped.
+    // Record the process ids before detaching, so that `demo stop` works even if a later step
+    // fails.
     kept::record(work_dir, &processes)?;
     kept::record(&work_dir.join(RESTORED), &[("link-emulator".to_owned(), restored_links.pid())])?;
     let endpoints = cluster.plan().endpoints().join(",");
@@ -123,8 +125,8 @@ pub(crate) async fn start(
     Ok(())
 }
 
-/// Configurations, certificates and links of a cluster that is not started: a backup is
-/// restored into it.
+/// Prepares a second cluster, into which a drill can restore a backup. Writes its configurations
+/// and TLS certificates and starts its link emulator, but starts no nodes.
 async fn prepare_restored(of: &ClusterArgs, work_dir: &Path) -> anyhow::Result<Managed> {
     let folder = work_dir.join(RESTORED);
     let plan = ClusterPlan::variant(&repository_root(), &folder, of.layout.layout(), |_| {})?;
@@ -132,7 +134,7 @@ async fn prepare_restored(of: &ClusterArgs, work_dir: &Path) -> anyhow::Result<M
     let mut certified = pki::Layout::dual_city();
     certified.nodes =
         plan.configs().map(|config| (config.node.id, config.node.name.clone())).collect();
-    pki::init(&plan.pki_dir(), &certified).context("making the certificates")?;
+    pki::init(&plan.pki_dir(), &certified).context("creating the TLS certificates")?;
     fs::create_dir_all(folder.join("logs"))?;
     let authority = Path::new("../pki/peer-ca.pem");
     write_target(of, &plan, RESTORED, None, Some(authority))?;

@@ -1,4 +1,4 @@
-//! What the demonstration prints: headings, tables, progress.
+//! Prints the demo's headings, tables and progress lines.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::time::{Duration, Instant};
@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table, TableComponent};
 
-/// Between two redraws on a terminal.
+/// Minimum time between two redraws of the progress line on a terminal.
 const REDRAW_INTERVAL: Duration = Duration::from_millis(80);
-/// Between two lines elsewhere, so that a log stays short.
+/// Minimum time between two progress lines when the output is not a terminal. It keeps logs short.
 const LINE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Standard output with at most one progress line under way.
+/// The demo's standard output, with at most one active progress line.
 #[derive(Debug)]
 pub(crate) struct Console {
     started: Instant,
@@ -35,28 +35,29 @@ impl Console {
         }
     }
 
-    /// Since the demonstration began.
+    /// Returns the time since the demo started.
     pub(crate) fn elapsed(&self) -> Duration {
         self.started.elapsed()
     }
 
-    /// A line of its own.
+    /// Prints one line.
     pub(crate) fn say(&self, line: &str) {
         write(&format!("{line}\n"));
     }
 
-    /// A step's name with the time since the start.
+    /// Prints a step's heading, with the time since the demo started.
     pub(crate) fn heading(&mut self, text: &str) {
         self.stage_ended = Instant::now();
         write(&format!("\n[{:5.1} s] {text}\n", self.elapsed().as_secs_f64()));
     }
 
-    /// Shows how far a stage is; a new stage begins a new line.
+    /// Prints the progress of a stage. Each new stage starts a new line.
     pub(crate) fn progress(&mut self, stage: &str, done: u64, total: u64) {
         let now = Instant::now();
         if stage != self.stage {
             stage.clone_into(&mut self.stage);
-            // The first word of a stage may come when it is over.
+            // A stage may first report when it has already finished, so measure its duration from
+            // the end of the previous stage.
             self.stage_started = self.stage_ended;
             self.last_shown = None;
         }
@@ -65,7 +66,7 @@ impl Console {
             self.stage_ended = now;
         }
         let interval = if self.terminal { REDRAW_INTERVAL } else { LINE_INTERVAL };
-        // Off a terminal a stage that ends at once needs no line but its last.
+        // Limit the update rate. A short stage prints only its final line.
         let since = self.last_shown.unwrap_or(self.stage_started);
         if !ended && now.duration_since(since) < interval {
             return;
@@ -84,7 +85,7 @@ impl Console {
         }
     }
 
-    /// A table whose first column is left and whose others are right aligned.
+    /// Prints a table. The first column is left-aligned, and the other columns are right-aligned.
     pub(crate) fn table(&self, header: &[&str], rows: Vec<Vec<String>>) {
         let mut table = Table::new();
         table.load_preset(NOTHING).set_header(header).add_rows(rows);
@@ -98,7 +99,7 @@ impl Console {
     }
 }
 
-/// Digits in groups of three: `1,234,567`, `-1,234.50`.
+/// Formats a number with thousands separators, such as `1,234,567` or `-1,234.50`.
 pub(crate) fn grouped(number: impl ToString) -> String {
     let text = number.to_string();
     let (sign, rest) = text.strip_prefix('-').map_or(("", text.as_str()), |rest| ("-", rest));
@@ -118,14 +119,14 @@ pub(crate) fn grouped(number: impl ToString) -> String {
     out
 }
 
-/// A line on standard error.
+/// Prints one line to standard error.
 pub(crate) fn complain(text: &str) {
     let _ = writeln!(std::io::stderr().lock(), "{text}");
 }
 
 fn write(text: &str) {
     let mut out = std::io::stdout().lock();
-    // A reader that went away must not stop the demonstration's own clean-up.
+    // Ignore write errors: a closed pipe must not prevent the demo from cleaning up.
     let _ = out.write_all(text.as_bytes()).and_then(|()| out.flush());
 }
 

@@ -1,5 +1,7 @@
-//! The context by which `registryctl` reaches what `--keep` left running. The command line
-//! itself makes and removes it, in the file of whoever runs the demonstration.
+//! Manages the `registryctl` context for the cluster that `--keep` leaves running.
+//!
+//! The demo runs `registryctl context` to add and remove the context in the current user's contexts
+//! file.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,12 +14,13 @@ use serde_json::Value;
 use crate::history::PUBLISHED_FILE;
 
 pub(crate) const NAME: &str = "demo";
-/// Keeps, in the work folder, which file has the context.
+/// File in the work folder that stores the path of the contexts file.
 const RECORD: &str = "contexts-file";
-/// Opens and settles days; others are in the same folder.
+/// The context's identity, a registry officer that can open and settle days. The other identities
+/// are in the same folder.
 const USER: &str = "registry-officer-1";
 
-/// The program of this build.
+/// Returns the path of the `registryctl` binary from the same build.
 pub(crate) fn registryctl() -> anyhow::Result<PathBuf> {
     find_binary("registryctl", "REGISTRYCTL_BIN")
 }
@@ -28,20 +31,21 @@ fn asked(file: Option<&str>, arguments: &[&str]) -> anyhow::Result<Value> {
     command.envs(file.map(|file| ("REGISTRYCTL_CONFIG", file)));
     let done = command.output().context("running registryctl")?;
     ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr).trim());
-    serde_json::from_slice(&done.stdout).context("an answer of registryctl")
+    serde_json::from_slice(&done.stdout).context("parsing the output of registryctl")
 }
 
-/// Whose identity it is tells which cluster a context is of.
+/// Checks whether a context belongs to the cluster in `work_dir`, based on the path of its
+/// identity.
 fn is_of(context: &Value, work_dir: &Path) -> bool {
     context["identity"].as_str().is_some_and(|identity| Path::new(identity).starts_with(work_dir))
 }
 
-/// Makes the context; says what else to type, if anything, to be in it.
+/// Creates the context. Returns the message from `registryctl` that explains how to use it.
 pub(crate) fn make(plan: &ClusterPlan) -> anyhow::Result<String> {
     let work_dir = plan.work_dir();
     let identity = plan.pki_dir().join(USER).display().to_string();
     let endpoints = plan.endpoints().join(",");
-    let cluster_id = plan.configs().next().context("a node")?.cluster_id.as_str();
+    let cluster_id = plan.configs().next().context("the cluster has no nodes")?.cluster_id.as_str();
     let mut arguments = vec!["add", NAME, "--endpoints", &endpoints, "--identity", &identity];
     arguments.extend(["--cluster-id", cluster_id]);
     let published = work_dir.join(PUBLISHED_FILE).display().to_string();
@@ -49,24 +53,26 @@ pub(crate) fn make(plan: &ClusterPlan) -> anyhow::Result<String> {
     if let Ok(found) = asked(None, &["show", NAME]) {
         ensure!(
             is_of(&found, work_dir),
-            "there is a context {NAME} already, which is not of this cluster and stays as it is: \
-             remove it with `registryctl context remove {NAME}` and start again, or type \
+            "a context named {NAME} already exists for another cluster and was not changed: \
+             remove it with `registryctl context remove {NAME}` and run the demo again, or pass \
              --endpoints {endpoints} --identity {identity}"
         );
-        // Left by a cluster that ended without `demo stop`.
+        // The context is left over from a cluster that ended without `demo stop`.
         arguments.push("--replace");
     }
     let made = asked(None, &arguments)?;
-    let file = made["file"].as_str().context("the file of contexts")?;
-    fs::write(work_dir.join(RECORD), file).context("noting the file of contexts")?;
+    let file = made["file"]
+        .as_str()
+        .context("registryctl did not report the path of the contexts file")?;
+    fs::write(work_dir.join(RECORD), file).context("recording the path of the contexts file")?;
     Ok(made["verdict"].as_str().unwrap_or_default().to_owned())
 }
 
-/// Removes what [`make`] made; answers whether there was any.
+/// Removes the context that [`make`] created. Returns whether a context was removed.
 pub(crate) fn remove(work_dir: &Path) -> anyhow::Result<bool> {
     let record = work_dir.join(RECORD);
     let Ok(file) = fs::read_to_string(&record) else { return Ok(false) };
-    // People may have put another in its place since.
+    // The user may have replaced the context with one for another cluster.
     let work_dir = fs::canonicalize(work_dir)?;
     let is_ours = asked(Some(&file), &["show", NAME]).is_ok_and(|found| is_of(&found, &work_dir));
     if is_ours {

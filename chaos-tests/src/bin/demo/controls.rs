@@ -1,4 +1,4 @@
-//! What the demonstration's officers decide in addition under strict controls.
+//! The additional steps that the demo's registry officers take under strict controls.
 
 use anyhow::Context as _;
 use clap::ValueEnum;
@@ -15,14 +15,14 @@ pub(crate) enum Controls {
     Strict,
 }
 
-/// Opens a settlement day. The demonstration skips trading days, which needs two officers under
-/// strict controls.
+/// Opens a settlement day. The demo skips trading days, which requires two officers under strict
+/// controls.
 pub(crate) async fn open(officers: &TwoOfficers, date: &str) -> anyhow::Result<()> {
     let opened = officers.order(Order::DayOpening(open_day(date))).await;
     opened.with_context(|| format!("opening {date}"))
 }
 
-/// Under strict controls, gives a firm limits within which its one representative can act.
+/// Under strict controls, sets daily limits that let a firm's only representative act alone.
 pub(crate) async fn grant_limits(cluster: &Cluster, account_id: u64) -> anyhow::Result<()> {
     if cluster.is_strict() {
         let limits = Some(DailyLimits { daily_tco2e: 100_000_000, daily_yuan: "0.00".to_owned() });
@@ -32,7 +32,8 @@ pub(crate) async fn grant_limits(cluster: &Cluster, account_id: u64) -> anyhow::
     Ok(())
 }
 
-/// Under strict controls, lets the demonstration's trade of one tonne trigger a margin call.
+/// Under strict controls, lowers the minimum volume for margin calls, so that the demo's trade of
+/// one tonne can trigger a call.
 pub(crate) async fn lower_margin_volume(cluster: &Cluster) -> anyhow::Result<()> {
     if cluster.is_strict() {
         let change = ParameterChange {

@@ -1,5 +1,7 @@
-//! `first-hour.env`: what `docs/getting-started/first-hour.md` works with, found in the cluster that is left
-//! running, so that nobody has to look for numbers first.
+//! Writes `first-hour.env`, the shell variables for `docs/getting-started/first-hour.md`.
+//!
+//! The values come from the running cluster, so the reader does not have to look up accounts and
+//! prices.
 
 use std::fs;
 
@@ -15,12 +17,12 @@ use registry_client::sample::DEFAULT_INSTRUMENT;
 use crate::context::registryctl;
 
 pub(crate) const FILE: &str = "first-hour.env";
-/// Tonnes that the page sells and pledges, and some more.
+/// The seller's minimum holding: the quantity that the tutorial sells and pledges, plus a margin.
 const GOODS_TCO2E: i64 = 1_200;
-/// What the page's first trade costs, and some more.
+/// The buyer's minimum balance: the cost of the tutorial's first trade, plus a margin.
 const MONEY_FEN: i64 = 1_000_000;
 
-/// Writes the file into the work folder.
+/// Writes `first-hour.env` into the work folder.
 pub(crate) async fn write(cluster: &Cluster) -> anyhow::Result<()> {
     let registry = cluster.registry()?;
     let reads = registry.reads();
@@ -28,37 +30,42 @@ pub(crate) async fn write(cluster: &Cluster) -> anyhow::Result<()> {
     let request = ListInstrumentsRequest { consistency: Consistency::Linearizable.into() };
     let instruments = reads.list_instruments(request).await?.instruments;
     let traded = instruments.iter().find(|line| line.instrument == DEFAULT_INSTRUMENT);
-    let price = &traded.with_context(|| format!("no {DEFAULT_INSTRUMENT}"))?.last_close_yuan;
+    let price =
+        &traded.with_context(|| format!("{DEFAULT_INSTRUMENT} is not registered"))?.last_close_yuan;
     let seller = accounts.iter().find(|account| has_goods(account));
-    let seller = seller.context("no firm has enough to sell: take more --firms")?.account_id;
+    let seller =
+        seller.context("no firm has enough allowances to sell: increase --firms")?.account_id;
     let others = accounts.iter().filter(|account| account.account_id != seller);
     let buyer = others.filter_map(|account| Some((account.account_id, banks(account)?))).next();
-    let (buyer, [rich, poor]) = buyer.context("no firm has enough money: take more --firms")?;
+    let (buyer, [rich, poor]) = buyer.context("no firm has enough money: increase --firms")?;
     let day = recent_trading_days(1)?.remove(0);
-    ensure!(instruments.iter().all(|line| line.last_close_date < day), "{day} is not free");
+    ensure!(
+        instruments.iter().all(|line| line.last_close_date < day),
+        "{day} or a later day has already been settled"
+    );
     let maturity = beijing::date_in(365);
     let wuhan = cluster.plan().configs().find(|config| config.node.city == "wuhan");
-    let wuhan = wuhan.context("a node in Wuhan")?.node.client_listen;
-    // The one of the second act has its certificate.
+    let wuhan = wuhan.context("the cluster has no node in Wuhan")?.node.client_listen;
+    // The seller already has a TLS certificate if it was the pledgor in act two.
     match pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, &seller.to_string()) {
         Ok(_) | Err(PkiError::Exists(_)) => {}
-        Err(error) => return Err(error).context("a certificate for the seller"),
+        Err(error) => return Err(error).context("issuing a TLS certificate for the seller"),
     }
 
     let program = registryctl()?;
-    let programs = shell_quoted(program.parent().context("the folder of registryctl")?);
+    let programs = shell_quoted(program.parent().context("finding the folder of registryctl")?);
     let text = format!(
-        r#"# For docs/getting-started/first-hour.md, made by `demo --keep`.
+        r#"# Variables for docs/getting-started/first-hour.md, written by `demo --keep`.
 PATH={programs}:$PATH
-# They would go before the context.
+# These variables would override the context.
 unset REGISTRY_ENDPOINTS REGISTRY_CLUSTER_ID REGISTRY_IDENTITY REGISTRY_CA REGISTRY_CERT REGISTRY_KEY
-DAY={day}  # the last trading day, which is free
-PRICE={price}  # the last close
+DAY={day}  # the last trading day, which is not settled yet
+PRICE={price}  # the last closing price
 MATURITY={maturity}
 SELLER={seller} SELLER_BANK={poor}
-BUYER={buyer} BUYER_BANK={rich}  # has no money at the seller's bank
-WUHAN={wuhan}  # a node there
-# One value of a JSON answer, as `jq -r .KEY` gives it.
+BUYER={buyer} BUYER_BANK={rich}  # the buyer has no money at the seller's bank
+WUHAN={wuhan}  # the address of a node in Wuhan
+# Prints one value of a JSON response, like `jq -r .KEY`.
 value() {{ sed -n "s/^  \"$1\": \"\{{0,1\}}\([^\",]*\)\"\{{0,1\}},\{{0,1\}}\$/\1/p"; }}
 "#
     );
@@ -71,7 +78,7 @@ fn has_goods(account: &Account) -> bool {
     holdings.any(|held| held.instrument == DEFAULT_INSTRUMENT && held.trading_tco2e >= GOODS_TCO2E)
 }
 
-/// A bank where the account has enough money, and one where it has none.
+/// Returns a bank at which the account has enough money, and a bank at which it has no money.
 fn banks(account: &Account) -> Option<[u32; 2]> {
     let fen = |bank: u32| {
         let of_bank = account.cash.iter().find(|cash| cash.bank_id == bank);

@@ -1,4 +1,4 @@
-//! Processes that `--keep` leaves behind, and their end.
+//! Records, finds and stops the processes that `--keep` and `demo cluster` leave running.
 
 use std::fs;
 use std::path::Path;
@@ -9,10 +9,10 @@ use registry_chaos_tests::cluster::{ClusterPlan, command_line, signal};
 use registry_chaos_tests::wait::eventually;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long a shell may take to become the program that it was told to start.
+/// Maximum time for a shell to `exec` the program that it was told to start.
 const START_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Programs that the demonstration starts; no other process is ever ended.
+/// The programs that the demo starts. It never stops any other process.
 const PROGRAMS: [&str; 2] = ["registry-node", "link-emulator"];
 
 /// Writes one file per process, `pids/<name>.pid`.
@@ -27,8 +27,8 @@ pub(crate) fn record(work_dir: &Path, processes: &[(String, u32)]) -> anyhow::Re
     Ok(())
 }
 
-/// Puts each node's file into the work folder, where its relative paths hold: whoever starts
-/// a node again finds it there.
+/// Copies each node's configuration file into the work folder, where its relative paths are valid.
+/// A user can then restart a node from that folder.
 pub(crate) fn configurations(plan: &ClusterPlan) -> anyhow::Result<()> {
     for path in plan.config_paths() {
         let here = plan.work_dir().join(path.file_name().unwrap_or_default());
@@ -39,7 +39,7 @@ pub(crate) fn configurations(plan: &ClusterPlan) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Names and ids of the recorded processes that run.
+/// Returns the names and ids of the recorded processes that are still running.
 pub(crate) fn running(work_dir: &Path) -> anyhow::Result<Vec<(String, u32)>> {
     let folder = work_dir.join("pids");
     let mut running = Vec::new();
@@ -51,9 +51,11 @@ pub(crate) fn running(work_dir: &Path) -> anyhow::Result<Vec<(String, u32)>> {
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let text =
             fs::read_to_string(&path).with_context(|| format!("reading {}", path.display()))?;
-        let pid: u32 =
-            text.trim().parse().with_context(|| format!("process id in {}", path.display()))?;
-        // The id may belong to another process by now.
+        let pid: u32 = text
+            .trim()
+            .parse()
+            .with_context(|| format!("parsing the process id in {}", path.display()))?;
+        // The id may have been reused by an unrelated process.
         if becomes_ours(pid, work_dir) {
             running.push((name, pid));
         }
@@ -62,14 +64,14 @@ pub(crate) fn running(work_dir: &Path) -> anyhow::Result<Vec<(String, u32)>> {
     Ok(running)
 }
 
-/// Ends the recorded processes; answers the names of those that ran.
+/// Stops the recorded processes. Returns the names of those that were running.
 pub(crate) async fn stop(work_dir: &Path) -> anyhow::Result<Vec<String>> {
     let running = running(work_dir)?;
     for (name, pid) in &running {
         signal(*pid, "TERM").with_context(|| format!("stopping {name}"))?;
     }
     for (name, pid) in &running {
-        let what = format!("{name} to end");
+        let what = format!("{name} to exit");
         let ended = eventually(&what, STOP_TIMEOUT, || async {
             Ok((!is_ours(*pid, work_dir)).then_some(()))
         });
@@ -81,16 +83,23 @@ pub(crate) async fn stop(work_dir: &Path) -> anyhow::Result<Vec<String>> {
     if folder.is_dir() {
         fs::remove_dir_all(&folder).with_context(|| format!("removing {}", folder.display()))?;
     }
-    // A node's data is brought back from a small disk. Who was killed over it leaves a mark.
+    // A node that ran on a drill's small disk has a marker in `disks` until its data is copied
+    // back. Wait for that, but ignore a timeout: a killed script never removes its marker.
     let disks = work_dir.join("disks");
     let are_gone = || fs::read_dir(&disks).map_or(true, |mut marks| marks.next().is_none());
-    let _ =
-        eventually("small disks to end", STOP_TIMEOUT, || async { Ok(are_gone().then_some(())) })
-            .await;
+    let _ = eventually(
+        "the nodes' data to be copied back from the small disks",
+        STOP_TIMEOUT,
+        || async { Ok(are_gone().then_some(())) },
+    )
+    .await;
     Ok(running.into_iter().map(|(name, _)| name).collect())
 }
 
-/// Whoever starts a node by hand notes its id while the process is still the shell, or `nohup`.
+/// Checks whether a process is one of the demo's programs, or becomes one within `START_TIMEOUT`.
+///
+/// When a node is started by hand, its id is recorded while the process is still the shell or
+/// `nohup`.
 fn becomes_ours(pid: u32, work_dir: &Path) -> bool {
     let asked = Instant::now();
     while works_in(pid, work_dir) && asked.elapsed() < START_TIMEOUT {
@@ -102,7 +111,7 @@ fn becomes_ours(pid: u32, work_dir: &Path) -> bool {
     false
 }
 
-/// Whether a process is one of our programs and works in this folder.
+/// Checks whether a process is one of the demo's programs and runs in `work_dir`.
 fn is_ours(pid: u32, work_dir: &Path) -> bool {
     let Some(arguments) = command_line(pid) else { return false };
     let program = arguments

@@ -1,5 +1,12 @@
-//! The registry's main job on one machine: two cities of real node processes
-//! settle a published day, and everything is stopped again.
+//! The demo: runs a registry of two cities on one machine, with real node processes.
+//!
+//! The demo has three acts:
+//!
+//! 1. Settle a published trading day (`run`).
+//! 2. Pledge allowances to a bank in the other city (`pledge`).
+//! 3. Surrender allowances for several compliance years (`year_end` and `years`).
+//!
+//! It then stops all processes, unless `--keep` is given.
 
 mod cluster;
 mod console;
@@ -26,62 +33,67 @@ use registry_chaos_tests::wait;
 use console::Console;
 use controls::Controls;
 
-/// Starts six nodes as two cities, settles a published trading day and prints
-/// what came of it.
+/// Starts six nodes as two cities, settles a published trading day, and prints the results. It then
+/// demonstrates a pledge and several compliance years.
 #[derive(Parser)]
 #[command(version)]
 struct Args {
     #[command(subcommand)]
     command: Option<Command>,
-    /// Leave nodes and links running, with the context `demo` for registryctl; `demo stop`
-    /// ends and removes them.
+    /// Leave the cluster running, and create the registryctl context `demo` for it. `demo stop`
+    /// stops the cluster and removes the context.
     #[arg(long)]
     keep: bool,
-    /// Round-trip time between the cities.
+    /// Emulated round-trip time between the cities, in milliseconds.
     #[arg(long, default_value_t = 12)]
     rtt_ms: u64,
-    /// Day to show step by step, one of deploy/sample-days/figures.csv or of --figures.
-    /// [default: 2021-12-16; of --figures the day with the most tonnes]
+    /// Trading day to show step by step, as YYYY-MM-DD. It must be in
+    /// deploy/sample-days/figures.csv, or in the --figures file if you give one. Default:
+    /// 2021-12-16, or the day with the highest volume in the --figures file.
     #[arg(long)]
     day: Option<String>,
-    /// Settle all days of this file of published figures, CSV or xlsx, in place of the sample
-    /// days and without the later acts. Days are generated where its closes do not meet.
+    /// Settle all days in this file of published figures (CSV or xlsx) instead of the sample days.
+    /// Skips the pledge and the compliance years.
     ///
-    /// Where the free days cannot reach a previous close, two officers set it, and a note says so.
+    /// If a row's previous close differs from the instrument's last close in the file, the demo
+    /// generates days between the two rows to move the price. If too few trading days are available
+    /// for that, two registry officers set the previous close, and the demo prints a note.
     ///
-    /// Refused with line and column before a node starts: a day and instrument twice, a weekend, a
-    /// day to come, figures that break a rule, a previous close other than the close of listed
-    /// trades on the trading day before.
+    /// The file is checked before any node starts, and an error names the line and the column. The
+    /// demo rejects two rows for the same day and instrument, weekends, future dates, and figures
+    /// that break a market rule. It also rejects a previous close that differs from the close of
+    /// the preceding trading day, if that day had listed trades.
     #[arg(long, value_name = "FILE")]
     figures: Option<PathBuf>,
-    /// Give the price board so many trading days up to now, generated where none is published,
-    /// and all sample days before them; 0 for no history. [default: 250 with --keep and without
-    /// --figures, else 0]
+    /// Number of recent trading days to settle for the price board, or 0 for no history. Days
+    /// without published figures are generated. All earlier sample days are settled too. Default:
+    /// 250 with --keep and without --figures, otherwise 0. Maximum: 2500.
     ///
-    /// Generated days follow from --seed and today's date, and avoid weekends, 1 January, 1 May,
-    /// 1-7 October and the exchange's closed days of 2026. Nothing is generated on a published day:
-    /// an instrument without a row has no trade on it. Older published days have only the few
-    /// generated ones before them that the price needs.
+    /// Generated days depend on --seed and on today's date. They skip weekends, 1 January, 1 May,
+    /// 1-7 October and the exchange's holidays of 2026. Nothing is generated on a published day, so
+    /// an instrument without a row for that day has no trades on it. Before each older published
+    /// day, the demo generates only the few days that are needed to reach its price.
     ///
-    /// All days but --day have a dozen listed trades an instrument, or what their tonnes need,
-    /// among 24 further firms, and are settled with no delay between the cities. Every published
-    /// one is compared with the board.
+    /// Every day except --day has 12 listed trades per instrument, unless its volume requires a
+    /// different number. A separate group of 24 firms makes these trades, and they are settled
+    /// without latency between the cities. The demo checks that the price board matches every
+    /// published day.
     #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u16).range(..=2_500))]
     history_days: Option<u16>,
-    /// What the firms and the single trades are made from.
+    /// Random seed for generating the firms and the individual trades.
     #[arg(long, default_value_t = 20_211_216)]
     seed: u64,
-    /// Firms that trade.
+    /// Number of firms to generate.
     #[arg(long, default_value_t = registry_client::sample::DEFAULT_FIRM_COUNT)]
     firms: usize,
-    /// Use free ports in place of those in deploy/.
+    /// Use any free ports instead of the ports configured in deploy/.
     #[arg(long)]
     free_ports: bool,
-    /// Where nodes, certificates, logs and the report go; emptied at the
-    /// start. [default: target/demo]
+    /// Folder for the nodes' data, the TLS certificates, the logs and the report. It is emptied
+    /// when the demo starts. Default: target/demo.
     #[arg(long, global = true)]
     work_dir: Option<PathBuf>,
-    /// The financial controls that the registry begins with.
+    /// The registry's initial level of financial controls.
     #[arg(long, global = true, value_enum, default_value_t = Controls::Basic)]
     controls: Controls,
 }
@@ -91,7 +103,7 @@ enum Command {
     /// Starts a cluster with a few accounts and leaves it running, with a target file for
     /// `registryctl drill`.
     Cluster(cluster::ClusterArgs),
-    /// Ends the processes that `demo --keep` or `demo cluster` left running.
+    /// Stops the processes that `demo --keep` or `demo cluster` left running.
     Stop,
 }
 
@@ -122,7 +134,7 @@ async fn main() -> ExitCode {
                 is_strict,
                 work_dir,
             };
-            // Dropping the run stops its processes.
+            // On a signal, the future of the run is dropped, which stops its processes.
             tokio::select! {
                 outcome = Box::pin(run::run(&mut console, settings)) => outcome,
                 outcome = asked_to_stop() => outcome,
@@ -132,7 +144,7 @@ async fn main() -> ExitCode {
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            console::complain(&format!("\nThe demonstration failed: {error:#}"));
+            console::complain(&format!("\nThe demo failed: {error:#}"));
             ExitCode::FAILURE
         }
     }
@@ -144,18 +156,18 @@ async fn stop(console: &Console, work_dir: &std::path::Path) -> anyhow::Result<(
         stopped.extend(kept::stop(&folder).await?);
     }
     if stopped.is_empty() {
-        console.say("Nothing runs.");
+        console.say("No demo processes are running.");
     } else {
         console.say(&format!("Stopped {}.", stopped.join(", ")));
     }
     let name = context::NAME;
     if context::remove(work_dir).with_context(|| format!("removing the context {name}"))? {
-        console.say(&format!("Removed the context {name}."));
+        console.say(&format!("Removed the registryctl context {name}."));
     }
     Ok(())
 }
 
 async fn asked_to_stop() -> anyhow::Result<()> {
     let signal = wait::asked_to_stop()?.await;
-    anyhow::bail!("asked to stop by {signal}; every process it had started is stopped")
+    anyhow::bail!("interrupted by {signal}; all processes that the demo started have been stopped")
 }

@@ -1,6 +1,8 @@
-//! The second act: a firm in Wuhan pledges to a bank in Shanghai, both cities
-//! verify it, the same tonnes are refused to another bank, the price falls, a
-//! margin call appears by itself, and the tonnes come back.
+//! Act two: a firm in Wuhan pledges allowances to a bank in Shanghai.
+//!
+//! The nodes of both cities confirm the pledge, and a second pledge of the same allowances is
+//! rejected. The price then falls, which triggers a margin call automatically. Finally, the bank
+//! releases the pledge.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -27,20 +29,23 @@ const PLEDGEE: u32 = 102;
 const OTHER: u32 = 105;
 const TONNES: i64 = 1_000;
 const CHUNK_TRADES: usize = 100;
-/// The warning line and what the price falls to, in percent of the close.
+/// The pledge's warning line, as a percentage of the close. The price then falls to
+/// `FALLEN_PERCENT` of the close.
 const WARNING_PERCENT: i64 = 95;
 const FALLEN_PERCENT: i64 = 93;
-/// A margin call appears when its day closes, which has happened by then.
+/// Maximum wait for the margin call's event. The day that triggers the call has already been
+/// settled when the wait begins.
 const CALL_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Settles the two days; answers the close that the act leaves behind.
+/// Runs act two, which settles two days. Returns the closing price of the second day, in fen.
 pub(crate) async fn act(
     console: &mut Console,
     cluster: &Cluster,
     history: &History,
     days: [&str; 2],
 ) -> anyhow::Result<i64> {
-    console.heading("Act two: a firm borrows from a bank of the other city");
+    console
+        .heading("Act two: a firm in Wuhan pledges allowances for a loan from a bank in Shanghai");
     let officers = cluster.officers()?;
     let (registry, exchange) = (officers.maker(), cluster.exchange()?);
     let accounts = registry.reads().all_accounts(Consistency::Linearizable).await?;
@@ -48,10 +53,10 @@ pub(crate) async fn act(
     let instrument = &history.shown().instrument;
     let close_fen = last_close_fen(registry.reads(), instrument).await?;
     let tonnes = |account: &&Account| account.holdings.iter().map(|h| h.trading_tco2e).max();
-    let owner = accounts.iter().max_by_key(tonnes).context("a firm")?;
-    // Two tonnes are sold to make the closes.
+    let owner = accounts.iter().max_by_key(tonnes).context("the registry has no firms")?;
+    // Leave two tonnes unpledged. The firm sells one tonne on each day to set the close.
     let pledged = TONNES.min(tonnes(&owner).unwrap_or_default() - 2);
-    ensure!(pledged > 0, "no firm has tonnes to pledge: take more --firms");
+    ensure!(pledged > 0, "no firm has enough allowances to pledge: increase --firms");
     let day = |close: &Close| {
         let mut trades = vec![small_trade(&accounts, owner, instrument, close)?];
         trades.extend(history.trades_behind(&close.date, trades.len())?);
@@ -83,7 +88,7 @@ pub(crate) async fn act(
     contract.terms.get_or_insert_default().warning_price_yuan = warning_yuan.clone();
     let step = pledge(&firm("wuhan")?, &shanghai_bank, &officers, contract).await?;
     console.say(&format!(
-        "  {} pledges {} t to bank {PLEDGEE}, two officers recognise it as pledge {}",
+        "  {} pledges {} t to bank {PLEDGEE}, and two registry officers activate it as pledge {}",
         owner.name,
         grouped(pledged),
         step.pledge_id
@@ -93,7 +98,11 @@ pub(crate) async fn act(
     for node in cluster.node_ids() {
         let reads = ReadClient::new(cluster.connect_to(&format!("bank-{OTHER}"), &[node])?);
         let found = verify(&reads, step.pledge_id).await?;
-        ensure!(found.recognised, "node {node} does not recognise pledge {}", step.pledge_id);
+        ensure!(
+            found.recognised,
+            "node {node} does not report pledge {} as active",
+            step.pledge_id
+        );
         let (stamp, value) = (found.stamp.unwrap_or_default(), found.value.unwrap_or_default());
         rows.push(vec![
             node.to_string(),
@@ -101,20 +110,26 @@ pub(crate) async fn act(
             found.pledge.unwrap_or_default().status().as_str_name()["PLEDGE_STATUS_".len()..]
                 .to_owned(),
             grouped(&value.value_yuan),
-            format!("{} of {}", value.price_yuan, value.price_date),
+            format!("{} on {}", value.price_yuan, value.price_date),
         ]);
     }
-    console.table(&["node", "log index", "status", "value, yuan", "close"], rows);
+    console.table(&["node", "log index", "status", "value (yuan)", "close"], rows);
 
-    // One tonne more than is left is one of those that are pledged.
+    // Offer one tonne more than the firm has free, so that the offer must include a pledged tonne.
     let held = GetAccountRequest { account_id: owner.account_id, ..Default::default() };
-    let held = registry.reads().get_account(held).await?.account.context("the firm")?;
+    let held = registry
+        .reads()
+        .get_account(held)
+        .await?
+        .account
+        .context("the response contains no account")?;
     let left = held.holdings.iter().map(|held| held.trading_tco2e).max().unwrap_or_default();
     let all = left + 1;
     let again = firm("shanghai")?.propose_pledge(offer(OTHER, all)).await;
-    let refused = again.err().context("the same tonnes were pledged twice")?;
+    let refused = again.err().context("the same allowances were pledged twice")?;
     console.say(&format!(
-        "  the same tonnes to bank {OTHER}, asked in the other city: {}",
+        "  a second pledge of the same allowances, to bank {OTHER} through Shanghai, is \
+         rejected: {}",
         refused.reason().unwrap_or("refused")
     ));
 
@@ -130,20 +145,30 @@ pub(crate) async fn act(
         });
         if called.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
-    tokio::time::timeout(CALL_TIMEOUT, Box::pin(watching)).await.context("no margin call")??;
-    let call = called.context("a margin call")?;
+    tokio::time::timeout(CALL_TIMEOUT, Box::pin(watching))
+        .await
+        .context("timed out waiting for the margin call")??;
+    let call = called.context("the stream ended without a margin call")?;
     console.say(&format!(
-        "  the close of {} is {}, below the warning line of {warning_yuan}: a margin call",
+        "  on {} the close falls to {} yuan, below the warning line of {warning_yuan}, which \
+         triggers a margin call",
         call.date, call.price_yuan
     ));
 
     let found = verify(shanghai_bank.reads(), step.pledge_id).await?.pledge.unwrap_or_default();
-    ensure!(found.status() == PledgeStatus::MarginCall, "pledge {found:?}");
+    ensure!(found.status() == PledgeStatus::MarginCall, "expected a margin call: {found:?}");
     let (pledge_id, version) = (found.pledge_id, found.version);
     let all = ReleasePledgeRequest { pledge_id, version, ..Default::default() };
-    let released = shanghai_bank.release_pledge(all).await?.pledge.context("a pledge")?;
-    ensure!(released.status() == PledgeStatus::Released, "pledge {released:?}");
-    console.say("  the loan is paid back: the bank releases all of it");
+    let released = shanghai_bank
+        .release_pledge(all)
+        .await?
+        .pledge
+        .context("the response contains no pledge")?;
+    ensure!(
+        released.status() == PledgeStatus::Released,
+        "expected a released pledge: {released:?}"
+    );
+    console.say("  the firm repays the loan, and the bank releases the pledge");
     Ok(fallen_fen)
 }
 
@@ -151,7 +176,9 @@ async fn last_close_fen(reads: &ReadClient, instrument: &str) -> anyhow::Result<
     let request = ListInstrumentsRequest { consistency: Consistency::Linearizable.into() };
     let instruments = reads.list_instruments(request).await?.instruments;
     let line = instruments.iter().find(|line| line.instrument == instrument);
-    Ok(parse_fen(&line.with_context(|| format!("no {instrument}"))?.last_close_yuan)?)
+    Ok(parse_fen(
+        &line.with_context(|| format!("{instrument} is not registered"))?.last_close_yuan,
+    )?)
 }
 
 async fn verify(
@@ -161,7 +188,7 @@ async fn verify(
     Ok(reads.verify_pledge(VerifyPledgeRequest { pledge_id, ..Default::default() }).await?)
 }
 
-/// One tonne from the owner to somebody who can pay for it.
+/// Returns a listed trade in which `owner` sells one tonne to a firm that can pay for it.
 fn small_trade(
     accounts: &[Account],
     owner: &Account,
@@ -175,9 +202,14 @@ fn small_trade(
                 .iter()
                 .any(|cash| parse_fen(&cash.available_yuan).is_ok_and(|fen| fen > 10_000))
     };
-    let buyer = accounts.iter().find(can_pay).context("a firm with money")?;
+    let buyer =
+        accounts.iter().find(can_pay).context("no firm has enough money to buy one tonne")?;
     let enough = |fen: &str| parse_fen(fen).is_ok_and(|fen| fen > 10_000);
-    let paying = buyer.cash.iter().find(|cash| enough(&cash.available_yuan)).context("money")?;
+    let paying = buyer
+        .cash
+        .iter()
+        .find(|cash| enough(&cash.available_yuan))
+        .context("the buyer has too little money")?;
     Ok(Trade {
         trade_number: 1,
         kind: TradeKind::Listed.into(),

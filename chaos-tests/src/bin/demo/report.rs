@@ -1,4 +1,4 @@
-//! `report.json`: what the demonstration found, for programs.
+//! Writes `report.json`, the demo's results in machine-readable form.
 
 use std::path::Path;
 
@@ -10,25 +10,25 @@ use registry_client::proto::DailyPrice;
 use registry_client::workflow::SettleReport;
 use serde::Serialize;
 
-/// All amounts and quantities are decimal strings, so that no reader turns
-/// them into binary fractions.
+/// The results of the shown day. Amounts and quantities are decimal strings, so that JSON parsers
+/// do not convert them to floating point.
 #[derive(Debug, Serialize)]
 pub(crate) struct Report {
-    /// `YYYY-MM-DD`.
+    /// The settlement day, as `YYYY-MM-DD`.
     pub(crate) day: String,
     pub(crate) trades: u64,
     pub(crate) delivered: u64,
     pub(crate) held: u64,
-    /// Before the top-ups.
+    /// Number of trades that were held before the top-ups.
     pub(crate) held_at_first: u64,
     pub(crate) listed: Turnover,
     pub(crate) block: Turnover,
     pub(crate) prices: Prices,
     pub(crate) banks: Vec<Bank>,
-    /// Sum over all banks of what they receive less what they pay.
+    /// The total that all banks receive, minus the total that they pay. It must be zero.
     pub(crate) reconciliation_fen: String,
     pub(crate) nodes: Vec<Node>,
-    /// From the start of the first process to this report.
+    /// Seconds from the start of the demo until this report was created.
     pub(crate) elapsed_s: f64,
     /// False if `elapsed_s` was measured with the quick build, which is largely unoptimized.
     pub(crate) release_build: bool,
@@ -40,7 +40,7 @@ pub(crate) struct Turnover {
     pub(crate) yuan: String,
 }
 
-/// Yuan per tonne.
+/// The day's prices, in yuan per tonne.
 #[derive(Debug, Serialize)]
 pub(crate) struct Prices {
     pub(crate) open: String,
@@ -61,7 +61,7 @@ pub(crate) struct Node {
     pub(crate) id: u64,
     pub(crate) city: String,
     pub(crate) log_index: u64,
-    /// Hexadecimal.
+    /// The digest of the node's ledger state, in hexadecimal.
     pub(crate) digest: String,
 }
 
@@ -105,13 +105,13 @@ impl Report {
             banks: banks.collect(),
             reconciliation_fen: reconciliation_fen.to_string(),
             nodes: nodes.collect(),
-            // Tenths: what the demonstration prints.
+            // Round to tenths of a second, like the times that the demo prints.
             elapsed_s: (elapsed_s * 10.0).round() / 10.0,
             release_build: IS_RELEASE_BUILD,
         }
     }
 
-    /// Writes the file whole or not at all.
+    /// Writes the report atomically, by renaming a temporary file.
     pub(crate) fn write(&self, path: &Path) -> anyhow::Result<()> {
         let text = serde_json::to_string_pretty(self).context("encoding the report")? + "\n";
         let unfinished = path.with_extension("json.unfinished");

@@ -1,4 +1,4 @@
-//! The steps of the demonstration, in order.
+//! The steps of the demo, in order.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -15,16 +15,17 @@ use crate::console::{Console, grouped};
 use crate::history::History;
 use crate::{context, controls, first_hour, kept, pledge, report, show, year_end, years};
 
-/// Time for the links to end.
+/// Maximum wait for the link emulator to exit.
 const LINKS_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time for the last node to apply what the others have.
+/// Maximum wait for the slowest node to catch up with the other nodes.
 const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(20);
-/// Prefix of the request ids of everything the demonstration asks for.
+/// Prefix of the request ids that load and settle the shown day.
 const RUN: &str = "demo";
-const QUICK_BUILD_NOTE: &str = "note: this is the quick build, which is largely unoptimized. Its \
-    timings are not the registry's speed: `make bench` measures that with the release build.";
+const QUICK_BUILD_NOTE: &str = "note: this is the quick build, which is largely unoptimized, so \
+    these timings do not show the registry's real speed. `make bench` measures that with the \
+    release build.";
 
-/// What to do.
+/// The options of a demo run, from the command line.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     pub(crate) keep: bool,
@@ -52,12 +53,13 @@ pub(crate) async fn run(console: &mut Console, settings: Settings) -> anyhow::Re
     let running = kept::running(&settings.work_dir)?;
     ensure!(
         running.is_empty(),
-        "the demonstration that was kept still runs in {}: end it with `make demo-stop` (its data is emptied at the next start)",
+        "an earlier demo is still running in {}: stop it with `make demo-stop` (the next run \
+         deletes its data)",
         settings.work_dir.display()
     );
 
     let (links, cluster) = start(console, &root, &settings).await?;
-    // From here on the ends of the nodes' logs belong to any failure.
+    // From here on, any error includes the last lines of the nodes' logs.
     let settled = Box::pin(settle(console, &cluster, &mut history, &settings)).await;
     cluster.with_logs(settled)?;
     if settings.keep {
@@ -71,7 +73,8 @@ fn must_outlive_the_start(figures: &Path, work_dir: &Path) -> anyhow::Result<()>
     if let (Ok(file), Ok(folder)) = (figures.canonicalize(), work_dir.canonicalize()) {
         ensure!(
             !file.starts_with(folder),
-            "{} lies in the work folder, which is emptied at the start: move it out of {}",
+            "{} is in the work folder, which the demo empties when it starts: move the file out \
+             of {}",
             figures.display(),
             work_dir.display()
         );
@@ -84,7 +87,10 @@ async fn start(
     root: &Path,
     settings: &Settings,
 ) -> anyhow::Result<(Managed, Cluster)> {
-    console.heading(&format!("Two cities, three nodes each, {} ms apart", settings.rtt_ms));
+    console.heading(&format!(
+        "Starting two cities of three nodes each, with a round-trip time of {} ms between them",
+        settings.rtt_ms
+    ));
     let work_dir = &settings.work_dir;
     let plan = match settings.free_ports {
         true => ClusterPlan::variant(root, work_dir, Layout::DualCity, |_| {})?,
@@ -93,14 +99,15 @@ async fn start(
     let links = start_links(&plan, settings.rtt_ms).await?;
     let cluster =
         Cluster::start_without_links(plan).await?.with_strict_controls(settings.is_strict);
-    console.say("  certificates made, links listening, six nodes answering");
+    console.say("  TLS certificates created, link emulator started, all six nodes responding");
     let formed = cluster.bootstrap().await?;
     let leader = cluster.leader().await?;
     let sets: Vec<String> =
         formed.voter_sets.iter().map(|set| format!("{:?}", set.node_ids)).collect();
     console.say(&format!(
-        "  bootstrapped: every commit needs a majority of {}; {} ({}) leads",
-        sets.join(" and of "),
+        "  cluster bootstrapped: every commit needs a majority of nodes {}; the leader is {} \
+         ({})",
+        sets.join(" and of nodes "),
         leader.node_name,
         leader.city
     ));
@@ -118,7 +125,10 @@ async fn settle(
     history.settle_earlier(console, cluster).await?;
     let shown = history.shown().clone();
     let date = shown.figures.date.to_string();
-    console.heading(&format!("The firms and trades of {date}, made from seed {}", settings.seed));
+    console.heading(&format!(
+        "Act one: generating the firms and trades of {date} from seed {}",
+        settings.seed
+    ));
     let day = SampleDay::make(shown.day(), settings.firms, settings.seed)?;
     let others = history.trades_behind(&date, day.trades().len())?;
     let day = day.beside(others);
@@ -131,7 +141,8 @@ async fn settle(
     });
     let loaded = loaded.await.context("loading the firms")?;
 
-    console.heading("The exchange streams the day, the registry clears and delivers it");
+    console
+        .heading("The exchange sends the day's trades, and the registry clears and delivers them");
     if settings.is_strict {
         controls::open(&officers, &date).await?;
     }
@@ -142,14 +153,17 @@ async fn settle(
 
     show::held(console, &settled);
     let reconciliation_fen = show::banks(console, &settled)?;
-    ensure!(reconciliation_fen == 0, "receives and pays differ by {reconciliation_fen} fen");
+    ensure!(
+        reconciliation_fen == 0,
+        "the banks' receipts and payments differ by {reconciliation_fen} fen"
+    );
     show::reconciliation(console, registry.reads(), &settled).await?;
     let line = day.must_equal_published(registry.reads(), &settled).await?;
     show::prices(console, &day, &line);
     let nodes = cluster.held_states(AGREEMENT_TIMEOUT).await?;
     show::nodes(console, &nodes);
     if nodes.windows(2).any(|pair| pair[0].digest != pair[1].digest) {
-        bail!("the nodes hold different states");
+        bail!("the nodes have different state digests");
     }
     let path = settings.work_dir.join("report.json");
     let elapsed_s = console.elapsed().as_secs_f64();
@@ -161,7 +175,7 @@ async fn settle(
         Box::pin(years::act(console, settings)).await?;
     }
     let elapsed_s = console.elapsed().as_secs_f64();
-    console.say(&format!("\n{} written after {elapsed_s:.1} s.", path.display()));
+    console.say(&format!("\nFinished in {elapsed_s:.1} s. The report is in {}.", path.display()));
     qualify_timings(console);
     Ok(())
 }
@@ -190,7 +204,8 @@ async fn keep(
     let context = context::make(cluster.plan());
     let mut processes = cluster.processes();
     processes.push(("link-emulator".to_owned(), links.pid()));
-    // Recorded first: whatever fails after this can still be stopped.
+    // Record the process ids before detaching, so that `demo stop` works even if a later step
+    // fails.
     kept::record(&settings.work_dir, &processes)?;
     cluster.detach();
     links.detach();

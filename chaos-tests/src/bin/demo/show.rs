@@ -1,4 +1,4 @@
-//! What the demonstration shows of the settled day.
+//! Prints the results of the settled day.
 
 use std::path::Path;
 
@@ -14,7 +14,7 @@ use registry_client::{ReadClient, hex};
 use crate::console::{Console, grouped};
 use crate::first_hour;
 
-/// A stage in the words of the market.
+/// Returns the label of a settlement stage for the progress line.
 pub(crate) fn stage_name(stage: Stage) -> &'static str {
     match stage {
         Stage::Open => "day opened",
@@ -22,16 +22,16 @@ pub(crate) fn stage_name(stage: Stage) -> &'static str {
         Stage::Manifest => "stream closed",
         Stage::Clear => "trades cleared",
         Stage::Confirm => "clearing confirmed",
-        Stage::Deliver => "delivered versus payment",
-        Stage::Held => "held trades tried again",
+        Stage::Deliver => "delivery versus payment",
+        Stage::Held => "held trades retried",
         Stage::Statements => "statements issued",
-        Stage::Finalize => "day final",
+        Stage::Finalize => "day finalized",
     }
 }
 
-/// Trades that were held at first, and what let them deliver.
+/// Prints the trades that were initially held, and the top-ups that allowed their delivery.
 pub(crate) fn held(console: &mut Console, settled: &SettleReport) {
-    console.heading("Held trades");
+    console.heading("Held trades, which had to wait for money or allowances");
     let rows = settled.first_held.iter().map(|held| {
         let trade = &held.trade;
         vec![
@@ -60,21 +60,21 @@ pub(crate) fn held(console: &mut Console, settled: &SettleReport) {
     }
     let (day, first) = (&settled.day, settled.first_held.len());
     console.say(&format!(
-        "  {} of {} trades delivered, {first} of them after a top-up, {} held",
+        "  {} of {} trades delivered, {first} of them after a top-up; {} still held",
         grouped(day.delivered_count),
         grouped(day.trade_count),
         day.held_count
     ));
 }
 
-/// Settlement by bank; answers receives less pays over all banks.
+/// Prints each bank's receipts and payments. Returns total receipts minus total payments, in fen.
 pub(crate) fn banks(console: &mut Console, settled: &SettleReport) -> anyhow::Result<i64> {
-    console.heading("Settlement by bank, yuan");
+    console.heading("Settlement by bank, in yuan");
     let (mut receives_fen, mut pays_fen) = (0, 0);
     let mut rows = Vec::new();
     for bank in &settled.clearing.banks {
-        receives_fen += parse_fen(&bank.receives_yuan).context("what a bank receives")?;
-        pays_fen += parse_fen(&bank.pays_yuan).context("what a bank pays")?;
+        receives_fen += parse_fen(&bank.receives_yuan).context("parsing a bank's receipts")?;
+        pays_fen += parse_fen(&bank.pays_yuan).context("parsing a bank's payments")?;
         let named = SETTLEMENT_BANKS.iter().find(|named| named.bank_id == bank.bank_id);
         rows.push(vec![
             format!("{} {}", bank.bank_id, named.map_or("", |named| named.name)),
@@ -94,7 +94,8 @@ pub(crate) fn banks(console: &mut Console, settled: &SettleReport) -> anyhow::Re
     Ok(difference)
 }
 
-/// Everything that must be zero, read from the registry.
+/// Reads the registry's totals and prints the reconciliation checks. Fails unless every difference
+/// is zero.
 pub(crate) async fn reconciliation(
     console: &mut Console,
     reads: &ReadClient,
@@ -119,27 +120,27 @@ pub(crate) async fn reconciliation(
         instruments.iter().map(|line| (line.issued_tco2e - line.held_tco2e).abs()).sum();
     let clearing_fen = parse_signed_fen(&settled.clearing.reconciliation_yuan)?;
     let rows = [
-        ("banks receive less banks pay, fen", clearing_fen),
-        ("moved between banks, sum over all, fen", interbank_fen),
-        ("balance less deposits and moves, all banks, fen", unexplained_fen),
-        ("issued less held, all instruments, t", unaccounted_tco2e),
+        ("banks' receipts minus payments (fen)", clearing_fen),
+        ("sum of net transfers between banks (fen)", interbank_fen),
+        ("bank balances minus deposits and transfers (fen)", unexplained_fen),
+        ("allowances issued minus allowances in accounts (t)", unaccounted_tco2e),
     ];
     console.table(
-        &["must be zero", "is"],
+        &["check (must be zero)", "result"],
         rows.iter().map(|(name, is)| vec![(*name).to_owned(), is.to_string()]).collect(),
     );
     let wrong = rows.iter().find(|(_, is)| *is != 0);
     match wrong {
-        Some((name, is)) => anyhow::bail!("{name}: {is}"),
+        Some((name, is)) => anyhow::bail!("reconciliation failed: {name} is {is}, not zero"),
         None => Ok(()),
     }
 }
 
-/// The price line, which equals what was published.
+/// Prints the day's settled prices and volumes together with the published figures.
 pub(crate) fn prices(console: &mut Console, day: &SampleDay, line: &DailyPrice) {
     let figures = day.figures();
     console.heading(&format!(
-        "Price line of {} on {}, beside what was published",
+        "Prices and volumes of {} on {}, compared with the published figures",
         line.instrument, line.date
     ));
     let [open, high, low] = figures.session.map_or([const { String::new() }; 3], |session| {
@@ -173,13 +174,15 @@ pub(crate) fn prices(console: &mut Console, day: &SampleDay, line: &DailyPrice) 
     console.table(&header, rows.to_vec());
     if day.auctions().quantity_tco2e > 0 {
         let (tonnes, yuan) = (grouped(line.auction_tco2e), grouped(&line.auction_yuan));
-        console.say(&format!("  and by auction {tonnes} t for {yuan} yuan, as published"));
+        console.say(&format!(
+            "  auctions: {tonnes} t for {yuan} yuan, which matches the published figures"
+        ));
     }
 }
 
-/// What each node holds.
+/// Prints each node's log index and state digest.
 pub(crate) fn nodes(console: &mut Console, nodes: &[HeldState]) {
-    console.heading("What each node holds");
+    console.heading("Ledger state of each node (the digests must be equal)");
     let rows = nodes.iter().map(|node| {
         vec![
             node.node_name.clone(),
@@ -188,17 +191,17 @@ pub(crate) fn nodes(console: &mut Console, nodes: &[HeldState]) {
             hex(&node.digest),
         ]
     });
-    console.table(&["node", "city", "log index", "digest of the ledger"], rows.collect());
+    console.table(&["node", "city", "log index", "state digest"], rows.collect());
 }
 
-/// How to use and stop what was left running.
+/// Prints how to use and stop the cluster that was left running.
 pub(crate) fn kept(
     console: &mut Console,
     work_dir: &Path,
     context: anyhow::Result<String>,
     first_hour: anyhow::Result<()>,
 ) {
-    console.heading("Left running");
+    console.heading("The cluster is still running");
     match context {
         Ok(how) => {
             console.say(&format!("  {how}"));
@@ -206,18 +209,21 @@ pub(crate) fn kept(
             console.say("    registryctl --as operator-1 cluster status");
             console.say("    registryctl console");
         }
-        Err(why) => console.say(&format!("  registryctl has no context for it: {why:#}")),
+        Err(why) => console
+            .say(&format!("  could not create a registryctl context for the cluster: {why:#}")),
     }
     let file = shell_quoted(&work_dir.join(first_hour::FILE));
     match first_hour {
         Ok(()) => console
-            .say(&format!("  go on with docs/getting-started/first-hour.md after `. {file}`")),
-        Err(why) => console
-            .say(&format!("  docs/getting-started/first-hour.md cannot be followed here: {why:#}")),
+            .say(&format!("  next, run `. {file}` and follow docs/getting-started/first-hour.md")),
+        Err(why) => console.say(&format!(
+            "  the tutorial docs/getting-started/first-hour.md will not work on this \
+                 cluster: {why:#}"
+        )),
     }
     let stop = match work_dir == repository_root().join("target/demo") {
         true => "make demo-stop".to_owned(),
         false => format!("demo stop --work-dir {}", shell_quoted(work_dir)),
     };
-    console.say(&format!("  stop: {stop}"));
+    console.say(&format!("  to stop the cluster, run `{stop}`"));
 }

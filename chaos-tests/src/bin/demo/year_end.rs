@@ -1,6 +1,7 @@
-//! The third act begins: the last evening of a compliance year. Every firm surrenders to
-//! its province while a settlement day delivers; who is short shows, and the
-//! journal of everything adds up.
+//! The first part of act three: the last evening of a compliance year.
+//!
+//! Every firm surrenders allowances to its province while the registry settles a trading day. The
+//! demo then prints each province's shortfall and audits the whole journal.
 
 use std::future::Future;
 
@@ -22,25 +23,27 @@ use crate::console::{Console, grouped};
 use crate::history::History;
 
 const YEAR: u32 = 2020;
-/// Administrative codes and names of the provinces, which share the firms.
+/// The administrative codes and names of the provinces to which the firms are assigned.
 const PROVINCES: [(u32, &str); 4] =
     [(31, "Shanghai"), (37, "Shandong"), (42, "Hubei"), (44, "Guangdong")];
-/// Numbers of the authorities' credit codes, which no firm has.
+/// The first serial number for the provincial authorities' credit codes. No firm uses numbers in
+/// this range.
 const FIRST_AUTHORITY: u64 = 999_999_000;
 const CCER: &str = "CCER";
-/// One firm in so many has not enough.
+/// A firm whose account number is a multiple of this number surrenders 5% too little.
 const SHORT_EACH: u64 = 50;
-/// One firm in so many meets 5 % with reductions.
+/// A firm whose account number is a multiple of this number covers 5% of its emissions with CCER.
 const CCER_EACH: u64 = 8;
-/// Calls under way at once.
+/// Maximum number of concurrent calls.
 const CALLERS: usize = 256;
 const TRADES: u64 = 20_000;
 const CHUNK_TRADES: usize = 2_000;
-/// What a firm must have to take part in the evening's trades.
+/// The minimum holding of a firm in the evening's trades. The firm also needs a balance of
+/// `MONEY_FEN`.
 const GOODS_TCO2E: i64 = 1_000;
 const MONEY_FEN: i64 = 20_000_000;
 
-/// A firm on the last evening.
+/// An emitter, with its province and its verified emissions.
 #[derive(Clone, Copy)]
 struct Firm {
     account_id: u64,
@@ -52,12 +55,12 @@ impl Firm {
     fn of(account: &Account) -> Self {
         let account_id = account.account_id;
         let (province, _) = PROVINCES[(mix(account_id) % PROVINCES.len() as u64) as usize];
-        // Within the size of an emitter: 26,000 tonnes and more.
+        // The market covers firms that emit at least 26,000 tonnes a year.
         let emitted_tco2e = 26_000 + (mix(account_id) >> 40).rem_euclid(74_000).cast_signed();
         Self { account_id, province, emitted_tco2e }
     }
 
-    /// In allowances, and in reductions.
+    /// Returns the quantities of allowances and of CCER that the firm surrenders.
     fn surrenders_tco2e(&self) -> (i64, i64) {
         let twentieth = self.emitted_tco2e / 20;
         if self.account_id.is_multiple_of(SHORT_EACH) {
@@ -70,7 +73,7 @@ impl Firm {
     }
 }
 
-/// `close_fen` is the last settled close.
+/// Runs the first part of act three on `date`. `close_fen` is the last settled close.
 pub(crate) async fn act(
     console: &mut Console,
     cluster: &Cluster,
@@ -78,7 +81,7 @@ pub(crate) async fn act(
     date: &str,
     close_fen: i64,
 ) -> anyhow::Result<()> {
-    console.heading("Act three: every firm surrenders while a day settles");
+    console.heading("Act three: every firm surrenders allowances while a trading day is settled");
     let year = YearEnd::new(cluster, YEAR, &PROVINCES.map(|(code, _)| code))?;
     let (registry, exchange) = (year.registry(), cluster.exchange()?);
     let accounts = registry.reads().all_accounts(Consistency::Linearizable).await?;
@@ -86,13 +89,14 @@ pub(crate) async fn act(
     let firms: Vec<Firm> = emitters.map(Firm::of).collect();
     let request = ListInstrumentsRequest { consistency: Consistency::Linearizable.into() };
     let instruments = registry.reads().list_instruments(request).await?.instruments;
-    // A day of a later vintage may be all that was settled.
+    // The default instrument is not yet registered if only a later vintage has been traded.
     if instruments.iter().all(|line| line.instrument != DEFAULT_INSTRUMENT) {
         year.register(DEFAULT_INSTRUMENT).await?;
     }
     prepare(&year, &firms).await?;
     console.say(&format!(
-        "  {} provinces allocate to {} firms and record what they emitted in {YEAR}",
+        "  {} provinces allocate allowances to {} firms and record their verified emissions for \
+         {YEAR}",
         PROVINCES.len(),
         grouped(firms.len())
     ));
@@ -107,9 +111,9 @@ pub(crate) async fn act(
         for_all(&firms, |firm| surrender(&year, firm))
     )?;
     let made = day.sums().trade_count();
-    ensure!(delivered == made, "{delivered} of {made} trades delivered");
+    ensure!(delivered == made, "only {delivered} of {made} trades were delivered");
     console.say(&format!(
-        "  on the same evening {} trades of {date} are delivered and every firm surrenders",
+        "  the registry delivers {} trades of {date} while every firm surrenders",
         grouped(delivered)
     ));
     shortfall(console, &year, &firms).await?;
@@ -119,7 +123,8 @@ pub(crate) async fn act(
 pub(crate) async fn audit(console: &Console, reads: &ReadClient) -> anyhow::Result<()> {
     let report = Box::pin(audit_node(reads, Consistency::Linearizable, None, |_, _| {})).await?;
     console.say(&format!(
-        "  audit: {} events and {} trades add up to every holding, balance and obligation; root {}",
+        "  audit: {} events and {} trades add up to every holding, balance and obligation; \
+         Merkle root {}",
         grouped(report.counts.events),
         grouped(report.counts.trades),
         hex(&report.root_sha256)
@@ -139,7 +144,8 @@ where
         .await
 }
 
-/// Provinces with tonnes; firms with a province, an allocation and emissions.
+/// Opens the provinces' accounts and issues their allowances. Then assigns each firm to a province,
+/// allocates its allowances, and records its emissions.
 async fn prepare(year: &YearEnd, firms: &[Firm]) -> anyhow::Result<()> {
     year.register(CCER).await?;
     for (number, (province, _)) in (FIRST_AUTHORITY..).zip(PROVINCES) {
@@ -170,7 +176,7 @@ async fn surrender(year: &YearEnd, firm: Firm) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What each province reads of its firms, which is what they surrendered.
+/// Prints each province's obligations and shortfall, and checks them against the firms' surrenders.
 async fn shortfall(console: &mut Console, year: &YearEnd, firms: &[Firm]) -> anyhow::Result<()> {
     let mut rows = Vec::new();
     for (province, name) in PROVINCES {
@@ -188,9 +194,15 @@ async fn shortfall(console: &mut Console, year: &YearEnd, firms: &[Firm]) -> any
             lines.iter().map(|line| line.surrendered_allowances_tco2e).sum(),
             lines.iter().map(|line| line.surrendered_reductions_tco2e).sum(),
         ];
-        ensure!(found == expected, "{name} reads {found:?}, its firms did {expected:?}");
+        ensure!(
+            found == expected,
+            "{name} reports the totals {found:?}, but its firms' figures add up to {expected:?}"
+        );
         let missing = lines.iter().map(|line| line.shortfall_tco2e).sum::<i64>();
-        ensure!(missing == expected[0] - expected[1] - expected[2], "{missing} t are missing");
+        ensure!(
+            missing == expected[0] - expected[1] - expected[2],
+            "unexpected shortfall of {missing} t"
+        );
         let short = lines.iter().filter(|line| line.shortfall_tco2e > 0).count();
         rows.push(
             [format!("{province} {name}"), grouped(lines.len())]
@@ -208,14 +220,15 @@ async fn shortfall(console: &mut Console, year: &YearEnd, firms: &[Firm]) -> any
             "allowances t",
             "CCER t",
             "firms short",
-            "missing t",
+            "shortfall t",
         ],
         rows,
     );
     Ok(())
 }
 
-/// Small listed trades among firms that have goods and money for all of theirs.
+/// Generates small listed trades among firms that have enough allowances and money for all their
+/// trades.
 fn trades(
     accounts: &[Account],
     instrument: &str,
@@ -235,8 +248,8 @@ fn trades(
         .filter(|account| tonnes(account) >= GOODS_TCO2E)
         .filter_map(|account| Some((account.account_id, rich_at(account)?)))
         .collect();
-    ensure!(able.len() > 1, "fewer than two firms can trade: take more --firms");
-    // Each of them sells and buys as often: their goods and money suffice.
+    ensure!(able.len() > 1, "fewer than two firms can trade: increase --firms");
+    // Each firm sells and buys about 100 times at most, so its allowances and money are sufficient.
     let count = TRADES.min(able.len() as u64 * 100);
     let opening_ms = opening_ms(date)?;
     (0..count)
@@ -260,5 +273,5 @@ fn trades(
             })
         })
         .collect::<anyhow::Result<_>>()
-        .context("making the evening's trades")
+        .context("generating the evening's trades")
 }

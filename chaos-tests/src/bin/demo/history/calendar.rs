@@ -1,10 +1,11 @@
-//! Days on which the history may invent trades.
+//! The calendar of trading days on which the history may generate trades.
 
 use anyhow::Context as _;
 use time::macros::{date, format_description};
 use time::{Date, Month, Weekday};
 
-/// Where the exchange's closed days go beyond those of every year; known of 2026 only.
+/// The exchange's holidays (first and last day), in addition to the fixed annual holidays. They are
+/// known only for 2026.
 const CLOSED: [(Date, Date); 6] = [
     (date!(2026 - 01 - 01), date!(2026 - 01 - 03)),
     (date!(2026 - 02 - 15), date!(2026 - 02 - 23)),
@@ -13,15 +14,15 @@ const CLOSED: [(Date, Date); 6] = [
     (date!(2026 - 06 - 19), date!(2026 - 06 - 21)),
     (date!(2026 - 09 - 25), date!(2026 - 09 - 27)),
 ];
-/// The ledger knows no earlier date.
+/// The earliest date that the ledger accepts.
 pub(super) const FIRST_DAY: Date = date!(1990 - 01 - 01);
 
 pub(super) fn parse(text: &str) -> anyhow::Result<Date> {
     Date::parse(text, format_description!("[year]-[month]-[day]"))
-        .with_context(|| format!("reading the date {text}"))
+        .with_context(|| format!("parsing the date {text}"))
 }
 
-/// Trading days before a date, the latest first.
+/// Returns the trading days before `date`, latest first.
 pub(super) fn trading_days_before(date: Date) -> impl Iterator<Item = Date> {
     let days = std::iter::successors(date.previous_day(), |day| day.previous_day());
     days.take_while(|day| *day >= FIRST_DAY).filter(|day| !is_closed(*day))

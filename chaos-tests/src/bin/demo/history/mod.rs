@@ -1,5 +1,8 @@
-//! The days around the one that is shown step by step: the other published ones, and generated
-//! ones that lead from each to the next and fill the price board's last year.
+//! The price history: the days before and after the shown day, which is the day that the demo
+//! presents step by step.
+//!
+//! The history consists of the other published days and of generated days. Generated days move the
+//! price from one published day to the next, and fill the last year of the price board.
 
 mod calendar;
 mod plan;
@@ -35,30 +38,34 @@ use crate::run::Settings;
 use plan::{Days, Line, Plan};
 use published::{Published, Row};
 
-/// In the work folder: the rows that were published; every other day is generated.
+/// File in the work folder that lists the published rows. Every day that it does not list is
+/// generated.
 pub(crate) const PUBLISHED_FILE: &str = "published-days.csv";
-/// Trading days of a year, and a few more.
+/// Slightly more than the number of trading days in a year.
 pub(crate) const YEAR_DAYS: u16 = 250;
 const RECORD_DAY: &str = "2021-12-16";
 const TRADERS: usize = 24;
 const CHUNK_TRADES: usize = 4_096;
 
-/// All days but for the trades of the shown day and of the later acts.
+/// The plan of all days and their trades, except for the trades that the shown day and acts two and
+/// three add themselves.
 pub(crate) struct History {
     shown: Row,
     notes: Vec<String>,
-    /// Two days for the second act and one for the third; none with figures that were brought.
+    /// Two dates for act two and one date for act three. `None` with `--figures`, which skips those
+    /// acts.
     acts: Option<[String; 3]>,
     days: Days,
     traders: Population,
-    /// Empty until the traders are needed.
+    /// The traders' account numbers. Empty until their accounts are opened.
     accounts: AccountNumbers,
     supplied: BTreeSet<String>,
     rtt: Duration,
 }
 
 impl History {
-    /// Reads the figures and makes every trade, or says what cannot be settled.
+    /// Reads the published figures and generates all trades of the history. Fails if a row cannot
+    /// be settled.
     pub(crate) fn plan(settings: &Settings) -> anyhow::Result<Self> {
         let shipped = repository_root().join(FIGURES);
         let is_brought = settings.figures.is_some();
@@ -66,18 +73,19 @@ impl History {
         let day = settings.day.as_deref().or((!is_brought).then_some(RECORD_DAY));
         let shown = published.busiest(day)?.clone();
 
-        // The last trading day before today is left to whoever goes on.
+        // Leave the last trading day before today unsettled, for the user to settle in the
+        // tutorial.
         let last_days = recent_trading_days(4)?;
         let dates = last_days.iter().map(|day| calendar::parse(day));
         let dates = dates.collect::<anyhow::Result<Vec<Date>>>()?;
-        // The acts take their days whether the exchange is closed on them or not.
+        // The acts use their dates even if these are holidays of the exchange.
         let (of_acts, end) = if is_brought { (&[][..], dates[3]) } else { (&dates[..3], dates[0]) };
         let recent = of_acts.iter().rev().copied().chain(calendar::trading_days_before(end));
         let mut recent: Vec<Date> = recent.take(settings.history_days).collect();
         recent.reverse();
         if !is_brought {
             let date = shown.figures.date;
-            ensure!(date < end, "the later acts begin on {end}: take an earlier --day");
+            ensure!(date < end, "act two begins on {end}: choose an earlier --day");
             published.rows.retain(|row| match settings.history_days {
                 0 => row.figures.date == date,
                 _ => row.figures.date < end,
@@ -98,7 +106,10 @@ impl History {
         let gaps = days.values().flatten().filter(|line| line.follows_gap).map(|line| {
             let (instrument, figures) = (&line.day.instrument, &line.day.figures);
             let (date, price) = (figures.date, format_fen(figures.previous_close_fen));
-            format!("no days lead {instrument} to {price}, its previous close on {date}: two officers set it")
+            format!(
+                "generated days cannot move {instrument} to {price}, its previous close on \
+                 {date}, so two registry officers will set that price"
+            )
         });
         let notes = published.notes.into_iter().chain(gaps).collect();
         Ok(Self {
@@ -113,13 +124,15 @@ impl History {
         })
     }
 
-    /// The published day that is shown step by step.
+    /// Returns the published day that is shown step by step.
     pub(crate) fn shown(&self) -> &Row {
         &self.shown
     }
 
-    /// How the shown day's firms are loaded: at the close that the registry has by then, which
-    /// after a gap is not the day's previous close.
+    /// Returns the options for loading the shown day's firms.
+    ///
+    /// They use the last close that the registry has at that point. After a gap, this differs from
+    /// the day's published previous close.
     pub(crate) fn load_options(&self, run: &str) -> LoadOptions {
         let Row { instrument, figures, .. } = &self.shown;
         let earlier = self.days.range(..figures.date).flat_map(|(_, lines)| lines);
@@ -130,17 +143,18 @@ impl History {
         options
     }
 
-    /// What people should know of the file of figures.
+    /// Returns the notes for the user about the file of figures.
     pub(crate) fn notes(&self) -> &[String] {
         &self.notes
     }
 
-    /// The days of the later acts, if they are played.
+    /// Returns the dates of acts two and three, or `None` if those acts are skipped.
     pub(crate) fn acts(&self) -> Option<&[String; 3]> {
         self.acts.as_ref()
     }
 
-    /// Settles the days before the shown one, and makes ready what trades beside it.
+    /// Settles the days before the shown day, and prepares the other instruments that trade on the
+    /// shown day.
     pub(crate) async fn settle_earlier(
         &mut self,
         console: &mut Console,
@@ -149,7 +163,7 @@ impl History {
         let date = self.shown.figures.date;
         let officers = cluster.officers()?;
         if self.lines().count() > 1 {
-            let first = self.lines().next().context("a day")?;
+            let first = self.lines().next().context("the history has no days")?;
             self.accounts = traders::open(&officers, &self.traders, &self.days, first).await?;
         }
         let earlier = self.days.range(..date).map(|(date, _)| *date).collect();
@@ -163,7 +177,7 @@ impl History {
         Ok(())
     }
 
-    /// Settles the days between the shown one and the later acts.
+    /// Settles the days after the shown day, up to the start of act two.
     pub(crate) async fn settle_later(
         &mut self,
         console: &mut Console,
@@ -186,16 +200,20 @@ impl History {
         let is_published = |date: &&Date| self.days[*date].iter().any(|line| line.is_published);
         let published = dates.iter().filter(is_published).count();
         console.heading(&format!(
-            "Days from {first} to {last}: {} published, {} generated",
+            "Settling the price history from {first} to {last}: {} published and {} generated \
+             days",
             grouped(published),
             grouped(dates.len() - published)
         ));
-        // A day is eight commits one after the other, and would mostly wait for the other city.
+        // A day takes eight sequential commits, so the inter-city latency would dominate its
+        // duration.
         let links = Links::Other(link_control(cluster.plan()));
         let apart = |rtt| Command::rtt("shanghai", "wuhan", rtt);
         let is_near = links.apply_all(&apart(Duration::ZERO)).await.is_ok();
         if is_near {
-            console.say("  to save time, the links have no delay for these days");
+            console.say(
+                "  to save time, the latency between the cities is switched off for these days",
+            );
         }
         let (officers, exchange) = (cluster.officers()?, cluster.exchange()?);
         for (date, done) in dates.iter().zip(1..) {
@@ -206,20 +224,24 @@ impl History {
             let settled = day.settle_open(officers.maker(), &exchange, CHUNK_TRADES).await;
             let delivered = settled.with_context(|| format!("settling {date}"))?;
             let made = day.sums().trade_count();
-            ensure!(delivered == made, "{delivered} of {made} trades of {date} delivered");
+            ensure!(
+                delivered == made,
+                "only {delivered} of the {made} trades of {date} were delivered"
+            );
             self.must_be_on_the_board(officers.maker().reads(), *date).await?;
-            console.progress(&format!("days final since {first}"), done, dates.len() as u64);
+            console.progress(&format!("days settled from {first}"), done, dates.len() as u64);
         }
         if is_near {
             links
                 .apply_all(&apart(self.rtt))
                 .await
-                .context("giving the links their delay again")?;
+                .context("restoring the latency between the cities")?;
         }
         Ok(())
     }
 
-    /// Opens a day, and sets the previous close of the instruments that return after a gap.
+    /// Opens a day, and sets the previous close of each instrument that resumes trading after a
+    /// gap.
     async fn open(&self, officers: &TwoOfficers, date: Date) -> anyhow::Result<()> {
         crate::controls::open(officers, &date.to_string()).await?;
         for Line { day, .. } in self.days[&date].iter().filter(|line| line.follows_gap) {
@@ -235,7 +257,7 @@ impl History {
         Ok(())
     }
 
-    /// Makes ready the instruments that first trade on this day.
+    /// Registers the instruments that first trade on `date`, and issues them to the traders.
     async fn supply(&mut self, officers: &TwoOfficers, date: Date) -> anyhow::Result<()> {
         for line in &self.days[&date] {
             if self.supplied.insert(line.day.instrument.clone()) {
@@ -252,19 +274,20 @@ impl History {
         Ok(())
     }
 
-    /// The history's trades of a day, numbered behind so many others.
+    /// Returns the history's trades of a day, numbered from `others + 1`.
     pub(crate) fn trades_behind(&self, date: &str, others: usize) -> anyhow::Result<Vec<Trade>> {
         let mut trades = Vec::new();
         for line in self.days.get(&calendar::parse(date)?).into_iter().flatten() {
             trades.extend(wire_day_trades(&line.trades, &self.accounts)?);
         }
-        // Stable: an instrument's first trade stays its open.
+        // The sort is stable, so an instrument's first trade still sets its opening price.
         trades.sort_by_key(|trade| trade.traded_at_ms);
         let numbered = trades.into_iter().zip(others as u64 + 1..);
         Ok(numbered.map(|(trade, trade_number)| Trade { trade_number, ..trade }).collect())
     }
 
-    /// Accounts that an act may trade with: what the traders have is meant for the history.
+    /// Removes the history's traders from `accounts`. An act must not spend their money or
+    /// allowances, because the history needs them.
     pub(crate) fn without_traders(&self, mut accounts: Vec<Account>) -> Vec<Account> {
         let is_trader = |uscc: &str| self.traders.firms().iter().any(|firm| firm.uscc == uscc);
         accounts.retain(|account| !is_trader(&account.uscc));

@@ -1,5 +1,5 @@
-//! Which days are settled with which trades. All of it is decided, or refused, before a node
-//! starts.
+//! Plans the days to settle and their trades. Planning finishes before any node starts, so invalid
+//! figures are rejected early.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,30 +13,33 @@ use super::calendar::{FIRST_DAY, trading_days_before};
 use super::published::{Published, Row};
 use super::walk::{easy_days, reaches, walk};
 
-/// Listed trades of a day, unless its figures need more or allow fewer.
+/// Default number of listed trades per instrument and day. The day's figures may require more
+/// trades or allow fewer.
 const LISTED_TRADES: u64 = 12;
 
-/// What one instrument does on one day.
+/// The figures and trades of one instrument on one day.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Line {
     pub(super) day: PublishedDay,
     pub(super) is_published: bool,
-    /// No days lead to its previous close: two officers set it.
+    /// True if the previous close differs from the instrument's last settled close, so that two
+    /// officers must set it.
     pub(super) follows_gap: bool,
-    /// None for the day that is shown step by step: it has firms and trades of its own.
+    /// The day's trades. Empty for the shown row, which has its own firms and trades.
     pub(super) trades: Vec<DayTrade>,
 }
 
 pub(super) type Days = BTreeMap<Date, Vec<Line>>;
 
-/// What the days are made from.
+/// The inputs from which the days are planned.
 pub(super) struct Plan<'a> {
     pub(super) published: &'a Published,
     /// The row that is shown step by step.
     pub(super) shown: &'a Row,
-    /// Days on which every instrument trades, the oldest first.
+    /// The recent days on which every instrument trades, oldest first.
     pub(super) recent: &'a [Date],
-    /// From this day on the later acts make the prices of the shown instrument.
+    /// The first date on which acts two and three, not the history, set the price of the shown
+    /// instrument.
     pub(super) acts_from: Option<Date>,
     pub(super) today: Date,
     pub(super) traders: &'a Population,
@@ -51,7 +54,8 @@ impl Plan<'_> {
             days.entry(row.figures.date).or_default().push(self.published_line(row)?);
             by_instrument.entry(&row.instrument).or_default().push(row);
         }
-        // Nothing is invented on a published day, so that its totals are the published ones too.
+        // Generate nothing on a published day, so that the day's totals also match the published
+        // totals.
         let taken: BTreeSet<Date> = days.keys().copied().collect();
         for (instrument, rows) in by_instrument {
             for figures in self.generated(instrument, &rows, &taken)? {
@@ -74,21 +78,21 @@ impl Plan<'_> {
     fn published_line(&self, row: &Row) -> anyhow::Result<Line> {
         let date = row.figures.date;
         if !(FIRST_DAY..=self.today).contains(&date) {
-            let cause = format!("{date} is not within {FIRST_DAY} and today, {}", self.today);
-            let remedy = "correct the date, or take the row out";
+            let cause = format!("{date} is not between {FIRST_DAY} and today, {}", self.today);
+            let remedy = "correct the date, or remove the row";
             return Err(self.published.refuse(row, "date", &cause, remedy));
         }
         let trades = self.trades(&row.day()).map_err(|error| {
             let cause = match error {
                 GenerateError::Contradiction(found) => found.join("; "),
                 GenerateError::TooManyTrades { .. } => {
-                    format!("listed_tco2e is too great: {error}")
+                    format!("listed_tco2e is too large: {error}")
                 }
                 error => error.to_string(),
             };
-            // What is found of figures begins with the name of a column.
+            // A message about invalid figures begins with the name of the column.
             let column = cause.split(' ').next().unwrap_or_default();
-            let remedy = "compare the row with what was published, or take it out";
+            let remedy = "compare the row with the published figures, or remove it";
             self.published.refuse(row, column, &cause, remedy)
         })?;
         Ok(Line {
@@ -99,7 +103,8 @@ impl Plan<'_> {
         })
     }
 
-    /// The days of one instrument before, between and after its published ones.
+    /// Generates the figures of one instrument for the days before, between and after its published
+    /// days.
     fn generated(
         &self,
         instrument: &str,
@@ -132,7 +137,7 @@ impl Plan<'_> {
                 return Err(self.cannot_follow(earlier, later));
             }
         }
-        // Back to the last price that is known: no trend is invented.
+        // End at the last published close, so that the generated days suggest no trend.
         let dates = recent(last.date, end.unwrap_or(Date::MAX));
         days.extend(walk(last.close_fen, last.close_fen, &dates, random));
         Ok(days)
@@ -140,7 +145,7 @@ impl Plan<'_> {
 
     fn cannot_follow(&self, earlier: &Row, later: &Row) -> anyhow::Error {
         let cause = format!(
-            "{} cannot follow {}, the close of {} on {} in line {}: no trading day lies between them",
+            "{} cannot follow {}, the close of {} on {} in line {}: no trading day separates them",
             format_fen(later.figures.previous_close_fen),
             format_fen(earlier.figures.close_fen),
             earlier.instrument,
@@ -152,19 +157,22 @@ impl Plan<'_> {
     }
 
     fn trades(&self, day: &PublishedDay) -> Result<Vec<DayTrade>, GenerateError> {
-        // Instruments of one day must not all have the same parties and times.
+        // Use a separate seed for each instrument, so that the instruments of a day have different
+        // parties and times.
         let seed = Random::new(self.seed, &day.instrument).draw();
         let made = |count| day.generate(self.traders, seed, Some(count));
         let tonnes = day.figures.listed_quantity_tco2e.unsigned_abs();
         match made(LISTED_TRADES.min(tonnes)) {
-            // With the fewest that can be, nearly all would be of the greatest size.
+            // Use twice the minimum. With the minimum, nearly every trade would have the maximum
+            // size.
             Err(GenerateError::TooFewTrades { at_least, .. }) => made(2 * at_least),
             outcome => outcome,
         }
     }
 }
 
-/// Whether the registry lets officers set the previous close of the later day.
+/// Checks whether the registry lets officers set the previous close of the later row. It does if
+/// the earlier row has no listed trades, or if there is a trading day between the rows.
 fn is_gap(earlier: &Row, later: &Row) -> bool {
     let day_before = trading_days_before(later.figures.date).next();
     earlier.figures.session.is_none() || day_before.is_some_and(|day| day > earlier.figures.date)

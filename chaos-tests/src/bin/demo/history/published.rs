@@ -1,4 +1,4 @@
-//! A file of published figures, with the place of every row for what must be refused.
+//! Reads a file of published figures, and keeps each row's line number for error messages.
 
 use std::fs::File;
 use std::io::Read;
@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context as _, anyhow, ensure};
 use registry_client::sample::{AuctionFigures, DayFigures, PublishedDay, read_published_days};
 
-/// One day of one instrument.
+/// The published figures of one instrument on one day.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Row {
     pub(crate) instrument: String,
@@ -24,11 +24,11 @@ impl Row {
 
 #[derive(Debug)]
 pub(super) struct Published {
-    /// With the sheet of a workbook.
+    /// The file's name for messages. For a workbook, it includes the sheet's name.
     file: String,
-    /// In the order of their dates.
+    /// The rows, sorted by date and then by instrument.
     pub(super) rows: Vec<Row>,
-    /// What people should know of the file.
+    /// Notes for the user about the file.
     pub(super) notes: Vec<String>,
 }
 
@@ -48,7 +48,7 @@ impl Published {
         let file = named(&table.sheet);
         ensure!(
             !table.rows.is_empty(),
-            "{file}: there is no row below the header; see whether this is the right file"
+            "{file}: there is no row below the header; check that this is the right file"
         );
         let rows = table.rows.into_iter().enumerate().map(|(place, day)| Row {
             instrument: day.instrument,
@@ -62,7 +62,8 @@ impl Published {
         Ok(Self { file, rows, notes })
     }
 
-    /// The row with the most tonnes, of a day if one is named.
+    /// Returns the row with the highest volume. If `day` is given, considers only the rows of that
+    /// day.
     pub(super) fn busiest(&self, day: Option<&str>) -> anyhow::Result<&Row> {
         let is_meant = |row: &&Row| day.is_none_or(|day| row.figures.date.to_string() == day);
         let tonnes = |row: &&Row| {
@@ -72,7 +73,10 @@ impl Published {
         };
         self.rows.iter().filter(is_meant).max_by_key(tonnes).with_context(|| {
             let (day, file) = (day.unwrap_or_default(), &self.file);
-            format!("no figures of {day} in {file}; give --day one of its dates, as YYYY-MM-DD")
+            format!(
+                "there are no figures for {day} in {file}; set --day to a date in that file, as \
+                 YYYY-MM-DD"
+            )
         })
     }
 

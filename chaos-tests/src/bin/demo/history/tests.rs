@@ -120,10 +120,10 @@ fn what_cannot_be_settled_is_refused_with_its_place() {
     let after_monday = |date, yuan| file(&[("2024-03-04", 100, "CEA"), (date, yuan, "CEA")]);
     let cases = [
         (file(&[]), "there is no row below the header"),
-        (after_monday("2024-03-04", 100), "line 3, column date: this cannot stand here"),
+        (after_monday("2024-03-04", 100), "line 3, column date: this value is not valid here"),
         (after_monday("2024-03-09", 100), "line 3, column date: date 2024-03-09 is a Saturday"),
-        (after_monday("2026-12-28", 100), "line 3, column date: 2026-12-28 is not within"),
-        (after_monday("1989-12-29", 100), "line 3, column date: 1989-12-29 is not within"),
+        (after_monday("2026-12-28", 100), "line 3, column date: 2026-12-28 is not between"),
+        (after_monday("1989-12-29", 100), "line 3, column date: 1989-12-29 is not between"),
         (
             after_monday("2024-03-05", 101),
             "line 3, column previous_close_yuan: 101.00 cannot follow 100.00, the close of \

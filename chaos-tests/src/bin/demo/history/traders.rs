@@ -1,5 +1,8 @@
-//! The firms that make the history's trades, and what they need for them. They are not those of
-//! the shown day, whose holdings are counted out so that just a few trades are held.
+//! The traders: the firms that make the history's trades, and the money and allowances that they
+//! need.
+//!
+//! They are separate from the shown day's firms, whose holdings are calculated so that only a few
+//! trades are held.
 
 use std::collections::BTreeMap;
 
@@ -16,10 +19,11 @@ use registry_client::workflow::{AccountNumbers, LoadOptions, load_population};
 
 use super::plan::{Days, Line};
 
-/// Prefix of the request ids that load them.
+/// Prefix of the request ids that load the traders.
 const RUN: &str = "history";
 
-/// Opens their accounts with the money for all days, and registers the first instrument.
+/// Opens the traders' accounts, deposits enough money for all days, and registers the first
+/// instrument.
 pub(super) async fn open(
     officers: &TwoOfficers,
     traders: &Population,
@@ -44,7 +48,8 @@ pub(super) async fn open(
     Ok(accounts)
 }
 
-/// Registers an instrument before its first day and gives them its tonnes for all days.
+/// Registers an instrument before its first day, and issues enough of it to the traders for all
+/// days.
 pub(super) async fn supply(
     officers: &TwoOfficers,
     traders: &Population,
@@ -87,7 +92,7 @@ pub(super) async fn supply(
     Ok(())
 }
 
-/// The firms that need something, with the registry's number and how much.
+/// Returns each firm that needs a positive amount, with its account number and that amount.
 fn each<'a>(
     traders: &'a Population,
     accounts: &'a AccountNumbers,
@@ -97,8 +102,10 @@ fn each<'a>(
     needs.filter_map(|(id, need)| Some((traders.firm(*id)?, accounts.assigned(*id)?, *need)))
 }
 
-/// What each firm must start with, if what it gets on a day serves from the next day on. `moves`
-/// says who gives, who gets, and how much.
+/// Returns the opening balance that each firm needs, assuming that an amount received on one day is
+/// available from the next day.
+///
+/// `moves` maps a trade to the giving firm, the receiving firm and the amount.
 fn needs(days: &Days, moves: impl Fn(&DayTrade) -> (u64, u64, i64)) -> BTreeMap<u64, i64> {
     let (mut needs, mut given) = (BTreeMap::<u64, i64>::new(), BTreeMap::<u64, i64>::new());
     for lines in days.values() {

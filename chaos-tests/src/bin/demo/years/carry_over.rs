@@ -1,4 +1,5 @@
-//! A firm sells, holds and carries over; one that missed a deadline does not.
+//! Carry-over: one firm carries its remaining allowances into 2025. Another firm may not, because
+//! it missed a surrender deadline.
 
 use anyhow::{Context as _, ensure};
 use registry_chaos_tests::day::ExchangeDay;
@@ -22,25 +23,28 @@ const NEW: &str = "CEA-2025";
 const BANK: u32 = 102;
 const BOUGHT_TCO2E: i64 = 100_000;
 const SOLD_TCO2E: i64 = 120_001;
-/// The firm's positions at the cut-off.
+/// The firm's registered position at the cut-off. The next two constants are its trading and frozen
+/// positions.
 const REGISTERED_TCO2E: i64 = 28_000;
 const TRADING_TCO2E: i64 = 5_000;
 const FROZEN_TCO2E: i64 = 3_000;
-/// Waits for the province then, and does not count as held.
+/// The quantity whose surrender awaits the province's approval at the cut-off. It does not count as
+/// a holding.
 pub(super) const APPLIED_TCO2E: i64 = 2_000;
-/// Less than the 40,001 t that its sales would allow.
+/// The carry-over limit. It equals the firm's holdings, which are less than the 40,001 t that its
+/// net sales would allow.
 const LIMIT_TCO2E: i64 = REGISTERED_TCO2E + TRADING_TCO2E + FROZEN_TCO2E;
-/// From the market's opening to the hours of block trades.
+/// Time from the market's opening to the session for block trades.
 const BLOCK_HOURS_MS: i64 = 4 * 3_600_000;
 
-/// What is still open of the firm when the year ends.
+/// The firm's court freeze and pending surrender, which are both still open when the year ends.
 #[derive(Clone, Copy)]
 pub(super) struct Saved {
     freeze_id: u64,
     surrender_id: u64,
 }
 
-/// The last days of 2025.
+/// Sets up the firm's surrenders, court freeze and trades in the last days of 2025.
 pub(super) async fn before_the_cut_off(stage: &Stage, year: &YearEnd) -> anyhow::Result<Saved> {
     let net_sold_tco2e = SOLD_TCO2E - BOUGHT_TCO2E;
     year.true_up(HUBEI, SAVING, OLD, emitted(SAVING) + LIMIT_TCO2E + net_sold_tco2e).await?;
@@ -65,7 +69,8 @@ pub(super) async fn before_the_cut_off(stage: &Stage, year: &YearEnd) -> anyhow:
     Ok(Saved { freeze_id, surrender_id })
 }
 
-/// Answers what was carried over.
+/// Fixes the carry-over limits, and carries the firm's allowances into 2025. Returns the quantity
+/// carried over.
 pub(super) async fn into_2025(
     console: &Console,
     stage: &Stage,
@@ -74,17 +79,24 @@ pub(super) async fn into_2025(
 ) -> anyhow::Result<i64> {
     year.approve(HUBEI, saved.surrender_id).await?;
     let open = year.obligation(SAVING).await?.shortfall_tco2e;
-    ensure!(open == 0, "{open} t are open");
-    console.say(&format!("  the province approves what {} applied for in time", name(SAVING)));
+    ensure!(open == 0, "a shortfall of {open} t remains");
+    console.say(&format!(
+        "  the province approves the surrender that {} applied for before the deadline",
+        name(SAVING)
+    ));
 
     let late = standing(year, LATE).await?;
     ensure!(late.missed_years == [2023], "{late:?}");
     let why = refused(fix_limit(year, LATE, &late).await, "DEADLINE_MISSED")?;
-    console.say(&format!("  {} was late for 2023 and gets no limit: {why}", name(LATE)));
+    console.say(&format!(
+        "  {} missed the deadline for 2023, so it may not carry allowances over: {why}",
+        name(LATE)
+    ));
 
     fix_limit(year, SAVING, &standing(year, SAVING).await?).await?;
     let found = standing(year, SAVING).await?;
-    let limit_tco2e = found.fixed.as_ref().context("no limit is fixed")?.limit_tco2e;
+    let limit_tco2e =
+        found.fixed.as_ref().context("no carry-over limit has been fixed")?.limit_tco2e;
     let figures = [found.net_sold_tco2e, found.held_tco2e, limit_tco2e];
     ensure!(figures == [SOLD_TCO2E - BOUGHT_TCO2E, LIMIT_TCO2E, LIMIT_TCO2E], "{found:?}");
     ensure!(
@@ -93,7 +105,8 @@ pub(super) async fn into_2025(
     );
     let [net_sold, held, limit] = figures.map(grouped);
     console.say(&format!(
-        "  {} sold {net_sold} t net and held {held} t on {}: it may carry {limit} t over until {}",
+        "  {} sold {net_sold} t net and held {held} t on {}, so it may carry over {limit} t \
+         until {}",
         name(SAVING),
         found.cut_off_date,
         found.deadline_date
@@ -116,7 +129,8 @@ pub(super) async fn into_2025(
     });
     ensure!(held == [0, LIMIT_TCO2E], "{:?}", account.holdings);
     console.say(&format!(
-        "  it applies twice, again once a court has lifted a freeze: {} t of {NEW} are carried over",
+        "  it applies once before and once after a court lifts a freeze: {} t are carried over \
+         into {NEW}",
         grouped(held[1])
     ));
     Ok(held[1])
@@ -150,7 +164,7 @@ async fn fix_limit(
     Ok(())
 }
 
-/// Answers the application's number.
+/// Applies to carry over `quantity_tco2e`. Returns the application's id.
 async fn apply(stage: &Stage, quantity_tco2e: i64) -> anyhow::Result<u64> {
     let request = ApplyCarryOverRequest {
         account_id: SAVING,
@@ -160,10 +174,10 @@ async fn apply(stage: &Stage, quantity_tco2e: i64) -> anyhow::Result<u64> {
         ..Default::default()
     };
     let applied = stage.firm(SAVING)?.apply_carry_over(request).await?.application;
-    Ok(applied.context("an answer without its application")?.application_id)
+    Ok(applied.context("the response contains no application")?.application_id)
 }
 
-/// From one of the two free positions to the other.
+/// Moves allowances between the registered position and the trading position.
 async fn shift(
     stage: &Stage,
     account_id: u64,
@@ -181,7 +195,7 @@ async fn shift(
     Ok(())
 }
 
-/// Settles a day of one block trade.
+/// Settles a day that has a single block trade.
 async fn trade(
     stage: &Stage,
     date: &str,
@@ -202,6 +216,6 @@ async fn trade(
     };
     let (day, exchange) = (ExchangeDay::new(date, vec![trade])?, stage.cluster.exchange()?);
     let delivered = day.settle(stage.year.registry(), &exchange, 1).await?;
-    ensure!(delivered == 1, "the trade of {date} is not delivered");
+    ensure!(delivered == 1, "the trade of {date} was not delivered");
     Ok(())
 }

@@ -1,7 +1,9 @@
-//! The third act goes on: the compliance years 2023, 2024 and 2025, each before its real deadline.
+//! The second part of act three: the compliance years 2023, 2024 and 2025, each before its real
+//! deadline.
 //!
-//! Ledger time never goes back, so these years have three nodes of their own, which begin in
-//! December 2024 and are started again with later clocks. No parameter is set but `ccer-bridge`.
+//! Ledger time never decreases, so these years run on a separate cluster of three nodes. The nodes
+//! start in December 2024, and are restarted with later clocks. All parameters except `ccer-bridge`
+//! keep their defaults.
 
 mod carry_over;
 mod reductions;
@@ -23,7 +25,7 @@ use crate::console::{Console, grouped};
 use crate::run::Settings;
 use crate::year_end::audit;
 
-/// What each firm emits, year after year.
+/// Each firm's annual emissions, which are the same in every year.
 const EMITTED_TCO2E: [(u64, i64); 5] = [
     (OFFSETTING, 1_234_567),
     (FROZEN, 1_000_000),
@@ -31,7 +33,7 @@ const EMITTED_TCO2E: [(u64, i64); 5] = [
     (LATE, 500_000),
     (SAVING, 100_000),
 ];
-/// Five per cent of what the offsetting firm emits, rounded down, and the rest.
+/// 5% of the offsetting firm's emissions, rounded down. `ALLOWANCES_TCO2E` is the remainder.
 const REDUCTIONS_TCO2E: i64 = 61_728;
 const ALLOWANCES_TCO2E: i64 = 1_172_839;
 const ARREARS_TCO2E: i64 = 1_000;
@@ -39,7 +41,10 @@ const HELP_TCO2E: i64 = 200_000;
 const OLD_ITEM_TCO2E: i64 = 70_000;
 
 pub(crate) async fn act(console: &mut Console, settings: &Settings) -> anyhow::Result<()> {
-    console.heading("Act three, 16 December 2024, on three nodes of their own: the year 2023");
+    console.heading(
+        "Act three continues on a separate three-node cluster. 16 December 2024: compliance \
+         year 2023",
+    );
     let mut stage =
         Box::pin(Stage::set(&settings.work_dir.join("years"), "2024-12-16", settings.is_strict))
             .await?;
@@ -52,7 +57,7 @@ async fn play(console: &mut Console, stage: &mut Stage, seed: u64) -> anyhow::Re
     let mut reductions = Reductions::open(stage, seed).await?;
     let (freeze_id, old_offset) = Box::pin(year_2023(console, stage, &mut reductions)).await?;
 
-    console.heading("31 December 2025: the year 2024, and arrears of 2023");
+    console.heading("31 December 2025: compliance year 2024, and arrears from 2023");
     stage.move_to("2025-12-31").await?;
     stage.lift(freeze_id).await?;
     Box::pin(arrears(console, stage)).await?;
@@ -70,14 +75,15 @@ async fn play(console: &mut Console, stage: &mut Stage, seed: u64) -> anyhow::Re
     stage.lift(freeze_id).await?;
     let carried_tco2e = Box::pin(carry_over::into_2025(console, stage, &year, saved)).await?;
 
-    console.heading("15 December 2026: the year 2025");
+    console.heading("15 December 2026: compliance year 2025");
     stage.move_to("2026-12-15").await?;
     Box::pin(year_2025(console, stage, &mut reductions, carried_tco2e)).await?;
     reductions.compare_books(console, stage).await?;
     audit(console, stage.year.registry().reads()).await
 }
 
-/// Answers the court's freeze, and the offset of which something is left.
+/// Runs the compliance year 2023. Returns the ids of the court freeze and of the partly used
+/// offset.
 async fn year_2023(
     console: &Console,
     stage: &Stage,
@@ -91,25 +97,33 @@ async fn year_2023(
 
     let freeze_id = stage.freeze(Target::AccountId(FROZEN)).await?;
     let why = refused(year.apply(FROZEN, "CEA-2023", 1).await, "ACCOUNT_FROZEN")?;
-    console.say(&format!("  a court freezes {}, which cannot apply: {why}", name(FROZEN)));
+    console.say(&format!(
+        "  a court freezes the account of {}, so its surrender is rejected: {why}",
+        name(FROZEN)
+    ));
     entrust(console, &year, FROZEN, 1_200_000, [200_000, 0]).await?;
 
     comply(&year, LATE, emitted(LATE) - ARREARS_TCO2E).await?;
     year.true_up(HUBEI, LATE, "CEA-2024", ARREARS_TCO2E).await?;
     let why = refused(year.apply(LATE, "CEA-2024", ARREARS_TCO2E).await, "VINTAGE_NOT_ALLOWED")?;
-    console.say(&format!("  {} offers allowances of 2024 for what it lacks: {why}", name(LATE)));
+    console.say(&format!(
+        "  {} tries to cover its shortfall with 2024 allowances, and is rejected: {why}",
+        name(LATE)
+    ));
 
     let old = item("CCER-2016-1", OFFSETTING, "2016-05-10", OLD_ITEM_TCO2E);
     let offset = reductions.bring(console, old).await?;
     let too_much = year.apply_offset(OFFSETTING, offset, REDUCTIONS_TCO2E + 1).await;
     let why = refused(too_much, "CCER_SHARE")?;
-    console.say(&format!("  it applies with one tonne more than 5 %: {why}"));
+    console.say(&format!(
+        "  it tries to offset one tonne more than the 5% cap, and is rejected: {why}"
+    ));
     reductions.surrender(console, &year, offset, REDUCTIONS_TCO2E).await?;
     standing(console, &year, Some((LATE, ARREARS_TCO2E))).await?;
     Ok((freeze_id, offset))
 }
 
-/// The allowances that were refused before the deadline are taken after it.
+/// Pays the arrears of 2023 with the 2024 allowances that were rejected before the deadline.
 async fn arrears(console: &Console, stage: &Stage) -> anyhow::Result<()> {
     let year = stage.year.of_year(2023);
     let owed = year.obligation(LATE).await?;
@@ -122,11 +136,15 @@ async fn arrears(console: &Console, stage: &Stage) -> anyhow::Result<()> {
         ..Default::default()
     };
     let certificate = year.registry().reads().get_compliance_document(request).await?.statement;
-    let in_time_tco2e = certificate.context("a certificate without its statement")?.in_time_tco2e;
-    ensure!(in_time_tco2e == emitted(LATE) - ARREARS_TCO2E, "{in_time_tco2e} t were in time");
+    let in_time_tco2e =
+        certificate.context("the compliance certificate contains no statement")?.in_time_tco2e;
+    ensure!(
+        in_time_tco2e == emitted(LATE) - ARREARS_TCO2E,
+        "unexpected quantity surrendered on time: {in_time_tco2e} t"
+    );
     console.say(&format!(
-        "  {} meets arrears of {} t with allowances of 2024; its certificate says that {} t were \
-         in time",
+        "  {} pays arrears of {} t with 2024 allowances; its compliance certificate shows {} t \
+         surrendered on time",
         name(LATE),
         grouped(owed.shortfall_tco2e),
         grouped(in_time_tco2e)
@@ -147,7 +165,8 @@ async fn offsets_of_2024(
     let why = refused(too_old, "OFFSET_NOT_ELIGIBLE")?;
     let released_tco2e = reductions.give_back(stage, old_offset, left_tco2e).await?;
     console.say(&format!(
-        "  CCER of 2016 count no longer: {why}; {} gives the last {} t back",
+        "  CCER from 2016 are no longer eligible ({why}), so {} returns its remaining {} t to \
+         the CCER registry",
         name(OFFSETTING),
         grouped(released_tco2e)
     ));
@@ -158,10 +177,10 @@ async fn offsets_of_2024(
     reductions.surrender(console, year, offset, REDUCTIONS_TCO2E).await
 }
 
-/// Answers the court's freeze.
+/// Has another holder surrender allowances for a frozen firm. Returns the id of the court freeze.
 async fn help(console: &Console, year: &YearEnd, stage: &Stage) -> anyhow::Result<u64> {
     let freeze_id = stage.freeze(Target::AccountId(HELPED)).await?;
-    console.say(&format!("  a court freezes {}", name(HELPED)));
+    console.say(&format!("  a court freezes the account of {}", name(HELPED)));
     entrust(console, year, HELPED, 800_000, [0, HELP_TCO2E]).await?;
     year.issue(TRADER, "CEA-2024", HELP_TCO2E).await?;
     let ask = AskHelpRequest {
@@ -173,14 +192,15 @@ async fn help(console: &Console, year: &YearEnd, stage: &Stage) -> anyhow::Resul
         ..Default::default()
     };
     let asked = stage.firm(HELPED)?.ask_help(ask).await?.surrender;
-    let surrender_id = asked.context("an answer without its surrender")?.surrender_id;
+    let surrender_id = asked.context("the response contains no surrender")?.surrender_id;
     let give = GiveHelpRequest { account_id: TRADER, surrender_id, ..Default::default() };
     crate::controls::grant_limits(&stage.cluster, TRADER).await?;
     stage.firm(TRADER)?.give_help(give).await?;
     let done = year.approve(HUBEI, surrender_id).await?;
     ensure!((done.helper_account_id, done.quantity_tco2e) == (TRADER, HELP_TCO2E), "{done:?}");
     console.say(&format!(
-        "  {} helps with {} t, which never enter the frozen account",
+        "  {} surrenders {} t on the firm's behalf; these allowances never enter the frozen \
+         account",
         name(done.helper_account_id),
         grouped(done.quantity_tco2e)
     ));
@@ -195,14 +215,18 @@ async fn year_2025(
 ) -> anyhow::Result<()> {
     let year = verified(stage, 2025).await?;
     let why = refused(year.apply(FROZEN, "CEA-2023", 1).await, "VINTAGE_NOT_ALLOWED")?;
-    console.say(&format!("  {} offers allowances of 2023, not carried over: {why}", name(FROZEN)));
+    console.say(&format!(
+        "  {} tries to surrender 2023 allowances that it did not carry over, and is rejected: \
+         {why}",
+        name(FROZEN)
+    ));
     for firm in [FROZEN, HELPED, LATE] {
         comply(&year, firm, emitted(firm)).await?;
     }
     year.true_up(HUBEI, SAVING, "CEA-2025", emitted(SAVING) - carried_tco2e).await?;
     year.surrender(HUBEI, SAVING, "CEA-2025", emitted(SAVING)).await?;
     console.say(&format!(
-        "  {} surrenders the {} t that it carried over with its allocation",
+        "  {} surrenders the {} t that it carried over, together with its new allocation",
         name(SAVING),
         grouped(carried_tco2e)
     ));
@@ -221,7 +245,7 @@ fn name(firm: u64) -> &'static str {
     FIRMS.iter().find(|(of, ..)| *of == firm).map_or("", |(_, name, _)| name)
 }
 
-/// A year of which the province has recorded all emissions.
+/// Records every firm's verified emissions for `year`, and returns the helper for that year.
 async fn verified(stage: &Stage, year: u32) -> anyhow::Result<YearEnd> {
     let year = stage.year.of_year(year);
     for (firm, tonnes) in EMITTED_TCO2E {
@@ -230,14 +254,15 @@ async fn verified(stage: &Stage, year: u32) -> anyhow::Result<YearEnd> {
     Ok(year)
 }
 
-/// A firm is allocated tonnes of the year's vintage, and surrenders them.
+/// Allocates allowances of the year's vintage to a firm, and surrenders them.
 async fn comply(year: &YearEnd, firm: u64, quantity_tco2e: i64) -> anyhow::Result<()> {
     let vintage = format!("CEA-{}", year.year());
     year.true_up(HUBEI, firm, &vintage, quantity_tco2e).await?;
     year.surrender(HUBEI, firm, &vintage, quantity_tco2e).await
 }
 
-/// `expected` is what the firm gets, and what it still owes.
+/// Surrenders a firm's withheld allocation from the province's account. `expected` is the surplus
+/// that the firm receives, and its remaining shortfall.
 async fn entrust(
     console: &Console,
     year: &YearEnd,
@@ -255,14 +280,14 @@ async fn entrust(
     };
     let approved = year.officers().carry_out("", Command::EntrustedSurrender(order)).await?.result;
     let Some(approve_reply::Result::Entrusted(done)) = approved else {
-        anyhow::bail!("an entrusted surrender was answered with {approved:?}");
+        anyhow::bail!("unexpected response to an entrusted surrender: {approved:?}");
     };
     ensure!([done.surplus_tco2e, done.shortfall_tco2e] == expected, "{done:?}");
     let surrendered_tco2e = done.surrender.unwrap_or_default().quantity_tco2e;
     ensure!(surrendered_tco2e + done.surplus_tco2e == withheld_tco2e, "{surrendered_tco2e} t");
     console.say(&format!(
-        "  the registry surrenders {} t from the province's account: the firm gets {} t and \
-         still owes {} t",
+        "  the registry surrenders {} t of the firm's withheld allocation; the firm receives {} \
+         t and still owes {} t",
         grouped(surrendered_tco2e),
         grouped(done.surplus_tco2e),
         grouped(done.shortfall_tco2e)
@@ -270,7 +295,8 @@ async fn entrust(
     Ok(())
 }
 
-/// How the firms stand before the deadline: all have complied but one that is `short` of so much.
+/// Checks and prints each firm's obligation before the deadline. `short` is the only firm that has
+/// not fully complied, if any, with its shortfall.
 async fn standing(
     console: &Console,
     year: &YearEnd,
@@ -288,13 +314,20 @@ async fn standing(
             line.surrendered_reductions_tco2e,
             line.shortfall_tco2e,
         ];
-        ensure!(found == expected, "{} stands at {found:?}, not {expected:?}", name(firm));
+        ensure!(
+            found == expected,
+            "{} has the figures {found:?}, but {expected:?} were expected",
+            name(firm)
+        );
         let deadline = format!("{}-12-31", year.year() + 1);
         ensure!(line.deadline_date == deadline && !line.deadline_passed, "{line:?}");
         let row = [name(firm).to_owned(), line.deadline_date];
         rows.push(row.into_iter().chain(found.map(grouped)).collect());
     }
     let title = format!("year {}", year.year());
-    console.table(&[&title, "deadline", "obligation t", "allowances t", "CCER t", "open t"], rows);
+    console.table(
+        &[&title, "deadline", "obligation t", "allowances t", "CCER t", "shortfall t"],
+        rows,
+    );
     Ok(())
 }

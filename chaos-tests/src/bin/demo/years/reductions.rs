@@ -1,4 +1,5 @@
-//! CCER over the bridge, from a registry that is down when it is needed and unreliable otherwise.
+//! CCER offsets, which the bridge transfers from a simulated CCER registry. That registry is down
+//! during some steps, and unreliable at all other times.
 
 use std::time::{Duration, Instant};
 
@@ -18,7 +19,7 @@ use super::name;
 use super::stage::{HUBEI, OFFSETTING, Stage};
 use crate::console::{Console, grouped};
 
-/// For a call to the other registry; half of what is late there is later than this.
+/// Timeout for a call to the CCER registry. About half of that registry's delayed calls exceed it.
 const CALL_TIMEOUT: Duration = Duration::from_millis(200);
 const UNRELIABLE: Faults =
     Faults { is_down: false, percent: 50, longest_delay: Duration::from_millis(400) };
@@ -42,7 +43,7 @@ impl Reductions {
         Ok(Self { other, bridge, reads: stage.year.registry().reads().clone() })
     }
 
-    /// Rounds of the bridge until neither registry has anything for the other.
+    /// Runs the bridge until neither registry has a pending message for the other.
     async fn cross(&mut self) -> anyhow::Result<()> {
         let (begun, mut told) = (Instant::now(), Vec::new());
         loop {
@@ -52,7 +53,10 @@ impl Reductions {
             if open.is_empty() && self.other.books().unacknowledged().is_empty() {
                 return Ok(());
             }
-            ensure!(begun.elapsed() < CROSSING_TIMEOUT, "the bridge does not finish: {told:?}");
+            ensure!(
+                begun.elapsed() < CROSSING_TIMEOUT,
+                "timed out waiting for the CCER bridge to finish: {told:?}"
+            );
         }
     }
 
@@ -60,7 +64,8 @@ impl Reductions {
         Ok(self.reads.list_offsets(ListOffsetsRequest::default()).await?.offsets)
     }
 
-    /// The firm has an item frozen there; answers the offset that it is here.
+    /// Freezes an item in the CCER registry, and runs the bridge. Returns the id of the resulting
+    /// offset in this registry.
     pub(super) async fn bring(
         &mut self,
         console: &Console,
@@ -70,10 +75,13 @@ impl Reductions {
         self.cross().await?;
         let mut offsets = self.offsets().await?;
         offsets.retain(|offset| offset.item.as_ref() == Some(&item));
-        let [offset] = offsets.as_slice() else { anyhow::bail!("one item became {offsets:?}") };
+        let [offset] = offsets.as_slice() else {
+            anyhow::bail!("expected exactly one offset for the item, but found {offsets:?}")
+        };
         ensure!(offset.left_tco2e == item.quantity_tco2e, "{offset:?}");
         console.say(&format!(
-            "  {} has {} t of CCER of {} frozen in their registry: offset {} here",
+            "  {} freezes {} t of CCER (registered on {}) in the CCER registry, recorded here \
+             as offset {}",
             name(item.account_id),
             grouped(offset.left_tco2e),
             item.registered_date,
@@ -82,7 +90,8 @@ impl Reductions {
         Ok(offset.offset_id)
     }
 
-    /// The province approves while the other registry is down.
+    /// Surrenders an offset while the CCER registry is down. Checks that the offset counts only
+    /// after that registry has cancelled the CCER.
     pub(super) async fn surrender(
         &mut self,
         console: &Console,
@@ -93,23 +102,29 @@ impl Reductions {
         self.other.set_faults(Faults::DOWN);
         let asked = year.apply_offset(OFFSETTING, offset_id, quantity_tco2e).await?;
         let state = year.approve(HUBEI, asked.surrender_id).await?.state();
-        ensure!(state == SurrenderState::Confirming, "an approved offset is {state:?}");
+        ensure!(
+            state == SurrenderState::Confirming,
+            "the approved surrender has the unexpected state {state:?}"
+        );
         self.bridge.round(|_| {}).await?;
         let waiting = year.obligation(OFFSETTING).await?.shortfall_tco2e;
-        ensure!(waiting == quantity_tco2e, "{waiting} t are open before the answer");
+        ensure!(
+            waiting == quantity_tco2e,
+            "unexpected shortfall of {waiting} t before the CCER registry responded"
+        );
         self.other.set_faults(UNRELIABLE);
         self.cross().await?;
         let open = year.obligation(OFFSETTING).await?.shortfall_tco2e;
-        ensure!(open == 0, "{open} t are open after the answer");
+        ensure!(open == 0, "a shortfall of {open} t remains after the CCER registry responded");
         console.say(&format!(
-            "  approved while that registry is down: {} t stay open; {open} t once it has \
-             cancelled them",
+            "  the province approves while the CCER registry is down: the shortfall is {} t, \
+             and {open} t once that registry cancels the CCER",
             grouped(waiting)
         ));
         Ok(())
     }
 
-    /// The province approves what the other registry will not cancel.
+    /// Surrenders an offset that the province approves but the CCER registry refuses to cancel.
     pub(super) async fn be_refused(
         &mut self,
         console: &Console,
@@ -129,11 +144,15 @@ impl Reductions {
             ended.state() == SurrenderState::Declined && ended.reason == OBJECTION,
             "{ended:?}"
         );
-        console.say(&format!("  approved, but that registry refuses to cancel: {}", ended.reason));
+        console.say(&format!(
+            "  the province approves, but the CCER registry refuses to cancel the CCER: {}",
+            ended.reason
+        ));
         Ok(())
     }
 
-    /// Answers what the other registry has released.
+    /// Returns unused CCER to the CCER registry. The result is the quantity that the CCER registry
+    /// released.
     pub(super) async fn give_back(
         &mut self,
         stage: &Stage,
@@ -154,17 +173,22 @@ impl Reductions {
         Ok(released_tco2e)
     }
 
-    /// What is cancelled there is what counts here, item by item and over all years.
+    /// Checks that the CCER registry cancelled exactly the quantities that this registry counted,
+    /// for each item and in total.
     pub(super) async fn compare_books(
         &self,
         console: &mut Console,
         stage: &Stage,
     ) -> anyhow::Result<()> {
-        console.heading("Both registries' books of CCER");
+        console.heading("Comparing this registry's records with those of the CCER registry");
         let mut rows = Vec::new();
         for offset in self.offsets().await? {
             let item = offset.item.unwrap_or_default();
-            let there = self.other.books().tally(&item.reference).context("an unknown item")?;
+            let there = self
+                .other
+                .books()
+                .tally(&item.reference)
+                .context("the CCER registry has no record of the item")?;
             ensure!(there.cancelled_tco2e == offset.used_tco2e, "{}: {there:?}", item.reference);
             let figures = [
                 item.quantity_tco2e,
@@ -175,7 +199,8 @@ impl Reductions {
             ];
             rows.push([item.reference].into_iter().chain(figures.map(grouped)).collect());
         }
-        let header = ["item", "t", "counted here", "cancelled there", "released", "still frozen"];
+        let header =
+            ["item", "t", "surrendered here", "cancelled there", "released", "still frozen"];
         console.table(&header, rows);
         let mut counted_tco2e = 0;
         for year in 2023..=2025 {
@@ -183,11 +208,14 @@ impl Reductions {
             counted_tco2e += line.surrendered_reductions_tco2e;
         }
         let there = self.other.books().account(&credit_code(OFFSETTING));
-        ensure!(there.cancelled_tco2e == counted_tco2e, "{counted_tco2e} t count, of {there:?}");
+        ensure!(
+            there.cancelled_tco2e == counted_tco2e,
+            "this registry counted {counted_tco2e} t, but the CCER registry has {there:?}"
+        );
         let faults = self.other.fault_counts();
         console.say(&format!(
-            "  {} t met obligations and as many are cancelled there; of the bridge's calls {} \
-             found it down, {} were lost, {} repeated, {} late",
+            "  {} t were surrendered here and cancelled in the CCER registry; bridge calls: {} \
+             during an outage, {} lost, {} duplicated, {} delayed",
             grouped(counted_tco2e),
             faults.while_down,
             faults.requests_lost + faults.answers_lost,

@@ -1,4 +1,5 @@
-//! Three nodes whose clocks show the day that the story needs, a province and its firms.
+//! The setting of the compliance years: three nodes whose clocks the demo sets, one province, and
+//! its firms.
 
 use std::fmt::Debug;
 use std::path::Path;
@@ -23,7 +24,7 @@ pub(super) const HELPED: u64 = 3;
 pub(super) const LATE: u64 = 4;
 pub(super) const SAVING: u64 = 5;
 pub(super) const TRADER: u64 = 6;
-/// In the order in which their accounts are opened.
+/// The firms' account numbers, names and kinds, in the order in which the accounts are opened.
 pub(super) const FIRMS: [(u64, &str, AccountKind); 6] = [
     (OFFSETTING, "River Power", AccountKind::Emitter),
     (FROZEN, "Lake Power", AccountKind::Emitter),
@@ -33,9 +34,10 @@ pub(super) const FIRMS: [(u64, &str, AccountKind); 6] = [
     (TRADER, "Harbour Trading", AccountKind::Institution),
 ];
 const AUTHORITY: u64 = 7;
-/// What the province can allocate of each vintage.
+/// The quantity of each vintage that the province can allocate.
 const PLAN_TCO2E: i64 = 5_000_000;
-/// From the market's opening to 16:00: a day's trades are made, and its midnight is far.
+/// Time from the market's opening to 16:00. By then trading has ended, and midnight is still hours
+/// away.
 const AFTERNOON_MS: i64 = 390 * 60_000;
 
 pub(super) struct Stage {
@@ -44,12 +46,12 @@ pub(super) struct Stage {
 }
 
 impl Stage {
-    /// Forms the cluster on a day, in a folder that is emptied.
+    /// Empties `folder`, and bootstraps a cluster in it with the clocks set to `date`.
     pub(super) async fn set(folder: &Path, date: &str, is_strict: bool) -> anyhow::Result<Self> {
         let plan = ClusterPlan::variant(&repository_root(), folder, Layout::SingleCity, |_| {})?;
         let mut cluster =
             Cluster::start(plan, Duration::ZERO).await?.with_strict_controls(is_strict);
-        // Nothing is stamped before the bootstrap.
+        // The ledger records no time before the bootstrap, so the clocks can still be set back.
         cluster.restart_at(opening_ms(date)? + AFTERNOON_MS).await?;
         cluster.bootstrap().await?;
         let stage = Self { year: YearEnd::new(&cluster, 2023, &[HUBEI])?, cluster };
@@ -80,18 +82,19 @@ impl Stage {
         Ok(())
     }
 
-    /// Ledger time follows with the next write.
+    /// Restarts the nodes with their clocks set to `date`. Ledger time advances with the next
+    /// write.
     pub(super) async fn move_to(&mut self, date: &str) -> anyhow::Result<()> {
         self.cluster.restart_at(opening_ms(date)? + AFTERNOON_MS).await?;
         self.cluster.leader().await.map(drop)
     }
 
-    /// With its own certificate.
+    /// Returns a client that uses the firm's own TLS certificate.
     pub(super) fn firm(&self, account_id: u64) -> anyhow::Result<FirmClient> {
         Ok(FirmClient::new(self.cluster.connect_as(&format!("firm-{account_id}"))?))
     }
 
-    /// Answers the freeze's number.
+    /// Registers a court freeze, and returns its id.
     pub(super) async fn freeze(&self, target: Target) -> anyhow::Result<u64> {
         let order = FreezeOrder {
             target: Some(FreezeTarget { target: Some(target) }),
@@ -109,7 +112,7 @@ impl Stage {
     }
 }
 
-/// The reason with which the nodes refused, which must be this one.
+/// Checks that the request was rejected with `reason`, and returns that reason code.
 pub(super) fn refused<T: Debug>(
     outcome: anyhow::Result<T>,
     reason: &'static str,
@@ -118,5 +121,5 @@ pub(super) fn refused<T: Debug>(
     if error.is_some_and(|error| error.is_rejected_with(reason)) {
         return Ok(reason);
     }
-    bail!("{reason} was expected, not {outcome:?}")
+    bail!("expected a rejection with {reason}, but got {outcome:?}")
 }
