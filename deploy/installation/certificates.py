@@ -22,13 +22,13 @@ def _served(cluster: Cluster, status: Command, node: Node) -> dict[str, Json]:
 
 
 def renew_node(cluster: Cluster, node: Node, reload: bool) -> None:
-    page = runbook("certificates", "A node")
+    page = runbook("certificates", "Renewing the certificates of a node")
     cluster.office.run(page.command("pki renew").filled({"sh-1": node.name}))
     folder = f"pki/nodes/{node.name}"
     files = [f"{folder}/{port}.{kind}" for port in PORTS for kind in ("key", "pem")]
     install_tls_files(cluster, node, *files)
     if reload:
-        runbook("certificates", "You see").require_mention("systemctl reload registry-node@")
+        runbook("certificates", "Symptoms").require_mention("systemctl reload registry-node@")
         node.terminal.run(f"systemctl reload {node.unit}")
 
     def check() -> None:
@@ -42,7 +42,7 @@ def renew_node(cluster: Cluster, node: Node, reload: bool) -> None:
 
 
 def renew_person(cluster: Cluster) -> None:
-    page = runbook("certificates", "A person or a program")
+    page = runbook("certificates", "Renewing the certificate of a person or a program")
     before = cluster.office.query(page.command("whoami"))
     cluster.office.run(page.command("pki renew"))
     after = cluster.office.query(page.command("whoami"))
@@ -79,7 +79,7 @@ def readmit_bank(cluster: Cluster) -> None:
 
 def replace_authorities(cluster: Cluster) -> None:
     office = cluster.office
-    page = runbook("certificates", "An authority")
+    page = runbook("certificates", "Replacing a CA")
 
     def change_and_distribute(change: str, trusted: int) -> None:
         for port in PORTS:
@@ -98,7 +98,9 @@ def replace_authorities(cluster: Cluster) -> None:
     change_and_distribute("replace-authority", 2)
     for node in cluster.nodes():
         renew_node(cluster, node, reload=True)
-    renew = runbook("certificates", "A person or a program").command("pki renew")
+    renew = runbook("certificates", "Renewing the certificate of a person or a program").command(
+        "pki renew"
+    )
     for holder in office.query(page.command("pki list"))["certificates"]:
         if holder["by_former_authority"]:
             person = f"--role {holder['role']} --name {holder['name']}"

@@ -16,14 +16,16 @@ def other_city(city: str) -> str:
 
 def issue_override(cluster: Cluster, city: str) -> None:
     office = cluster.office
-    propose, show, approve, seal = runbook("sealed-override", "Do").commands(
+    propose, show, approve, seal = runbook("sealed-override", "Steps").commands(
         "failover override", "control show", "control approve", "failover seal"
     )
     office.run("rm -f sealed.json")
     cluster.approve(office.query(propose.filled({"shanghai": city})), show, approve)
     office.run(seal)
 
-    verify, record = runbook("sealed-override", "Done when").commands("verify-override", "record")
+    verify, record = runbook("sealed-override", "Verify the result").commands(
+        "verify-override", "record"
+    )
     verified, recorded = office.query(verify), office.query(record)
     require_equal(set(verified["signed_in"].split(", ")), set(CITIES.values()), "signed_in")
     require_equal(verified["recovery_epoch"], recorded["recovery_epoch"], "the override's epoch")
@@ -44,9 +46,11 @@ def lose_city(cluster: Cluster, city: str) -> list[Node]:
 def recover(cluster: Cluster, books: Books, lost: str) -> None:
     """Two operators recover, with the sealed override if the recovery city is the lost one."""
     office = cluster.office
-    page = runbook("city-lost", "Do")
+    page = runbook("city-lost", "Steps")
     before = office.query(page.command("cluster record"))
     needs_override = before["recovery_city"] == lost
+    if needs_override:
+        page = runbook("city-lost", "If the recovery city is lost")
     # The page recovers from the loss of shanghai by right, and of wuhan with an override.
     example = "wuhan" if needs_override else "shanghai"
     override = " --override sealed.json" if needs_override else ""
@@ -63,7 +67,7 @@ def recover(cluster: Cluster, books: Books, lost: str) -> None:
     office.run(command(f"approve --lost {example}").filled({"SHA256": plan}))
     require_equal(json.loads(recovery.finish())["rpo_entries"], 0, "rpo_entries")
 
-    page = runbook("city-lost", "Done when")
+    page = runbook("city-lost", "Verify the result")
     report = office.query(page.command("verify-report"))
     require_equal(report["with_override"], needs_override, "with_override in the report")
     after = cluster.await_voters(page.command("cluster record"), cluster.nodes())
@@ -74,7 +78,7 @@ def recover(cluster: Cluster, books: Books, lost: str) -> None:
 
 
 def _return_commands() -> list[Command]:
-    return runbook("city-returns", "Do").commands(
+    return runbook("city-returns", "Steps").commands(
         *("wipe", "disable", "systemctl", "admit", "status"),
         *("return", "control show", "control approve", "record", "prefer"),
     )
@@ -145,10 +149,10 @@ def finish_return(cluster: Cluster, city: str) -> None:
     eventually(lambda: require_equal(cluster.await_level()["leader_city"], city, "leader_city"))
     require_equal(office.query(record)["recovery_city"], other_city(city), "recovery_city")
     issue_override(cluster, city)
-    runbook("city-returns", "Do").require_mention("checkpoints.md")
+    runbook("city-returns", "Steps").require_mention("checkpoints.md")
     set_policy(cluster)
 
-    status, record = runbook("city-returns", "Done when").commands("status", "record")
+    status, record = runbook("city-returns", "Verify the result").commands("status", "record")
     names = dict(zip(("sh-4", "sh-5", "sh-6"), (node.name for node in cluster.nodes(city))))
     cluster.await_healthy(status.filled(names))
     cluster.await_voters(record, cluster.nodes())

@@ -48,7 +48,9 @@ def install_node(cluster: Cluster, node: Node) -> None:
 
 def install_tls_files(cluster: Cluster, node: Node, *files: str) -> None:
     """Brings files from the operators' machine, and installs them while the node may be running."""
-    (command,) = Section("operation/install", "Replacing keys and certificates").commands(TLS_FOLDER)
+    (command,) = Section("operation/install", "Replacing keys and certificates").commands(
+        TLS_FOLDER
+    )
     names = [file.rpartition("/")[2] for file in files]
     for file, name in zip(files, names):
         node.host.receive(cluster.office.host.path(file), name)

@@ -47,7 +47,7 @@ def wipe(cluster: Cluster, node: Node, command: Command, disable: Command) -> No
 
 
 def announce_addresses(cluster: Cluster) -> None:
-    page = runbook("node-replaced", "Tell everybody the new addresses")
+    page = runbook("node-replaced", "Distributing the new addresses")
     page.require_mention("`REGISTRY_ENDPOINTS`")
     cluster.office.run(f"export REGISTRY_ENDPOINTS={cluster.endpoints()}")
     page.require_mention("`[[members]]`")
@@ -57,7 +57,7 @@ def announce_addresses(cluster: Cluster) -> None:
 
 def replace_node(cluster: Cluster, old_name: str, new_name: str) -> None:
     """Replaces a node that has lost power. Its machine comes back afterwards and is wiped."""
-    page = runbook("node-replaced", "Do")
+    page = runbook("node-replaced", "Steps")
     old = cluster.members.pop(old_name)
     old.host.power_off()
     (new,) = set_up_new_nodes(cluster, new_name)
@@ -76,6 +76,6 @@ def replace_node(cluster: Cluster, old_name: str, new_name: str) -> None:
     page.require_mention("checkpoints.md")
     set_policy(cluster)
 
-    record, status = runbook("node-replaced", "Done when").commands("record", "status")
+    record, status = runbook("node-replaced", "Verify the result").commands("record", "status")
     cluster.await_voters(record, cluster.nodes())
     cluster.await_healthy(status)

@@ -26,7 +26,7 @@ def start_archive(cluster: Cluster) -> None:
     """Takes a backup, and runs the unit from docs/operation/backup.md as its own user."""
     office = cluster.office
     office.run(f"useradd --system {ARCHIVE_USER} && mkdir -p /backup /etc/registry")
-    office.run(runbook("backup-behind", "Do").command("--out /backup/NEW ").filled({"NEW": DAY}))
+    office.run(runbook("backup-behind", "Steps").command("--out /backup/NEW ").filled({"NEW": DAY}))
     office.run(f"chown -R {ARCHIVE_USER} /backup")
     files = "pki/client-ca.pem pki/users/operator-1.pem pki/users/operator-1.key"
     office.run(f"install -m 600 -o {ARCHIVE_USER} -t /etc/registry {files}")
@@ -39,7 +39,7 @@ def start_archive(cluster: Cluster) -> None:
     )
     unit = Section("operation/backup", "Keeping it running").file("ini")
     office.host.path("/etc/systemd/system/registry-archive.service").write_text(unit)
-    office.run(runbook("backup-behind", "Do").command("systemctl start"))
+    office.run(runbook("backup-behind", "Steps").command("systemctl start"))
 
 
 def note_restore_point(cluster: Cluster, books: Books) -> RestorePoint:
@@ -49,7 +49,9 @@ def note_restore_point(cluster: Cluster, books: Books) -> RestorePoint:
 
 def await_archived(cluster: Cluster) -> None:
     written = cluster.await_level()["compared_log_index"]
-    verify = runbook("backup-behind", "Done when").command("backup verify").filled({"DATE": DAY})
+    verify = (
+        runbook("backup-behind", "Verify the result").command("backup verify").filled({"DATE": DAY})
+    )
 
     def check() -> None:
         archived = cluster.office.query(verify)["archive_last_index"] or 0
@@ -73,7 +75,7 @@ def lose_everything(cluster: Cluster) -> Path:
 
 
 def restore(old: Cluster, saved: Path, point: RestorePoint, books: Books) -> Cluster:
-    page = runbook("restore-from-backup", "Do")
+    page = runbook("restore-from-backup", "Steps")
     *prepare, verify, restore_data, start, bootstrap = page.commands(
         *("chown", "chmod", "install -d", "cd", "umask"),
         *("verify", "restore", "systemctl", "bootstrap"),
@@ -99,7 +101,7 @@ def restore(old: Cluster, saved: Path, point: RestorePoint, books: Books) -> Clu
     cluster.office.host.receive(saved / ACCEPTED, ACCEPTED)
     set_policy(cluster, f"{ORIGIN}-restored")
 
-    record, status, audit = runbook("restore-from-backup", "Done when").commands(
+    record, status, audit = runbook("restore-from-backup", "Verify the result").commands(
         "record", "status", "audit"
     )
     recorded = cluster.await_voters(record, cluster.nodes())

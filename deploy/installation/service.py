@@ -52,7 +52,7 @@ def start_with_wrong_configuration(cluster: Cluster, node: Node) -> None:
     # A unit that is going to be restarted is "activating", never "failed".
     eventually(lambda: require_equal(node.unit_property("ActiveState"), "failed", "the state"))
     require_equal(node.unit_property("ExecMainStatus"), "2", "the exit code")
-    page = runbook("member-unreachable", "Do")
+    page = runbook("member-unreachable", "Steps")
     name = {"sh-2": node.name}
     journal = page.command("journalctl").filled(name)
     eventually(lambda: require("misspelt_key" in node.terminal.run(journal), "no cause is logged"))

@@ -15,7 +15,7 @@ DEPOSIT_INTERVAL = 0.5
 
 
 def _commands() -> list[Command]:
-    return runbook("rolling-upgrade", "Do").commands(
+    return runbook("rolling-upgrade", "Steps").commands(
         *("can-stop", "systemctl stop", "apt install", "systemctl start", "status"),
         *("rules activate", "control show", "control approve"),
     )
@@ -81,7 +81,7 @@ def rules_known(cluster: Cluster) -> int:
 def activate_rules(cluster: Cluster) -> None:
     office = cluster.office
     activate, show, approve = _commands()[5:]
-    status, record = runbook("rolling-upgrade", "Done when").commands("status", "record")
+    status, record = runbook("rolling-upgrade", "Verify the result").commands("status", "record")
     newest = rules_known(cluster)
     for version in range(office.query(record)["rules_version"] + 1, newest + 1):
         cluster.approve(office.query(activate.filled({"3": version})), show, approve)

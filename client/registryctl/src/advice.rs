@@ -379,18 +379,6 @@ fn malformed(task: Task, refused: RejectionPoint) -> &'static str {
     }
 }
 
-/// Builds the advice for a request id that another request has already used.
-macro_rules! look_first {
-    ($commands:literal) => {
-        concat!(
-            "the message gives the outcome of the request that used this id; see whether yours \
-             is done already (",
-            $commands,
-            "), and only if it is not, send it under an id of its own"
-        )
-    };
-}
-
 /// Returns advice for `REQUEST_ID_REUSED`. The caller may have sent the request before, so the
 /// advice must not suggest sending it again before checking whether it was applied.
 fn reused(asked: &AdviceContext) -> &'static str {
@@ -405,13 +393,31 @@ fn reused(asked: &AdviceContext) -> &'static str {
              --chunk-trades, or see the last accepted chunk (`day show`) and continue after it \
              with --first-chunk"
         }
-        _ if asked.may(&["registry", "auditor", "bank", "firm"]) => look_first!("`events list`"),
-        _ if asked.may(&["exchange"]) => look_first!("`day show`, `day trades`"),
-        _ if asked.may(&["platform"]) => look_first!("`inclusive vouchers`"),
-        _ if asked.may(&["province"]) => {
-            look_first!("`compliance surrenders`, `compliance emissions`")
+        _ if asked.may(&["registry", "auditor", "bank", "firm"]) => {
+            "the message gives the outcome of the request that used this id; check whether yours \
+             was already applied (`events list`), and only if it was \
+             not, send it under a new id"
         }
-        _ => look_first!("`cluster record`"),
+        _ if asked.may(&["exchange"]) => {
+            "the message gives the outcome of the request that used this id; check whether yours \
+             was already applied (`day show`, `day trades`), and only if it was \
+             not, send it under a new id"
+        }
+        _ if asked.may(&["platform"]) => {
+            "the message gives the outcome of the request that used this id; check whether yours \
+             was already applied (`inclusive vouchers`), and only if it was \
+             not, send it under a new id"
+        }
+        _ if asked.may(&["province"]) => {
+            "the message gives the outcome of the request that used this id; check whether yours \
+             was already applied (`compliance surrenders`, `compliance emissions`), and only if \
+             it was not, send it under a new id"
+        }
+        _ => {
+            "the message gives the outcome of the request that used this id; check whether yours \
+             was already applied (`cluster record`), and only if it was \
+             not, send it under a new id"
+        }
     }
 }
 
@@ -488,7 +494,7 @@ mod tests {
     fn asks_anew(hint: &str) -> Option<usize> {
         let anew = [
             "new request id",
-            "id of its own",
+            "new id",
             "another id",
             "another --run",
             "--run of its own",
