@@ -161,11 +161,11 @@ parameters! {
     19 OldCcerBefore "old-ccer-before": Form::Day, Never, ByToday, |_| day(2017, 3, 14);
     /// The last day to apply to surrender CCER of the old scheme.
     20 OldCcerUntil "old-ccer-until": Form::Day, Never, ByToday, |_| last_day_of(2024);
-    /// Time after the delivery attempt during which a buyer may top up, if longer than the day's
-    /// window.
+    /// Minutes after the delivery attempt in which a buyer may top up. The day's top-up window
+    /// applies if it is longer.
     21 BuyerDeadline "buyer-deadline": MINUTES, Never, ByTradeDate, |_| Value::Whole(0);
-    /// Time after the delivery attempt during which a seller may top up, if longer than the day's
-    /// window.
+    /// Minutes after the delivery attempt in which a seller may top up. The day's top-up window
+    /// applies if it is longer.
     22 SellerDeadline "seller-deadline": MINUTES, Never, ByTradeDate, |_| Value::Whole(0);
     /// The sources that cover a buyer's shortfall of money after its deadline.
     23 BuyerCover "buyer-cover": Form::Sources(MONEY), Never, ByToday,
@@ -206,7 +206,7 @@ parameters! {
         }));
     /// Minimum number of firms in a group whose totals are published.
     34 MinimumGroup "minimum-group": Form::Whole(3, 10_000), Never, ByToday, |_| Value::Whole(10);
-    /// Whether the stricter procedures of `docs/controls.md` apply.
+    /// The level of financial controls: `basic`, or `strict` for the stricter procedures.
     35 Controls "controls": Form::Controls, Never, ByToday, |_| Value::Controls(Controls::Basic);
     /// Under `strict`, the maximum debt of one account to the reserve, in yuan.
     36 CoverLimit "cover-limit": Form::Whole(0, u32::MAX), Never, ByToday,
