@@ -190,7 +190,7 @@ impl Create {
             .with("bytes", created.bytes)
             .with("resumed_bytes", created.resumed_bytes)
             .with("signature_checked", signed);
-        let next = "verify it at its storage location: backup verify FOLDER --peer-ca FILE";
+        let next = "verify the backup where it will be stored: backup verify FOLDER --peer-ca FILE";
         let role = match node.leads {
             true => "; this node is the leader, so the backup shared its disk with settlement",
             false => "",
@@ -238,8 +238,10 @@ impl Create {
     }
 }
 
-/// Drops the nodes of a lost city that have started again. Until they reach a survivor, they do
-/// not know that they are superseded, and their log index may even be the highest.
+/// Keeps only the nodes of the latest recovery epoch.
+///
+/// This excludes a lost city's nodes that were started again. Such a node does not know about the
+/// failover until it reaches a survivor, and its log index may even be the highest.
 fn retain_latest_epoch(nodes: &mut Vec<(&str, &GetStatusReply)>) {
     let latest = nodes.iter().map(|(_, status)| status.recovery_epoch).max();
     nodes.retain(|(_, status)| Some(status.recovery_epoch) == latest);

@@ -74,7 +74,7 @@ fn known(nodes: &[NodeStatus]) -> BTreeMap<u64, String> {
 
 struct StopAssessment<'a> {
     nodes: &'a [NodeStatus],
-    /// The nodes to stop, by id.
+    /// The names of the nodes to stop, by node id.
     stopped: BTreeMap<u64, String>,
     /// The faults that currently prevent the cluster from serving.
     faults: Vec<String>,
@@ -108,7 +108,7 @@ impl StopAssessment<'_> {
     fn objection_and_advice(&self, found: &Stopping) -> (String, String) {
         if !self.faults.is_empty() {
             let why = format!("the cluster does not serve: {}", self.faults.join("; "));
-            return (why, "fix that first, see `cluster status`".to_owned());
+            return (why, "restore the service first: see `cluster status`".to_owned());
         }
         let failed: Vec<_> = found.checks.iter().filter(|check| !check.passed).collect();
         let why = failed.iter().map(|check| format!("{}: {}", check.what, check.found));
@@ -164,7 +164,8 @@ impl StopAssessment<'_> {
         for VotersLeft { cities, voters, left, needed, .. } in &found.left {
             if left == needed && left < voters {
                 cautions.push(format!(
-                    "until the stopped nodes are back, no other node of {cities} may fail"
+                    "until the stopped nodes are back, one more failure in {cities} would stop \
+                     the service"
                 ));
             }
         }

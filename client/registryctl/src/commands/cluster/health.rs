@@ -8,8 +8,8 @@ use registry_client::{NodeStatus, comparable, is_fenced, is_superseded};
 /// A leader that has not heard from a majority of each city for longer than this cannot commit. The
 /// value is the default maximum election timeout plus one heartbeat.
 const QUORUM_AGE_LIMIT_MS: i64 = 2_500;
-/// A node whose last confirmation of a quorum is at most this old is in contact with a working
-/// leader.
+/// A node counts as being in contact with a working leader if it heard of a quorum at most this
+/// many milliseconds ago.
 const HEARS_QUORUM_MS: i64 = 1_000;
 
 /// The alarm of a node that has not heard of a commit for too long.
@@ -68,8 +68,8 @@ impl<'a> Health<'a> {
             return vec!["NOT BOOTSTRAPPED".to_owned()];
         }
         let lost_cities = match self.hears_quorum() {
-            // Silent voters may be unreachable only for this caller. Fenced voters are lost,
-            // however recently the leader had a quorum.
+            // The leader has a quorum, so a voter that does not respond may be unreachable only
+            // from this host. Count only fenced voters as lost, because they cannot vote at all.
             true => self.cities_without_majority(|id| !self.is_fenced(id)),
             false => self.silent_cities(),
         };

@@ -56,10 +56,11 @@ pub(crate) enum ClusterCommand {
     Status(Status),
     /// Check whether nodes can be stopped safely, and show the next step if they cannot.
     ///
-    /// Exit code 1 means that they cannot be stopped.
+    /// Exit code 1 means that the nodes cannot be stopped.
     ///
-    /// Nodes can be stopped if a majority of each city's voters remains, responds and has an
-    /// up-to-date log. No change of voters and no recovery may be in progress.
+    /// Nodes can be stopped if, in each city, a majority of the voters would still be running,
+    /// responding and up to date. In addition, no change of voters and no recovery may be in
+    /// progress.
     CanStop(can_stop::CanStop),
     /// Form the cluster from running, empty nodes; needed only once (operator).
     ///
@@ -164,7 +165,8 @@ impl Bootstrap {
         Ok(page.with_alarm(Alarm {
             text: "the cluster is formed, but strict controls are not in force".to_owned(),
             exit_code: exit::OTHER,
-            hint: "have two officers run `parameter set controls strict`".to_owned(),
+            hint: "have one officer run `parameter set controls strict`, and a second officer \
+                 approve it".to_owned(),
         }))
     }
 }
@@ -281,7 +283,7 @@ fn page(nodes: &[NodeStatus], at_index: u64) -> Page {
             let told = Some(one_city.clone()).filter(|told| !told.is_empty());
             let fenced = health.fenced().join(", ");
             let fenced = (!fenced.is_empty())
-                .then(|| format!("without {fenced}, which lost acknowledged entries: replace it"));
+                .then(|| format!("{fenced} has lost acknowledged log entries and cannot vote: replace it"));
             let all = std::iter::once(worded("serving"));
             let all = all.chain(fenced).chain(told).chain(silent);
             all.collect::<Vec<String>>().join("; ")

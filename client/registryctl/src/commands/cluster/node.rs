@@ -27,10 +27,10 @@ pub(crate) struct Admit {
     /// City of the new node, named as in `cluster record`, such as shanghai.
     #[arg(long)]
     city: String,
-    /// Address of its peer port for the other nodes, host:port.
+    /// Address at which the other nodes reach the new node, host:port.
     #[arg(long)]
     peer_address: String,
-    /// Address of its client port for clients, host:port.
+    /// Address at which clients reach the new node, host:port.
     #[arg(long)]
     client_address: String,
 }
@@ -57,10 +57,10 @@ pub(crate) struct Move {
     /// Id of the node, as `cluster record` shows it.
     #[arg(long)]
     node_id: u64,
-    /// New address of its peer port for the other nodes, host:port.
+    /// New address at which the other nodes reach this node, host:port.
     #[arg(long)]
     peer_address: String,
-    /// New address of its client port for clients, host:port.
+    /// New address at which clients reach this node, host:port.
     #[arg(long)]
     client_address: String,
 }
@@ -115,7 +115,7 @@ impl Seat {
         let operator = global.operator()?;
         let reply = operator.seat_node(request).await?;
         let mut newest = reply.topology.clone().unwrap_or_default();
-        let what = format!("the leader to give node {} its vote", self.node_id);
+        let what = format!("the leader to make node {} a voter", self.node_id);
         let in_force = awaited(global, &what, async || {
             if let Some(topology) = record_since(&operator, log_index(reply.stamp)).await {
                 newest = topology;
@@ -130,7 +130,7 @@ impl Seat {
         Ok(match in_force {
             Ok(()) => page.with_headline(seated(self.node_id, &newest)),
             Err(changing) => {
-                let text = format!("node {} has no vote yet: {changing}", self.node_id);
+                let text = format!("node {} is not a voter yet: {changing}", self.node_id);
                 let hint = "see `registryctl runbook node-replaced`";
                 page.with_headline(changing).with_alarm(not_done(text, hint))
             }
@@ -148,8 +148,8 @@ async fn record_since(operator: &OperatorClient, log_index: u64) -> Option<Topol
 fn seated(node_id: u64, topology: &Topology) -> String {
     let votes = topology.in_force.iter().any(|set| set.node_ids.contains(&node_id));
     match &topology.one_city {
-        Some(one) if !votes => format!("node {node_id} votes once {} is back", one.city_out),
-        _ => format!("node {node_id} votes"),
+        Some(one) if !votes => format!("node {node_id} will become a voter when {} rejoins the quorum", one.city_out),
+        _ => format!("node {node_id} is now a voter"),
     }
 }
 
@@ -190,7 +190,7 @@ impl Move {
         };
         let operator = global.operator()?;
         let reply = operator.move_node(request).await?;
-        let what = format!("node {} to follow at its new addresses", self.node_id);
+        let what = format!("node {} to resume replication at its new addresses", self.node_id);
         let follows = awaited(global, &what, async || {
             let nodes = operator.statuses_of_all(0).await;
             let answer = operator.status(&self.client_address, 0).await;
@@ -218,9 +218,9 @@ impl Move {
         let Self { node_id, peer_address, client_address } = self;
         match answer {
             Ok(status) if status.node_id == *node_id => {}
-            Ok(status) => return Err(format!("node {} is at {client_address}", status.node_id)),
+            Ok(status) => return Err(format!("a different node, node {}, responds at {client_address}", status.node_id)),
             Err(error) => {
-                return Err(format!("node {node_id} does not answer at {client_address}: {error}"));
+                return Err(format!("node {node_id} does not respond at {client_address}: {error}"));
             }
         }
         let health = Health::new(nodes);
@@ -234,23 +234,24 @@ impl Move {
         if leader.node_id != *node_id && !has_it {
             let name = &leader.node_name;
             return Err(match self.outdated_dial_address(leader) {
-                None => format!("{name}, which leads, does not reach node {node_id} yet"),
+                None => format!("the leader {name} cannot reach node {node_id} yet"),
                 Some(address) => format!(
-                    "{name}, which leads, does not reach node {node_id}: it dials {address}, \
-                     because its configuration overrides the cluster topology; correct \
-                     `[[members]]` or `[[dial]]` there, and restart it"
+                    "the leader {name} cannot reach node {node_id}: it dials {address}, because \
+                     its configuration file overrides the cluster topology; correct \
+                     `[[members]]` or `[[dial]]` in that file, and restart the leader"
                 ),
             });
         }
         let answers = nodes.iter().filter_map(|node| node.status.as_ref().ok());
         let elsewhere = answers.filter(|by| self.outdated_dial_address(by).is_some());
         let elsewhere: Vec<&str> = elsewhere.map(|by| by.node_name.as_str()).collect();
-        let followed = format!("node {node_id} follows, and clients reach it at {client_address}");
+        let followed = format!("node {node_id} is replicating the log, and clients can reach it at {client_address}");
         Ok(match &elsewhere[..] {
             [] => followed,
             names => format!(
-                "{followed}; {} dial it at another address than {peer_address}, according to \
-                 their configuration: correct it before that address is shut down",
+                "{followed}; the configuration of {} still has an address other than \
+                 {peer_address} for this node: correct that configuration before the old \
+                 address is shut down",
                 names.join(", ")
             ),
         })

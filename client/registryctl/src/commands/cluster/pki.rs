@@ -27,7 +27,7 @@ pub(crate) enum PkiCommand {
     Renew(Renew),
     /// List all TLS certificates with their expiry, the earliest first.
     List(List),
-    /// Create a new CA; the old one stays trusted until `forget-authority`.
+    /// Create a new CA; the old CA stays trusted until `forget-authority`.
     ReplaceAuthority(OfAuthority),
     /// Stop trusting the previous CA.
     ForgetAuthority(OfAuthority),
@@ -36,7 +36,7 @@ pub(crate) enum PkiCommand {
     /// Copy the listed files to every node, next to the CA files. Within seconds, the node refuses
     /// the certificates and closes their connections. Then renew with --new-key.
     Revoke(Holder),
-    /// Create the nodes' missing keys for log checkpoints, or renew keys.
+    /// Create missing keys for signing log checkpoints, or renew such keys.
     SigningKeys(SigningKeys),
 }
 
@@ -104,7 +104,8 @@ pub(crate) struct SigningKeys {
     /// Comma-separated names of the nodes that get a new key, or `log` for the key that all nodes
     /// share.
     ///
-    /// The old keys continue to sign until a policy lists the new keys.
+    /// The nodes continue to sign with the old keys until a policy (the published file of
+    /// verification keys) lists the new keys.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = crate::lists::item::<String>)]
     renew: Vec<String>,
 }
@@ -152,7 +153,7 @@ enum IssueRole {
     Auditor,
     /// Provincial authority that allocates allowances, named by its code.
     Province,
-    /// Inclusive platform that credits personal emission reductions.
+    /// Carbon-inclusive platform, which credits individuals for their emission reductions.
     Platform,
     /// Public display that shows prices.
     Display,
@@ -253,7 +254,7 @@ impl Issue {
             (Some(role), ..) => pki::issue_user(dir, role, name)?,
             (_, Some(role), _) => pki::issue_later(dir, role, name)?,
             (.., Some(id)) => pki::issue_node(dir, id, name)?,
-            (.., None) => bail!(Usage("a node needs --id".to_owned())),
+            (.., None) => bail!(Usage("--role node requires --id".to_owned())),
         };
         written(titled("issued"), &path)
     }

@@ -15,7 +15,7 @@ use crate::output::Page;
 /// Put a new version of the ledger's rules in force (registry).
 #[derive(Debug, Subcommand)]
 pub(crate) enum RulesCommand {
-    /// Check that every node knows the next version of the rules, then propose it (registry).
+    /// Check that every node supports the next rules version, then propose it (registry).
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
@@ -26,7 +26,7 @@ pub(crate) enum RulesCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Activate {
-    /// Version to put in force: one more than `cluster record` shows.
+    /// Rules version to put in force: the version that `cluster record` shows, plus 1.
     #[arg(long, value_name = "VERSION")]
     to: u32,
     /// Reference number of the decision, stored for auditors.
@@ -65,9 +65,9 @@ impl Activate {
         if self.dry_run {
             let but = match &self.without[..] {
                 [] => String::new(),
-                without => format!(" but {}", without.join(", ")),
+                without => format!(" except {}", without.join(", ")),
             };
-            let headline = format!("every node{but} knows version {} of the rules", self.to);
+            let headline = format!("every node{but} supports version {} of the rules", self.to);
             let changes = effect::changes_for_callers(self.to);
             return Ok(effect::listing(looked.with_headline(headline), changes));
         }

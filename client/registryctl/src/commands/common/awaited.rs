@@ -15,8 +15,8 @@ pub(crate) async fn awaited<T>(
     mut look: impl AsyncFnMut() -> Result<T, String>,
 ) -> Result<T, String> {
     let deadline = Instant::now() + Duration::from_secs(global.timeout);
-    // With JSON output, programs expect only one JSON object on standard error, and only after a
-    // failure.
+    // Print no progress note with JSON output: programs expect standard error to be empty, except
+    // for one JSON object after a failure.
     let mut is_told = global.output == Format::Json;
     loop {
         let looked = look().await;
@@ -27,7 +27,7 @@ pub(crate) async fn awaited<T>(
         if !is_told {
             let seconds = global.timeout;
             output::note(&format!(
-                "waiting for {what}, {seconds} s at most (--timeout): {missing}"
+                "waiting up to {seconds} s (--timeout) for {what}: {missing}"
             ));
             is_told = true;
         }

@@ -22,7 +22,8 @@ pub(in crate::commands) fn ask(effects: &[String], word: &str) -> Result<()> {
     if effects.is_empty() {
         return Ok(());
     }
-    // Standard error stays unlocked, so that Ctrl-C at the prompt can be reported.
+    // Do not lock standard error, so that the Ctrl-C handler can print its message during the
+    // prompt.
     ask_on(&mut io::stdin().lock(), &mut io::stderr(), effects, word)
 }
 
@@ -42,7 +43,7 @@ fn ask_on(
     let mut answer = String::new();
     answers.read_line(&mut answer)?;
     if answer.trim() != word {
-        bail!("this run did nothing, because {word} was not typed");
+        bail!("cancelled, because you did not type {word}; this run did nothing");
     }
     Ok(())
 }

@@ -71,7 +71,8 @@ fn told(notes: &[Note], path: &Path) -> Vec<String> {
 fn named(path: &Path, sheet: Option<&str>) -> String {
     let path = path.display();
     match sheet {
-        // Translate here, because messages never translate the file names in them.
+        // Translate the word "sheet" here. The result is later inserted into messages as a file
+        // name, and file names are never translated.
         Some(sheet) => say(&format!("{path}, sheet {sheet}")).into_owned(),
         None => path.to_string(),
     }
@@ -113,7 +114,7 @@ pub(crate) fn wire_trade_table(path: &Path) -> Result<Rows<Trade>> {
 pub(crate) fn single_trade(path: &Path) -> Result<Trade> {
     match trades(path)?.as_slice() {
         [trade] => Ok(wire_day_trade(trade)),
-        trades => bail!("{} holds {} trades, exactly one is needed", path.display(), trades.len()),
+        trades => bail!("{} contains {} trades, but must contain exactly one", path.display(), trades.len()),
     }
 }
 
@@ -148,7 +149,7 @@ pub(in crate::commands) fn is_called(path: &Path, extension: &str) -> bool {
 /// Parses the name of an output file that cannot be a workbook.
 pub(in crate::commands) fn plain_name(text: &str) -> Result<PathBuf, String> {
     match is_called(Path::new(text), "xlsx") {
-        true => Err("this command writes no workbook: choose a name without .xlsx".to_owned()),
+        true => Err("this command cannot write a workbook: choose a name that does not end in .xlsx".to_owned()),
         false => table_name(text),
     }
 }
@@ -157,7 +158,7 @@ pub(in crate::commands) fn plain_name(text: &str) -> Result<PathBuf, String> {
 pub(in crate::commands) fn table_name(text: &str) -> Result<PathBuf, String> {
     let path = PathBuf::from(text);
     match UNSUPPORTED_EXTENSIONS.iter().find(|kind| is_called(&path, kind)) {
-        Some(kind) => Err(format!("this command writes no .{kind} file: choose another name")),
+        Some(kind) => Err(format!("this command cannot write a .{kind} file: choose another name")),
         None => Ok(path),
     }
 }

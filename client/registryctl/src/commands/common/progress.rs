@@ -14,7 +14,7 @@ pub(crate) fn bar(what: &'static str) -> ProgressBar {
     }
 }
 
-/// One bar per stage that counts trades.
+/// The progress bars of a settlement run, one for each stage that processes trades.
 #[derive(Default)]
 pub(crate) struct StageBars {
     current: Option<(Stage, ProgressBar)>,

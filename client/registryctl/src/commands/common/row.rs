@@ -1,4 +1,5 @@
-//! Maps the rejection of a chunk to a line of the trade file, and explains how to resume.
+//! Maps the rejection of a chunk (a batch of submitted trades) to a line of the trade file, and
+//! explains how to resume.
 
 use std::ops::Range;
 
@@ -75,9 +76,9 @@ impl Cut {
         let place = format!("line {line} of {file}, trade number {number}");
         Some(match self.lines.of(first).filter(|_| first > 0) {
             Some(begin) => format!(
-                "{place}; the trades above line {begin} are accepted: correct this one and \
-                 submit the whole file again, with the same flags but another --run; no trade \
-                 is recorded twice"
+                "{place}; the trades above line {begin} are accepted: correct the rejected \
+                 trade and submit the whole file again, with the same flags but a different \
+                 --run; no trade is recorded twice"
             ),
             None => place,
         })

@@ -45,8 +45,8 @@ pub(crate) struct Add {
     /// Output language for this context.
     #[arg(long = "language", id = "context_language", value_name = "LANGUAGE", value_enum)]
     language: Option<Language>,
-    /// For a registry with sample data: file that lists the days with published market data. The
-    /// price board marks all other days as generated.
+    /// For a registry with sample data: file that lists the days whose prices are real, published
+    /// market data. The price board marks all other days as generated.
     #[arg(long, value_name = "FILE")]
     published_days: Option<PathBuf>,
     /// Replace an existing context with the same name.
@@ -246,8 +246,8 @@ impl Named {
         })?;
         let headline = match was_current {
             true => format!(
-                "context {name} is removed and none is current: choose one with `registryctl \
-                 context use`"
+                "context {name} is removed, so there is no current context: choose one with \
+                 `registryctl context use`"
             ),
             false => format!("context {name} is removed"),
         };

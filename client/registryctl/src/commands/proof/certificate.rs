@@ -35,8 +35,8 @@ pub(crate) enum CertificateCommand {
     Statement(OfPeriod),
     /// Have a proof certificate signed again with the current keys.
     ///
-    /// Its content, and the time that it refers to, do not change. Any holder of the file may
-    /// request this.
+    /// The certificate's content and the time that it refers to do not change. Anybody who has the
+    /// file may request this.
     Renew(Renew),
 }
 
@@ -98,10 +98,10 @@ pub(crate) struct OfSurrender {
 
 #[derive(Debug, Args)]
 pub(crate) struct OfPeriod {
-    /// From the beginning of this date in Beijing, YYYY-MM-DD.
+    /// First day of the period, YYYY-MM-DD, in Beijing time.
     #[arg(long)]
     from_date: Day,
-    /// To the end of this date in Beijing, YYYY-MM-DD.
+    /// Last day of the period (included), YYYY-MM-DD, in Beijing time.
     #[arg(long)]
     to_date: Day,
     #[command(flatten)]
@@ -230,7 +230,8 @@ impl Files {
             read.and_then(|it| Some((Event::from_bytes(&it.event).ok()?, it)))
         else {
             bail!(ClientError::Protocol(
-                "the response contains no proof certificate that this version can read".to_owned()
+                "the response contains no proof certificate that this release of registryctl \
+                 can read".to_owned()
             ));
         };
         let origin = &read.signed.checkpoint.origin;
@@ -242,17 +243,19 @@ impl Files {
         if !reply.lacking.is_empty() {
             return Ok(page.with_alarm(Alarm {
                 text: format!(
-                    "saved without a page, because it does not verify yet: {}",
+                    "the proof certificate is saved, but cannot be verified yet, so no page for \
+                     printing was created: {}",
                     reply.lacking
                 ),
                 exit_code: UNAVAILABLE,
-                hint: "keep the file: `certificate renew` completes it once enough nodes sign"
+                hint: "keep the file: `certificate renew` adds the missing signatures once enough \
+                     nodes can sign"
                     .to_owned(),
             }));
         }
         if let Some(html) = &self.html {
             files::write_new(html, &paper::page(claim, &reply.certificate)?)?;
         }
-        Ok(page.with_headline("saved: anybody with the file can check it with `verify`".to_owned()))
+        Ok(page.with_headline("the proof certificate is saved: anybody who has the file can check it with `verify`".to_owned()))
     }
 }

@@ -1,7 +1,7 @@
-//! Describes the event of a proof certificate: its content, and the limits of the proof.
+//! Describes the event in a proof certificate: its content, and the limits of the proof.
 //!
-//! Only the kind of an event determines how it is read. The tree also contains free text, such as
-//! an objection that merely claims that a pledge exists.
+//! An event is interpreted by its kind alone, never by its text. The journal also contains free
+//! text, such as an objection that merely claims that a pledge exists.
 
 use registry_client::amount::format_fen;
 use registry_client::hex;
@@ -13,7 +13,8 @@ use crate::output::{Page, Record};
 use crate::views::pledge;
 
 const NOT_CURRENT_NOTICE: &str =
-    "It does not prove that this is still so: request a new certificate for the current state.";
+    "This certificate does not prove that the state is still the same: request a new \
+     certificate for the current state.";
 
 /// The content of a proof certificate, for display in the terminal and on the printed page.
 pub(super) struct Claim {
@@ -40,7 +41,8 @@ impl Claim {
                 title: "Policy of the registry's log",
                 record: Record::default().with("policy_sha256", hex(&Sha256::digest(policy))),
                 lists: Vec::new(),
-                limits: vec!["It proves that the previously trusted keys have signed this policy."],
+                limits: vec!["This certificate proves that the previously trusted keys have signed this \
+                     policy (the list of verification keys)."],
             }),
             _ => None,
         }?;
@@ -56,8 +58,8 @@ impl Claim {
             record: kind.and(place(event, origin)),
             lists: Vec::new(),
             limits: vec![
-                "It proves that this event is in the journal. It proves nothing about later \
-                 events.",
+                "This file proves that the event is recorded in the journal. It proves nothing \
+                 about later events.",
             ],
         }
     }
@@ -133,12 +135,12 @@ fn of_pledge(what: &What) -> Option<Claim> {
         .with("version", *version)
         .with("activated_log_index", *activated_log_index);
     let limits = vec![
-        "It proves that the nodes named in the policy have signed a history in which the pledge \
-         had this state at this time, and that every earlier release of collateral is reflected \
-         in it.",
+        "This certificate proves that the pledge had the state shown at the time shown, \
+         according to records that the nodes named in the policy have signed. That state \
+         reflects every earlier release of collateral.",
         NOT_CURRENT_NOTICE,
-        "It does not prove that the loan contract or the price is sound, or the identity of the \
-         persons who sent the requests.",
+        "This certificate does not prove that the loan contract is valid or that the price is \
+         fair, nor the identity of the people who sent the requests.",
         pledge::NOTICE,
         "The filing reference is shown as registry officers entered it: confirm it in the \
          movable-property register.",
@@ -166,14 +168,14 @@ fn of_year(what: &What) -> Option<Claim> {
             .with("quantity_tco2e", tonnes.to_string())
     };
     let limits = vec![
-        "It proves that by this time the firm had surrendered enough to cover its verified \
-         emissions of the year.",
-        "It does not prove that the emissions were measured correctly, and it does not reflect \
-         later corrections.",
+        "This certificate proves that, by the time shown, the firm had surrendered enough \
+         allowances to cover its verified emissions for the year.",
+        "This certificate does not prove that the emissions were measured correctly, and does \
+         not reflect later corrections.",
     ];
     let title = match in_time >= verified {
         true => "Certificate of compliance",
-        false => "Certificate of compliance, met after the deadline",
+        false => "Certificate of compliance, achieved after the deadline",
     };
     let lists = vec![("surrendered", surrendered.iter().map(line).collect())];
     Some(Claim { title, record, lists, limits })
@@ -203,10 +205,12 @@ fn of_cancellation(what: &What) -> Option<Claim> {
         .with("cancelled_at_ms", *cancelled_at_ms)
         .and(holder(*account, uscc, name));
     let limits = vec![
-        "It proves that these tonnes were cancelled permanently, for this beneficiary alone.",
+        "This certificate proves that the quantity shown was cancelled permanently, for this \
+         beneficiary alone.",
         "Count each cancellation number only once: all certificates with that number refer to \
-         the same tonnes.",
-        "It does not prove that another country or scheme recognises them.",
+         the same cancellation.",
+        "This certificate does not prove that another country or scheme recognises the \
+         cancellation.",
     ];
     Some(Claim { title: "Certificate of a cancellation", record, lists: Vec::new(), limits })
 }
@@ -233,12 +237,13 @@ fn of_surrender(what: &What) -> Option<Claim> {
         .with("decided_at_ms", *approved_at_ms)
         .and(holder(*account, uscc, name));
     let limits = vec![
-        "It proves that these tonnes were surrendered permanently for this firm's own emissions \
-         of the year: they cannot offset the emissions of others.",
+        "This certificate proves that the quantity shown was surrendered permanently for this \
+         firm's own emissions in that year. That quantity cannot offset anybody else's \
+         emissions.",
         "Count each surrender number only once: all certificates with that number refer to the \
-         same tonnes.",
-        "It does not prove the price paid for them, or that another country or scheme \
-         recognises them.",
+         same surrender.",
+        "This certificate does not prove the price paid for the allowances, or that another \
+         country or scheme recognises the surrender.",
     ];
     Some(Claim { title: "Certificate of a surrender", record, lists: Vec::new(), limits })
 }
@@ -268,11 +273,12 @@ fn of_period(holder: Record, figures: &StatementFigures) -> Claim {
         .with("after_event", figures.after_event)
         .with("through_event", figures.through_event);
     let limits = vec![
-        "It proves that the registry has irrevocably stated these totals, including pledged and \
-         frozen allowances. A period that ends on the day of issue ends at the time of issue.",
-        "It does not prove the individual entries. A single node computed the totals; `query \
-         statement` at any node lists the entries.",
+        "This certificate proves that the registry has irrevocably recorded these totals, which \
+         include pledged and frozen allowances. If the period ends on the day of issue, the \
+         totals run up to the time of issue.",
+        "This certificate does not prove the individual entries, and a single node computed its \
+         totals. To check them, list the entries with `query statement` at any node.",
     ];
     let lists = vec![("goods", goods.collect()), ("cash", cash.collect())];
-    Claim { title: "Certificate of an account's period", record, lists, limits }
+    Claim { title: "Certificate of an account statement for a period", record, lists, limits }
 }

@@ -22,10 +22,11 @@ pub(crate) struct Monitor {
     /// URL or folder of the published log. Give it once for each city.
     #[arg(long, value_name = "PLACE", required = true)]
     from: Vec<String>,
-    /// Policy file, obtained from the registry.
+    /// Policy file (the registry's verification keys). Get it from the registry.
     #[arg(long, value_name = "FILE")]
     policy: PathBuf,
-    /// File that stores the last checkpoint between runs. The first run creates it.
+    /// File that stores the last verified log checkpoint between runs. The first run creates the
+    /// file.
     #[arg(long, value_name = "FILE")]
     state: PathBuf,
     /// Warn if a site's checkpoint was signed longer ago than this, such as 30m or 24h.
@@ -47,7 +48,7 @@ struct FetchedCheckpoint<'a> {
 /// Reads the checkpoint of one site, and adds an alarm if it is unavailable or not cosigned yet.
 ///
 /// # Errors
-/// The site serves a well-formed checkpoint that the registry has not validly signed.
+/// Fails if the site serves a well-formed checkpoint that the registry has not validly signed.
 async fn fetch<'a>(
     place: &'a str,
     policy: &Policy,
@@ -73,7 +74,8 @@ async fn fetch<'a>(
         }
         Err(unmet) => unmet,
     };
-    // A signature that does not verify is `Unmet::Forged`, so with `TooFew` all lines are valid.
+    // An invalid signature gives `Unmet::Forged`. So if the error is `Unmet::TooFew`, every
+    // signature that is present is valid, and it is enough to check the signers' names.
     let has_signed = |it: &Witness| signed.signatures.iter().any(|line| it.key.is_named_by(line));
     let is_met_by = |counts: &dyn Fn(&Witness) -> bool| {
         let witnesses = policy.witnesses().iter().filter(|it| counts(it));
@@ -86,15 +88,17 @@ async fn fetch<'a>(
         return Err(Coded {
             reason: LOG_BROKEN,
             text: format!("do not rely on {place}: {unmet}"),
-            hint: "if the registry has a newer policy, check its proof in the folder `policies` \
-                 with `verify --out`, and use that policy; otherwise notify the registry",
+            hint: "if the registry has published a newer policy, verify that policy's proof in \
+                 the folder `policies` with `verify --out`, and use the saved policy; otherwise \
+                 notify the registry",
         });
     }
     let hint = "do not rely on this checkpoint yet; if this persists, ask the witness why it does \
                 not cosign";
-    let text = format!("the checkpoint of {place} is waiting for an external witness: {unmet}");
+    let text = format!("the checkpoint of {place} still needs the cosignature of an external witness: {unmet}");
     alarms.push(Alarm { hint: hint.to_owned(), ..outage(text) });
-    // Under a policy that needs no node, only the log's key may have signed, which proves nothing.
+    // Compare this checkpoint only if the policy requires signatures from nodes. Otherwise it may
+    // carry only the signature of the shared log key, which proves nothing.
     let needs_nodes = !is_met_by(&is_external);
     Ok(needs_nodes.then_some(FetchedCheckpoint { place, signed, at_s: 0, is_accepted: false }))
 }
@@ -136,7 +140,7 @@ impl Monitor {
         };
         alarms.extend(seen.iter().filter(is_old).map(|it| {
             let (place, when) = (it.place, moment(it.at_s.saturating_mul(1_000)));
-            outage(format!("the checkpoint of {place} was signed at {when}"))
+            outage(format!("the checkpoint of {place} is older than --max-age: it was signed at {when}"))
         }));
         let row = |it: &FetchedCheckpoint<'_>| {
             Record::default()
@@ -186,7 +190,8 @@ impl Monitor {
         }
         let others = all.iter().map(|it| &it.signed).chain(&kept);
         let mut others: Vec<_> = others.filter(|it| it.checkpoint.size <= now.size).collect();
-        // Checkpoints of the same size come first: a missing tile must not hide their conflict.
+        // Compare checkpoints of the same size first. That needs no tiles (files of tree hashes),
+        // so a missing tile cannot hide a conflict between them.
         others.sort_by_key(|it| it.checkpoint.size != now.size);
         for earlier in others {
             if !source.is_consistent(&earlier.checkpoint, now).await? {
@@ -199,7 +204,7 @@ impl Monitor {
         }
         match kept.map(|kept| kept.checkpoint.size).filter(|size| *size > now.size) {
             Some(size) if is_all => {
-                bail!(broken(format!("the log has gone back from {size} to {} events", now.size)))
+                bail!(broken(format!("the published log has shrunk from {size} to {} events", now.size)))
             }
             Some(_) => Ok(()),
             None if !latest.is_accepted => Ok(()),
@@ -209,5 +214,6 @@ impl Monitor {
 }
 
 fn two_histories(evidence: &Path) -> Coded {
-    broken(format!("TWO HISTORIES were signed: {} has both checkpoints", evidence.display()))
+    broken(format!("TWO HISTORIES were signed: two log checkpoints contradict each other, and both are \
+         saved in {}", evidence.display()))
 }

@@ -25,20 +25,21 @@ use crate::views::stamp;
 pub(crate) enum PolicyCommand {
     /// Draft a policy with the newest keys of all voters (registry).
     ///
-    /// Like a commit, it requires a majority of the nodes of each city. Before setting it, have
-    /// each city's operators confirm the keys of their nodes.
+    /// A policy lists the keys that must sign a log checkpoint. The draft requires signatures from
+    /// a majority of the nodes of each city. Before you set the policy, have each city's operators
+    /// confirm the keys of their nodes.
     Draft(Draft),
     /// Propose to put a policy in force (registry).
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
     Set(Set),
-    /// List the policies, and save the one in force.
+    /// List all policies (files of verification keys); --out saves the current one.
     Show(Show),
     /// Print the hash by which nodes identify a policy; works offline.
     ///
-    /// Append the printed line to `accepted-policies.txt`. Unlike the output of `sha256sum`, it
-    /// does not depend on the file's line endings or encoding.
+    /// Append the printed line to `accepted-policies.txt`. Unlike the output of `sha256sum`, this
+    /// hash does not depend on the file's line endings or encoding.
     Hash(Hash),
 }
 
@@ -54,7 +55,7 @@ pub(crate) struct Draft {
 
 #[derive(Debug, Args)]
 pub(crate) struct Set {
-    /// Policy file.
+    /// Policy file, which lists the keys that must sign log checkpoints.
     file: PathBuf,
     /// Propose the policy even if the responding nodes cannot satisfy it with their newest keys.
     #[arg(long)]
@@ -70,7 +71,7 @@ pub(crate) struct Show {
 
 #[derive(Debug, Args)]
 pub(crate) struct Hash {
-    /// Policy file.
+    /// Policy file, which lists the keys that must sign log checkpoints.
     file: PathBuf,
 }
 
@@ -85,10 +86,11 @@ impl PolicyCommand {
     }
 }
 
-/// The prefix of the comment that names the event of the previous policy.
+/// The prefix of the comment in a policy file that gives the event number of the previous policy.
 ///
-/// The tree that a policy's keys sign also contains all earlier policies. Without this comment, an
-/// old policy with compromised keys could be presented as the next policy.
+/// Every earlier policy is also in the journal, so the current keys sign a valid proof for it too.
+/// Without this number, an attacker could present an old policy with compromised keys as the next
+/// policy.
 const FOLLOWS: &str = "# follows-event ";
 
 /// Returns the event of the previous policy, if the text names it.
@@ -122,7 +124,8 @@ impl Draft {
             recorded.iter().filter(|it| it.standing == "voter").map(|it| it.node_id).collect();
         nodes.retain(|node| voters.contains(&node.node_id));
         if let Some(id) = voters.iter().find(|id| nodes.iter().all(|node| node.node_id != **id)) {
-            bail!("node {id} does not answer, so its key is not known: restart or replace it");
+            bail!("node {id} does not respond, so its key is not known: restart or replace that \
+                 node");
         }
         let mut text = draft_policy(&self.origin, &nodes)?;
         let policies = client(global)?.list_policies(ListPoliciesRequest::default()).await;
@@ -134,7 +137,7 @@ impl Draft {
             .map_err(|why| anyhow::anyhow!("the nodes' keys do not form a valid policy: {why}"))?;
         text::save_policy(&self.out, &text)?;
         let record = Record::default().with("file", self.out.display().to_string());
-        let headline = "drafted: read it, then propose it with `journal policy set`".to_owned();
+        let headline = "the policy is drafted: review the file, then propose it with `journal policy set`".to_owned();
         Ok(Page::default().with_headline(headline).one(record.with("policy_sha256", sha256(&text))))
     }
 }
@@ -146,14 +149,16 @@ impl Set {
             check_satisfiable(&read, &answering(global).await?)?;
         }
         let policy_sha256 = sha256(&policy);
-        // Skip pipes: they cannot be read twice, and nobody would run `sha256sum` on them.
+        // Compare with the file's own hash only for a regular file. A pipe cannot be read twice,
+        // and nobody would run `sha256sum` on it.
         let bytes = self.file.is_file().then(|| std::fs::read(&self.file).ok()).flatten();
         let file_sha256 = bytes.map(|bytes| hex(&Sha256::digest(bytes)));
         if let Some(file_sha256) = file_sha256.filter(|hash| *hash != policy_sha256) {
             output::note(&format!(
-                "the policy is proposed as UTF-8 with Unix line endings and trimmed lines, so nodes \
-                 know it as {policy_sha256} and not by the file's own hash {file_sha256}; accept it \
-                 with `journal policy hash`"
+                "the policy is converted to UTF-8 with Unix line endings and trimmed lines, so \
+                 nodes identify it by the hash {policy_sha256}, not by the file's own hash \
+                 {file_sha256}; use `journal policy hash` to get the line for the nodes' list \
+                 of accepted policies"
             ));
         }
         let page = control::propose(global, Command::PolicyChange(PolicyChange { policy })).await?;
@@ -181,7 +186,8 @@ fn check_satisfiable(policy: &Policy, nodes: &[GetStatusReply]) -> Result<(), Us
     let able = policy.witnesses().iter().filter(|it| keys.contains(&&it.key.public().to_string()));
     policy.is_met_by(&able.map(|it| it.name.as_str()).collect()).map_err(|why| {
         Usage(format!(
-            "the nodes could not satisfy this policy ({why}); draft it again, or use --force"
+            "the responding nodes cannot provide the signatures that this policy requires \
+             ({why}); draft the policy again, or use --force"
         ))
     })
 }
@@ -201,7 +207,7 @@ impl Show {
                 .with_detail("policy", it.policy.as_str())
         };
         if let Some(out) = &self.out {
-            let Some(last) = reply.policies.last() else { bail!("no policy was set yet") };
+            let Some(last) = reply.policies.last() else { bail!("no policy (file of verification keys) has been set yet") };
             text::save_policy(out, &last.policy)?;
         }
         Ok(Page::default().list("policies", &reply.policies, row).stamp(stamp(reply.stamp)))

@@ -24,9 +24,10 @@ use crate::output::{Page, Record};
 
 pub(super) const CHECKPOINT: &str = "checkpoint";
 const WIDTH: u64 = TILE_WIDTH as u64;
-/// The maximum number of tile levels in any tree.
+/// The maximum number of tile levels in a Merkle tree. A tile is a file of up to 256 tree hashes.
 const LEVELS: u8 = 8;
-/// Maximum number of checkpoints to try if a witness keeps having signed a newer checkpoint.
+/// Maximum number of checkpoints that one run tries to publish. A run fetches a new checkpoint
+/// whenever a witness has already signed a newer one.
 const CHECKPOINTS_TRIED: usize = 3;
 
 #[derive(Debug, Args)]
@@ -34,7 +35,8 @@ pub(crate) struct Publish {
     /// Folder that a web server serves. New files are added to those already published.
     #[arg(long, value_name = "FOLDER")]
     out: String,
-    /// Policy file. The witnesses for which it gives a URL are asked to cosign.
+    /// Policy file. Each external witness that the file lists with a URL is asked to cosign the
+    /// checkpoint.
     #[arg(long, value_name = "FILE")]
     witnesses: Option<PathBuf>,
 }
@@ -56,13 +58,15 @@ async fn newest(nodes: &ProofClient, global: &Global) -> Result<(SignedCheckpoin
     let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await;
     let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
     if !reply.lacking.is_empty() {
-        bail!(not_yet(format!("the newest checkpoint does not verify yet: {}", reply.lacking)));
+        bail!(not_yet(format!("the newest log checkpoint cannot be verified yet: {}", reply.lacking)));
     }
     let signed: SignedCheckpoint = reply.checkpoint.parse()?;
     let (size, first) = (signed.checkpoint.size, reply.first_public_leaf);
     if size < first {
-        let text = format!("the log has {size} events, and is public only after event {first}");
-        let hint = "the hashes of events without a salt could be guessed: publish later".to_owned();
+        let text = format!("the log has only {size} events, and cannot be published before it reaches event \
+             {first}");
+        let hint = "publish later: the earlier events have no random salt, so their content could be \
+             guessed from their hashes".to_owned();
         bail!(Alarm { text, exit_code: UNAVAILABLE, hint });
     }
     Ok((signed, first))
@@ -93,7 +97,7 @@ async fn witnessed<'a>(
 }
 
 /// Copies a witness's cosignature from the published checkpoint, if the tree has not grown since.
-/// Returns whether there was one.
+/// Returns whether a valid cosignature was found.
 fn reuse_cosignature(
     witness: &Witness,
     published: Option<&SignedCheckpoint>,
@@ -113,7 +117,8 @@ impl Publish {
         let _alone = self.lock()?;
         let nodes = client(global)?;
         let (source, mut asked) = (Source::Nodes(&nodes), 0);
-        // Witnesses first: writing tiles gives the other city's publisher time to overtake this one.
+        // Ask the witnesses before writing the tiles. Writing is slow, and meanwhile the other
+        // city's publisher could send the witnesses a newer checkpoint.
         let (mut signed, first, published, lacking) = loop {
             let (mut signed, first) = newest(&nodes, global).await?;
             let published = self.published_before(&source, &signed.checkpoint).await?;
@@ -127,7 +132,8 @@ impl Publish {
         let now = signed.checkpoint.clone();
         let before = published.as_ref().map_or(0, |it| it.checkpoint.size);
         let tiles = match self.write_tiles(&source, &now, (before, first)).await {
-            // A tile of an earlier run has disappeared from the folder, so others may have too.
+            // A tile file from an earlier run is missing from the folder. More may be missing, so
+            // write all tiles again.
             Err(why) if why.is::<Alarm>() => self.write_tiles(&source, &now, (0, first)).await?,
             written => written?,
         };
@@ -136,14 +142,17 @@ impl Publish {
             let name = &witness.name;
             let text = match reuse_cosignature(witness, published.as_ref(), &mut signed) {
                 true => {
-                    format!("published with the earlier cosignature of the witness {name}: {why:#}")
+                    format!("the checkpoint is published with the earlier cosignature of the \
+                         witness {name}, because requesting a new one failed: {why:#}")
                 }
-                false => format!("published without the witness {name}: {why:#}"),
+                false => format!("the checkpoint is published without the cosignature of the witness {name}: \
+                     {why:#}"),
             };
             let hint = "contact the witness's operator; the next run tries again".to_owned();
             page.with_alarm(Alarm { text, exit_code: UNAVAILABLE, hint })
         });
-        // Write the checkpoint last, so that a reader always finds all its tiles.
+        // Write the checkpoint last, so that a reader always finds the tile files that are needed
+        // to verify it.
         replace(&self.path(CHECKPOINT), signed.to_string().as_bytes())?;
         self.remove_partial_tiles(before, now.size);
         let record = Record::default()
@@ -190,7 +199,8 @@ impl Publish {
         match source.is_consistent(before, now).await? {
             true => Ok(Some(published)),
             false => bail!(broken(format!(
-                "the registry's {} events do not extend the {} events that were published",
+                "the registry's log of {} events is not a continuation of the {} events that \
+                 are already published",
                 now.size, before.size
             ))),
         }
@@ -229,13 +239,14 @@ impl Publish {
         }
     }
 
-    /// Writes the policy in force, and the proof of each policy signed under its predecessor.
+    /// Writes the policy in force. Also writes, for each policy, the proof that the previous
+    /// policy's keys have signed it.
     async fn write_policies(&self, nodes: &ProofClient, signed: &SignedCheckpoint) -> Result<()> {
         let mut policies = nodes.list_policies(ListPoliciesRequest::default()).await?.policies;
         policies.retain(|it| it.event <= signed.checkpoint.size);
         let text = policies.last().map_or("", |last| &last.policy);
         let met = text.parse::<Policy>()?.check(signed);
-        met.map_err(|why| not_yet(format!("the newest checkpoint does not verify yet: {why}")))?;
+        met.map_err(|why| not_yet(format!("the newest log checkpoint cannot be verified yet: {why}")))?;
         for it in policies.iter().filter(|it| it.handed_over) {
             let path = self.path(&format!("policies/{}.tlog-proof", it.event));
             if !path.exists() {
@@ -246,7 +257,7 @@ impl Publish {
         replace(&self.path("policy.txt"), text.as_bytes())
     }
 
-    /// Removes the partial versions of the tiles that have become full.
+    /// Removes the files of partial tiles that a full tile (256 hashes) has replaced.
     fn remove_partial_tiles(&self, before: u64, size: u64) {
         for level in 0..LEVELS {
             let tile =

@@ -26,9 +26,9 @@ use crate::views::stamp;
 pub(crate) enum SigningCommand {
     /// Create a signing key; works offline.
     ///
-    /// Give the printed public key to the registry. Once it is registered, put the file next to the
-    /// key of your TLS certificate, for example bank-102.signing.key next to bank-102.key. All your
-    /// binding requests are then signed automatically.
+    /// Give the printed public key to the registry. Once the key is registered, put its file next
+    /// to the key of your TLS certificate, for example bank-102.signing.key next to bank-102.key.
+    /// All your binding requests are then signed automatically.
     NewKey(NewKey),
     /// Propose to register a participant's signing key (registry).
     ///
@@ -50,7 +50,7 @@ pub(crate) enum SigningCommand {
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
     Waive(OfRole),
-    /// List keys and signing requirements (registry, auditor, a participant its own).
+    /// List signing keys and requirements (registry, auditor; participants see their own).
     List,
 }
 
@@ -86,7 +86,7 @@ pub(crate) struct Register {
 enum Role {
     /// Registry officers sign their approvals.
     Registry,
-    /// The exchange signs its chunks of trades and its manifests.
+    /// The exchange signs each batch of trades and each day's manifest.
     Exchange,
     /// Banks sign acceptances, releases and defaults of pledges.
     Bank,
@@ -110,7 +110,7 @@ pub(crate) struct OfRole {
 pub(crate) struct Demand {
     #[command(flatten)]
     of: OfRole,
-    /// From the beginning of this date in Beijing, YYYY-MM-DD.
+    /// First day on which signatures are required, YYYY-MM-DD, in Beijing time.
     #[arg(long)]
     from_date: Day,
 }
@@ -143,7 +143,8 @@ impl SigningCommand {
                 public_key: key.public_key.to_string(),
                 document: key.document.clone(),
             }),
-            // An empty variable in a script would otherwise cancel the requirement.
+            // Refuse an empty date. The registry reads it as cancelling the requirement, and an
+            // unset variable in a script could produce it.
             Self::Demand(Demand { from_date, .. }) if from_date.is_empty() => {
                 return Err(Usage("--from-date is empty".to_owned()).into());
             }

@@ -16,7 +16,8 @@ use crate::exit::{Alarm, Coded, LOG_BROKEN, UNAVAILABLE};
 
 type Fetched = BTreeMap<Tile, Vec<Hash>>;
 
-/// A source of tiles. It is untrusted, so its data is verified against signed checkpoints.
+/// A source of tiles, which are files of Merkle tree hashes. The source is untrusted, so its data
+/// is verified against signed checkpoints.
 pub(super) enum Source<'a> {
     Nodes(&'a ProofClient),
     /// A published log, given as a directory or a URL.
@@ -29,7 +30,7 @@ pub(super) async fn file(place: &str, path: &str) -> Result<Option<Vec<u8>>> {
         return match web::ask(place, path, None).await? {
             (StatusCode::OK, bytes) => Ok(Some(bytes.into())),
             (StatusCode::NOT_FOUND, _) => Ok(None),
-            (status, _) => bail!("{place} answers {status} for {path}"),
+            (status, _) => bail!("{place} returned the HTTP status {status} for {path}"),
         };
     }
     let path = Path::new(place).join(path);
@@ -48,19 +49,21 @@ pub(super) fn broken(text: String) -> Coded {
 /// Reports that a published log cannot be read or is late, which is no evidence of a forgery.
 pub(super) fn outage(text: String) -> Alarm {
     let hint =
-        "check that `journal publish` is running there; the next run checks again".to_owned();
+        "check that `journal publish` is running at that site; the next run checks again".to_owned();
     Alarm { text, exit_code: UNAVAILABLE, hint }
 }
 
-/// Recognizes a web page that happens to have the length of a tile. Hashes are practically never
-/// valid UTF-8.
+/// Returns whether the bytes are a web page, such as an error page, rather than a tile of hashes.
+/// The length alone could match, but hashes are practically never valid UTF-8.
 fn is_web_page(bytes: &[u8]) -> bool {
     str::from_utf8(bytes)
         .is_ok_and(|text| text.trim_start_matches('\u{feff}').trim_start().starts_with('<'))
 }
 
-/// Reads a tile of a published log. The publisher removes a partial tile once the full tile
-/// exists, and web servers report a missing file in many ways, so any failure tries the full tile.
+/// Reads a tile (a file of tree hashes) of a published log.
+///
+/// If a partial tile cannot be read for any reason, the full tile is tried. The publisher removes a
+/// partial tile once the full tile exists, and web servers report a missing file in many ways.
 async fn published_tile(place: &str, tile: Tile) -> Result<Vec<Hash>, Alarm> {
     let mut failure = None;
     for stored in std::iter::once(tile).chain((!tile.is_full()).then(|| tile.full())) {
@@ -74,12 +77,12 @@ async fn published_tile(place: &str, tile: Tile) -> Result<Vec<Hash>, Alarm> {
             Err(why) => failure = Some(format!("{why:#}")),
         }
     }
-    let missing = || format!("the tile {} is missing or incomplete at {place}", tile.path());
+    let missing = || format!("the log's hash file {} is missing or incomplete at {place}", tile.path());
     Err(outage(failure.unwrap_or_else(missing)))
 }
 
 pub(super) fn tiles_differ() -> Coded {
-    broken("the tiles do not match the signed checkpoint".to_owned())
+    broken("the log's hash files (tiles) do not match the signed checkpoint".to_owned())
 }
 
 impl Source<'_> {
@@ -90,7 +93,7 @@ impl Source<'_> {
                 let (level, width) = (tile.level.into(), tile.width.into());
                 let reply =
                     nodes.get_tile(GetTileRequest { level, index: tile.index, width }).await?;
-                let damaged = || broken(format!("{} is missing or damaged", tile.path()));
+                let damaged = || broken(format!("the log's hash file {} is missing or damaged", tile.path()));
                 Ok(tile.hashes_in(&reply.hashes).ok_or_else(damaged)?)
             }
             Self::Published(place) => Ok(published_tile(place, tile).await?),

@@ -28,7 +28,8 @@ use crate::words::moment;
 pub(crate) struct Verify {
     /// File of the proof certificate.
     file: PathBuf,
-    /// Policy file. Get it from the registry, never from the party that gave you the certificate.
+    /// Policy file (the registry's verification keys). Get it from the registry, never from the
+    /// party that gave you the certificate.
     #[arg(long, value_name = "FILE")]
     policy: PathBuf,
     /// Reject a certificate whose certified time is older than this, such as 30m, 24h or 7d.
@@ -38,7 +39,7 @@ pub(crate) struct Verify {
     /// certificate.
     #[arg(long)]
     any_event: bool,
-    /// For the proof of a newer policy: file in which to save that policy.
+    /// When verifying the proof of a newer policy: file in which to save that policy.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: Option<PathBuf>,
 }
@@ -57,8 +58,9 @@ pub(super) fn refused(file: &Path, why: &dyn Display) -> Coded {
     Coded {
         reason: CERTIFICATE_REFUSED,
         text: format!("do not rely on {}: {why}", file.display()),
-        hint: "check that the policy is the one that the registry used at that time; if it is, \
-             ask for the original file, or for a new or renewed certificate",
+        hint: "check that your policy file is the one that the registry used when it issued the \
+             certificate; if so, ask for the original certificate file, or for a new or renewed \
+             certificate",
     }
 }
 
@@ -71,7 +73,7 @@ pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned
         Ok(event) if event.number.checked_sub(1) == Some(certificate.index) => {
             Ok((event, cosigned))
         }
-        _ => Err("this version cannot read its event".to_owned()),
+        _ => Err("this release of registryctl cannot decode the event in the proof certificate".to_owned()),
     }
 }
 
@@ -82,7 +84,8 @@ impl Verify {
         let (event, cosigned) = proven(&text::read(&self.file)?, &policy).map_err(refused)?;
         let any = || self.any_event.then(|| Claim::of_any(&event, policy.origin()));
         let mut claim = Claim::of(&event, policy.origin()).or_else(any).ok_or_else(|| {
-            refused("its event is in the journal, but is not a certificate".to_owned())
+            refused("the file proves that an event is in the journal, but that event is not a proof \
+                 certificate".to_owned())
         })?;
         let age_s = OffsetDateTime::now_utc().unix_timestamp() - event.ledger_time_ms / 1_000;
         if self
@@ -91,13 +94,14 @@ impl Verify {
         {
             let when = moment(event.ledger_time_ms);
             return Err(refused(format!(
-                "it shows the state at {when}, which is longer ago than --max-age"
+                "the certificate shows the state at {when}, which is older than --max-age allows"
             ))
             .into());
         }
         if let What::PolicySet { policy: next } = &event.what {
             if follows(&policy_text).is_some_and(|before| event.number <= before) {
-                let why = "its policy is older than yours, and is no longer valid";
+                let why = "the policy in this proof is older than your policy file, and is no longer \
+                     valid";
                 return Err(refused(why.to_owned()).into());
             }
             claim.record = claim.record.and(changes(&policy, next).unwrap_or_default());
@@ -105,7 +109,7 @@ impl Verify {
         match (&self.out, &event.what) {
             (Some(out), What::PolicySet { policy }) => text::save_policy(out, policy)?,
             (Some(_), _) => {
-                return Err(Usage("--out is for the proof of a policy".to_owned()).into());
+                return Err(Usage("--out can be used only when verifying the proof of a policy".to_owned()).into());
             }
             (None, _) => {}
         }

@@ -17,7 +17,7 @@ use rustls::{ClientConfig, RootCertStore};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-/// Maximum size of a response. A tile has 8 KiB.
+/// Maximum size of an HTTP response. A tile, the largest file of hashes, has 8 KiB.
 const MAX_INPUT_BYTES: usize = 256 << 10;
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The usual paths of the system's CA bundle, used unless `SSL_CERT_FILE` is set.

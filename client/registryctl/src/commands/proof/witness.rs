@@ -11,16 +11,17 @@ use registry_client::proof::{NamedKey, NoteSignature, SignedCheckpoint};
 use super::source::Source;
 use super::web;
 
-/// Maximum number of attempts. If we send the wrong previous size, the witness returns the size
-/// that it signed last. The other city's publisher may change that size again before we retry.
+/// Maximum number of attempts to get a cosignature. A request must state the log size that the
+/// witness signed last. If that size is wrong, the witness returns the right size, but the other
+/// city's publisher may change it again before the retry.
 const ATTEMPTS: usize = 3;
-/// Pauses before a request is repeated. Three requests of at most 15 s each and these pauses fit
-/// into the minute between two runs of the publisher.
+/// The delays before each retry of a request. Three requests of at most 15 s each and these delays
+/// fit into the minute between two runs of the publisher.
 const RETRY_DELAYS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(3)];
 
 /// The witness has already signed a newer checkpoint, sent by the other city's publisher.
 #[derive(Debug, thiserror::Error)]
-#[error("it has signed a later checkpoint already")]
+#[error("the witness has already signed a newer checkpoint")]
 pub(super) struct Overtaken;
 
 pub(super) async fn cosignature(
@@ -45,16 +46,16 @@ pub(super) async fn cosignature(
             (StatusCode::OK, _) => {
                 let mut lines = answer.lines().filter_map(|line| line.parse().ok());
                 let own = lines.find(|line| key.signed_at_s(&text, line).is_some());
-                return own.context("its response contains no signature by its key");
+                return own.context("the witness's response contains no valid signature by the witness's key");
             }
             (StatusCode::CONFLICT, Ok(last)) if last != old => old = last,
             (StatusCode::CONFLICT, Ok(_)) | (StatusCode::UNPROCESSABLE_ENTITY, _) => {
-                bail!("it has signed another history of this log")
+                bail!("the witness has signed a conflicting history of this log")
             }
-            (status, _) => bail!("it answers {status}"),
+            (status, _) => bail!("the witness returned the HTTP status {status}"),
         }
     }
-    bail!("other publishers keep updating this log at the witness")
+    bail!("other publishers keep sending the witness newer checkpoints of this log")
 }
 
 /// Sends the request, and repeats it while the witness is busy or unreachable. Repeating is safe:

@@ -61,7 +61,8 @@ pub(crate) struct Announce {
     /// Code of the province that sells from its own account, such as 42.
     ///
     /// The notice is then a proposal, which a registry officer must approve. If the account's
-    /// trading position is too small, the difference is moved there automatically.
+    /// trading position has too few allowances, the missing quantity is moved into that position
+    /// automatically.
     #[arg(long)]
     province: Option<u32>,
 }

@@ -1,5 +1,5 @@
-//! Warnings that need the trading calendar. They are advice, so a calendar that cannot be read
-//! gives no warning and no error.
+//! Warnings that depend on the trading calendar. They are only advice, so if the calendar cannot be
+//! read, there is no warning and no error.
 
 use registry_client::ReadClient;
 use registry_client::proto::{ListDaysRequest, ListParametersRequest, ParameterName};
@@ -22,7 +22,8 @@ pub(in crate::commands) async fn skipped_days(reads: &ReadClient, date: &str) ->
     ))
 }
 
-/// Warns that no allowances can be bought at the exchange while a repo's return is due.
+/// Returns a warning if a repo's return period contains no trading day, so that a party could not
+/// buy or sell allowances in time.
 pub(in crate::commands) async fn closed_return_period(
     reads: &ReadClient,
     return_date: &str,
@@ -33,12 +34,13 @@ pub(in crate::commands) async fn closed_return_period(
     first_trading_day(reads, first, last).await?.is_none().then(|| {
         format!(
             "warning: the return period from {first} to {last} has no trading day, so a party \
-             that is short cannot buy or sell in time"
+             that is short of allowances or money cannot buy or sell in time"
         )
     })
 }
 
-/// The first trading day from `first` to `last`. The outer `None` means that it is unknown.
+/// Returns the first trading day from `first` to `last`: `Some(None)` if there is no such day, and
+/// `None` if the calendar cannot be read.
 async fn first_trading_day(reads: &ReadClient, first: Date, last: Date) -> Option<Option<Date>> {
     let days =
         std::iter::successors(Some(first), |day| day.next_day()).take_while(|day| *day <= last);
@@ -56,7 +58,7 @@ async fn first_trading_day(reads: &ReadClient, first: Date, last: Date) -> Optio
     Some(None)
 }
 
-/// Whether a value such as `01-01..01-03,04-06` includes a date.
+/// Returns whether a list of closed days, such as `01-01..01-03,04-06`, includes the date.
 fn is_listed(closed_days: &str, date: &str) -> bool {
     let day = date.get(5..).unwrap_or_default();
     closed_days.split(',').any(|range| {

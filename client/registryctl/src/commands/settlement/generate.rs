@@ -57,14 +57,15 @@ pub(crate) struct GenerateDay {
     /// .xlsx file.
     ///
     /// Each firm gets enough allowances for all its sales, and enough money for each purchase when
-    /// it is made. Only the trades of --goods-short and --cash-short are left short. A day with
-    /// very few trades may have fewer short trades.
+    /// it is made. The exceptions are the trades that --goods-short and --cash-short deliberately
+    /// leave unfunded. A day with very few trades may have fewer unfunded trades than requested.
     #[arg(long)]
     funded_population: Option<PathBuf>,
-    /// Number of trades that are short of allowances, with --funded-population.
+    /// With --funded-population: number of trades whose seller is deliberately left short of
+    /// allowances.
     #[arg(long, default_value_t = HeldPlan::default().goods_short)]
     goods_short: usize,
-    /// Number of trades that are short of money, with --funded-population.
+    /// With --funded-population: number of trades whose buyer is deliberately left short of money.
     #[arg(long, default_value_t = HeldPlan::default().cash_short)]
     cash_short: usize,
 }
@@ -91,7 +92,7 @@ impl GenerateDay {
             bail!("{} has no row for {}", file, date.unwrap_or("any day"));
         };
         if rows.iter().any(|day| day.figures.date != date) {
-            bail!("{} has several days; choose one: --date", file);
+            bail!("{} contains several days: choose one with --date", file);
         }
         let named: Vec<&str> = rows.iter().map(|day| day.instrument.as_str()).collect();
         let named = named.join(", ");
@@ -102,7 +103,8 @@ impl GenerateDay {
             named == DEFAULT_INSTRUMENT || asked.is_none_or(|asked| *asked == day.instrument)
         });
         let [day @ PublishedDay { instrument, .. }] = rows.as_slice() else {
-            bail!("on {date}, {file} has figures of {named}; choose among these: --instrument");
+            bail!("for {date}, {file} has figures for {named}: choose one of these with \
+                 --instrument");
         };
         let asked = asked.unwrap_or(instrument);
         if names_others && asked != instrument {

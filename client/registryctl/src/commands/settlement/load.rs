@@ -37,8 +37,8 @@ pub(crate) struct LoadPopulation {
     /// Open the accounts in the order of the file, so that their numbers match the file.
     #[arg(long)]
     keep_numbers: bool,
-    /// File of a day's trades, CSV or xlsx. The allowances that its sellers are meant to be short
-    /// of stay in their registered position.
+    /// File of a day's trades, CSV or xlsx. Where the sample data leaves a seller short on purpose,
+    /// the missing allowances are put in the seller's registered position, ready for a top-up.
     #[arg(long)]
     trades: Option<PathBuf>,
     #[command(flatten)]

@@ -84,8 +84,8 @@ fn how_far(report: &SettleReport) -> String {
     match (report.day.state(), report.still_held.len()) {
         (DayState::Final, _) => format!("day {} is final", report.date),
         (_, held) => format!(
-            "day {} is not final: trades held until their accounts are topped up: {held}. Then run \
-             this again (--cover-shortfall does both)",
+            "day {} is not final; held trades that are waiting for a top-up: {held}. Top up \
+             their accounts and run this command again, or add --cover-shortfall to do both",
             report.date
         ),
     }

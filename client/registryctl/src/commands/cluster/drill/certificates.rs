@@ -14,13 +14,14 @@ const ALARM: &str = "CERTIFICATE_ENDS";
 pub(super) async fn renewed(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let from = Instant::now();
-    rehearsal.note("every node gets certificates that end within days");
+    rehearsal.note("issuing TLS certificates that expire within days to every node");
     certified(rehearsal, true).await?;
-    rehearsal.note(format!("every node serves them on both ports, and says {ALARM}"));
+    rehearsal.note(format!("every node uses the short-lived TLS certificates on both ports, and raises the alarm \
+         {ALARM}"));
     rehearsal.observe(&Situation::CERTIFICATES_EXPIRING).await;
-    rehearsal.note("every node gets certificates for a year");
+    rehearsal.note("issuing TLS certificates that are valid for a year to every node");
     certified(rehearsal, false).await?;
-    rehearsal.note(format!("every node serves them, and does not say {ALARM} any more"));
+    rehearsal.note(format!("every node uses the renewed TLS certificates, and has cleared the alarm {ALARM}"));
     rehearsal.measured("certificate-renewal", from).await?;
     rehearsal.whole().await
 }
@@ -34,9 +35,8 @@ async fn certified(rehearsal: &Rehearsal, ending: bool) -> Result<()> {
         let serves = |status: &GetStatusReply| {
             is_renewed(&before, &status.certificates) && has_alarm(status, ALARM) == ending
         };
-        rehearsal
-            .wait_for_status(&node, "renewed certificates in use on both ports", serves)
-            .await?;
+        let what = format!("{} to use its renewed TLS certificates on both ports", node.name);
+        rehearsal.wait_for_status(&node, &what, serves).await?;
     }
     Ok(())
 }

@@ -18,7 +18,7 @@ pub(super) async fn survived(rehearsal: &mut Rehearsal) -> Result<()> {
     let from = Instant::now();
     rehearsal.kill_temporarily(&lost).await?;
     let next = rehearsal.next_leader(|next| next.city != leader.city).await?;
-    rehearsal.note(format!("{} leads in {}", next.node_name, next.city));
+    rehearsal.note(format!("the leader is now {} in {}", next.node_name, next.city));
     rehearsal.measured("city-loss", from).await?;
     rehearsal.observe(&Situation::NODES_LOST).await;
     rehearsal.start(&lost).await?;
@@ -38,7 +38,8 @@ pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
     let mut spares = rehearsal.target.spares_in(&lost_city);
     ensure!(
         spares.len() >= lost.len(),
-        "{} spare nodes stand in {lost_city}, {} are needed to bring it back: nothing was lost",
+        "the target file lists {} spare nodes in {lost_city}, but {} are needed to rebuild that \
+         city; no node was killed",
         spares.len(),
         lost.len()
     );
@@ -69,7 +70,7 @@ pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
         "recovered in epoch {}: {} entries missing, states agree: {}, {} ms",
         told["recovery_epoch"], told["rpo_entries"], told["states_agree"], told["took_ms"]
     ));
-    ensure!(told["rpo_entries"] == 0, "the recovery says that entries are missing: {told}");
+    ensure!(told["rpo_entries"] == 0, "the recovery reports that log entries were lost: {told}");
     ensure!(told["states_agree"] == true, "the survivors' states differ: {told}");
     rehearsal.measured("city-loss", from).await?;
     returned(rehearsal, &lost_city, &lost, &spares).await?;
@@ -95,8 +96,8 @@ async fn returned(
         };
         lost.iter().all(notices).then_some(())
     };
-    rehearsal.watch.until("the lost nodes to notice", PATIENCE, superseded).await?;
-    rehearsal.note(format!("{} know that the others went on without them", names(lost)));
+    rehearsal.watch.until("the lost city's nodes to detect that a failover has superseded them", PATIENCE, superseded).await?;
+    rehearsal.note(format!("the old nodes {} have detected that a failover has superseded them", names(lost)));
     rehearsal.observe(&Situation::OLD_NODES_BACK).await;
     for node in lost {
         let wipe = ["failover", "wipe", "--node", &node.name];
@@ -113,8 +114,8 @@ async fn returned(
     let whole = |record: &registry_client::proto::Topology| {
         record.one_city.is_none() && record.in_force.len() == 2
     };
-    rehearsal.wait_for_topology("both cities in the quorum", whole).await?;
-    rehearsal.note("a commit is durable in both cities again");
+    rehearsal.wait_for_topology("both cities to be in the quorum", whole).await?;
+    rehearsal.note("writes are durable in both cities again");
     rehearsal.target.course.replaced(lost, spares);
     rehearsal.switch_over(city).await?;
     rehearsal.measured("failback", from).await

@@ -21,24 +21,26 @@ pub(super) async fn behind(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let node = rehearsal.follower().await?;
     let minutes = BEHIND_MS / 60_000;
-    rehearsal.note(format!("the clock of {} is put back by {minutes} minutes", node.name));
+    rehearsal.note(format!("setting the clock of {} back by {minutes} minutes", node.name));
     rehearsal.target.set_clock(&node, -BEHIND_MS).await?;
-    rehearsal.wait_for_status(&node, ALARM, |status| has_alarm(status, ALARM)).await?;
-    rehearsal.note(format!("{} says {ALARM}", node.name));
+    let what = format!("{} to raise the alarm {ALARM}", node.name);
+    rehearsal.wait_for_status(&node, &what, |status| has_alarm(status, ALARM)).await?;
+    rehearsal.note(format!("{} raises the alarm {ALARM}", node.name));
     rehearsal.whole().await?;
     rehearsal.observe(&Situation::CLOCK_BEHIND).await;
 
     let from = Instant::now();
     let term = transfer_leadership(rehearsal, &node).await?;
-    rehearsal.note(format!("{} is made to lead all the same", node.name));
+    rehearsal.note(format!("{} was made the leader despite its slow clock", node.name));
     let next = rehearsal.next_leader(|next| next.node_id != node.id && next.term > term).await?;
-    rehearsal.note(format!("it handed over: {} leads in {}", next.node_name, next.city));
+    rehearsal.note(format!("the node with the slow clock gave up the leadership; the leader is now {} in {}", next.node_name, next.city));
     rehearsal.measured("clock-behind", from).await?;
 
-    rehearsal.note(format!("the clock of {} is put right", node.name));
+    rehearsal.note(format!("correcting the clock of {}", node.name));
     rehearsal.target.set_clock(&node, 0).await?;
-    rehearsal.wait_for_status(&node, "no alarm", |status| !has_alarm(status, ALARM)).await?;
-    rehearsal.note(format!("{} does not say {ALARM} any more", node.name));
+    let what = format!("{} to clear the alarm {ALARM}", node.name);
+    rehearsal.wait_for_status(&node, &what, |status| !has_alarm(status, ALARM)).await?;
+    rehearsal.note(format!("{} has cleared the alarm {ALARM}", node.name));
     rehearsal.whole().await
 }
 
@@ -49,9 +51,9 @@ async fn transfer_leadership(rehearsal: &Rehearsal, node: &Node) -> Result<u64> 
     loop {
         match operator.hand_over("", node.id).await {
             Ok(moved) if moved.to_node_id == node.id => return Ok(moved.term),
-            // The node was missing entries, or another node won the election.
+            // Retry: the node was missing log entries, or another node won the election.
             Ok(_) | Err(ClientError::Rejected(_)) if Instant::now() < deadline => {}
-            Ok(_) => bail!("{} was not elected", node.name),
+            Ok(_) => bail!("{} was not elected leader", node.name),
             Err(error) => return Err(error.into()),
         }
         tokio::time::sleep(HAND_OVER_RETRY_INTERVAL).await;

@@ -34,7 +34,7 @@ impl Target {
             self.course.begins(Fault::Down(node.clone()));
             anyhow::Ok(())
         });
-        // Every command runs to its end, so that no killed node goes unrecorded.
+        // Wait for every kill command, even if one fails, so that every killed node is recorded.
         join_all(each).await.into_iter().collect()
     }
 
@@ -45,7 +45,8 @@ impl Target {
         Ok(())
     }
 
-    /// Keeps [`Self::undo`] from starting these nodes.
+    /// Removes these nodes from the list of stopped nodes, so that [`Self::undo`] does not start
+    /// them.
     pub(super) fn forget_down(&self, nodes: &[Node]) {
         for node in nodes {
             self.course.is_over(&Fault::Down(node.clone()));
@@ -53,7 +54,8 @@ impl Target {
     }
 
     pub(super) async fn start(&self, nodes: &[Node]) -> Result<()> {
-        // Forgotten first, so that an interruption never starts a node twice.
+        // Remove the nodes from the list of stopped nodes first, so that the cleanup after an
+        // interruption never starts a node twice.
         self.forget_down(nodes);
         self.at_each("start", nodes).await
     }
@@ -193,11 +195,11 @@ impl Target {
         child.args(["-c", command]).current_dir(&self.folder).envs(variables);
         child.stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true);
         let ended = tokio::time::timeout(COMMAND_TIMEOUT, child.output()).await;
-        let what = || format!("the target's command `{command}`");
-        let ended = ended.with_context(|| format!("{} did not end in time", what()))?;
+        let what = || format!("the target file's command `{command}`");
+        let ended = ended.with_context(|| format!("{} timed out", what()))?;
         let ended = ended.with_context(what)?;
         let told = String::from_utf8_lossy(&ended.stderr);
-        ensure!(ended.status.success(), "{} ended with {}: {told}", what(), ended.status);
+        ensure!(ended.status.success(), "{} failed with {}: {told}", what(), ended.status);
         Ok(())
     }
 }

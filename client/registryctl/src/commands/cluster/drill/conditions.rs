@@ -15,7 +15,7 @@ pub(super) struct Conditions {
     /// The emulated round-trip time between the cities. `None` if the latency is real.
     pub(super) rtt_ms: Option<u64>,
     pub(super) runs: u32,
-    /// The hardware of the machine that runs the drill, and the local cluster if there is one.
+    /// The hardware of the machine that runs the drill. A local cluster runs on the same machine.
     hardware: Hardware,
     version: &'static str,
     previous_sha256: String,
@@ -144,8 +144,9 @@ impl Load {
     /// Returns a readable summary for the HTML page.
     pub(super) fn words(&self) -> String {
         format!(
-            "{} writes and {} reads a second by the probes, {} requests answered, {} log entries \
-             by anybody; load average of the machine {}, then {}",
+            "the probes made {} writes and {} reads per second; {} requests succeeded; all \
+             clients together wrote {} log entries; the machine's load average was {} before \
+             the drill and {} after it",
             self.writes_per_second,
             self.reads_per_second,
             self.requests_answered,

@@ -30,18 +30,18 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     let node = rehearsal.follower().await?;
     let moves = rehearsal.target.has_small_disks();
     if moves {
-        rehearsal.note(format!("{} is moved to a small disk of its own", node.name));
+        rehearsal.note(format!("moving {} to a separate small disk", node.name));
         rehearsal.target.stop(&node).await?;
         rehearsal.target.start_on_small_disk(&node).await?;
         rehearsal.whole().await?;
     }
     let from = Instant::now();
-    rehearsal.note(format!("the disk of {} is filled", node.name));
+    rehearsal.note(format!("filling the disk of {}", node.name));
     rehearsal.target.fill_disk(&node).await?;
     if ends(rehearsal, &node).await {
-        rehearsal.note(format!("{} has ended", node.name));
+        rehearsal.note(format!("{} has exited", node.name));
     } else {
-        rehearsal.note(format!("{} still has room in its log's file", node.name));
+        rehearsal.note(format!("{} is still running, because its preallocated log file has free space", node.name));
         rehearsal.kill(std::slice::from_ref(&node)).await?;
     }
     let ended_at = rehearsal.leader().await?.last_log_index;
@@ -50,16 +50,16 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     tokio::time::sleep(FREE_DISK_DELAY).await;
     // The node may respond briefly after each restart, until its first write fails.
     let has = rehearsal.watch.said(&node).map_or(0, |status| status.last_log_index);
-    ensure!(has <= ended_at, "{} goes on writing: its disk is not full", node.name);
+    ensure!(has <= ended_at, "{} is still writing, so its disk is not full", node.name);
 
-    rehearsal.note(format!("the disk of {} has room again, and nobody starts it", node.name));
+    rehearsal.note(format!("freeing the disk of {}; the node must restart automatically", node.name));
     rehearsal.target.free_disk(&node).await?;
     rehearsal.whole().await?;
-    rehearsal.note(format!("{} is back by itself", node.name));
+    rehearsal.note(format!("{} has restarted automatically", node.name));
     rehearsal.wait_for_alarm("MEMBER_UNREACHABLE", false).await?;
     rehearsal.measured("disk-full", from).await?;
     if moves {
-        rehearsal.note(format!("{} is moved back to its disk", node.name));
+        rehearsal.note(format!("moving {} back to its original disk", node.name));
         rehearsal.target.leave_small_disk(&node).await?;
         rehearsal.whole().await?;
     }
@@ -86,7 +86,7 @@ async fn ends(rehearsal: &Rehearsal, node: &Node) -> bool {
 pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.whole().await?;
     let (node, spare) = replaceable(rehearsal).await?;
-    rehearsal.note(format!("{} is stopped and its disk copied", node.name));
+    rehearsal.note(format!("stopping {} and copying its disk", node.name));
     rehearsal.target.stop_temporarily(&node).await?;
     rehearsal.target.copy_disk(&node).await?;
     let copied = rehearsal.leader().await?.last_log_index;
@@ -96,17 +96,19 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
 
     let from = Instant::now();
     rehearsal.kill(std::slice::from_ref(&node)).await?;
-    rehearsal.note(format!("the older copy is put in the place of the disk of {}", node.name));
+    rehearsal.note(format!("rolling the disk of {} back to the older copy", node.name));
     rehearsal.target.put_back_disk(&node).await?;
     rehearsal.start(std::slice::from_ref(&node)).await?;
-    rehearsal.wait_for_status(&node, "fenced", |status| status.lacks_log_index > 0).await?;
-    rehearsal.note(format!("{} is fenced: it lacks what it had acknowledged", node.name));
+    let what = format!("{} to be fenced (barred from voting)", node.name);
+    rehearsal.wait_for_status(&node, &what, |status| status.lacks_log_index > 0).await?;
+    rehearsal.note(format!("{} is fenced (barred from voting), because it has lost log entries that it had \
+         acknowledged", node.name));
     rehearsal.wait_for_alarm("MEMBER_FENCED", true).await?;
     rehearsal.measured("disk-put-back", from).await?;
     rehearsal.observe(&Situation::NODE_FENCED).await;
 
     let from = Instant::now();
-    rehearsal.note(format!("{} is stopped for good, {} takes its place", node.name, spare.name));
+    rehearsal.note(format!("stopping {} permanently, and replacing it with {}", node.name, spare.name));
     rehearsal.target.stop(&node).await?;
     rehearsal.start(std::slice::from_ref(&spare)).await?;
     rehearsal.admit(&spare).await?;
@@ -115,7 +117,7 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
         let in_force = || record.in_force.iter().flat_map(|set| &set.node_ids);
         in_force().any(|id| *id == spare.id) && in_force().all(|id| *id != node.id)
     };
-    rehearsal.wait_for_topology("the new voter to be in force", votes).await?;
+    rehearsal.wait_for_topology("the new node to become a voter", votes).await?;
     let (gone, came) = (std::slice::from_ref(&node), std::slice::from_ref(&spare));
     rehearsal.target.course.replaced(gone, came);
     rehearsal.wait_for_alarm("MEMBER_FENCED", false).await?;
@@ -133,7 +135,7 @@ async fn replaceable(rehearsal: &Rehearsal) -> Result<(Node, Node)> {
         let node = target.members_in(&city).into_iter().find(|node| node.id != leader)?;
         Some((node, target.spares_in(&city).into_iter().next()?))
     });
-    pairs.next().context("no spare node stands in the city of a member that does not lead")
+    pairs.next().context("the target file lists no spare node in the same city as a follower")
 }
 
 /// Waits until every other member knows that `node` has acknowledged entries after `copied`. The
@@ -147,7 +149,7 @@ async fn wait_for_watermark(rehearsal: &Rehearsal, node: &Node, copied: u64) -> 
             if told.held.iter().any(|of| of.node_id == node.id && of.log_index > copied) {
                 break;
             }
-            ensure!(Instant::now() < deadline, "{} has no word of {}", other.name, node.name);
+            ensure!(Instant::now() < deadline, "{} has not learned which log entries {} has acknowledged", other.name, node.name);
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
@@ -163,7 +165,7 @@ async fn seated(rehearsal: &mut Rehearsal, node: &Node, spare: &Node) -> Result<
         let own = statuses.iter().find(|of| of.endpoint == spare.endpoint)?.status.as_ref().ok()?;
         (own.applied_log_index + CAUGHT_UP_ENTRIES >= newest).then_some(())
     };
-    rehearsal.watch.until(&format!("{} to have the log", spare.name), PATIENCE, has_log).await?;
+    rehearsal.watch.until(&format!("{} to catch up with the log", spare.name), PATIENCE, has_log).await?;
     let deadline = Instant::now() + PATIENCE;
     loop {
         match rehearsal.typed(&seat).await {

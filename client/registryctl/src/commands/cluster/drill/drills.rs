@@ -144,9 +144,9 @@ pub(super) fn limits(event: &str, layout: &str) -> Limits {
         ) => by_p99(1_000),
         ("leader-kill", _) => Limits { p50_ms: Some(2_000), ..by_p99(4_000) },
         ("city-loss" | "city-isolation", "witnessed") => by_p99(5_000),
-        // Measured from the operator's recovery command.
+        // This limit counts from the operator's recovery command.
         ("city-loss", _) => by_p99(30_000),
-        // Measured from the moment at which the cities are reconnected.
+        // This limit counts from the moment at which the cities are reconnected.
         ("city-isolation", _) => by_p99(5_000),
         _ => Limits::default(),
     }
@@ -168,7 +168,7 @@ async fn leader_kill(rehearsal: &mut Rehearsal) -> Result<()> {
     let from = Instant::now();
     rehearsal.kill_temporarily(std::slice::from_ref(&node)).await?;
     let next = rehearsal.next_leader(|next| next.term > leader.term).await?;
-    rehearsal.note(format!("{} leads in {}", next.node_name, next.city));
+    rehearsal.note(format!("the leader is now {} in {}", next.node_name, next.city));
     rehearsal.measured("leader-kill", from).await?;
     rehearsal.observe(&Situation::NODES_LOST).await;
     rehearsal.start(&[node]).await?;
@@ -210,11 +210,11 @@ async fn city_isolation(rehearsal: &mut Rehearsal) -> Result<()> {
     let (city, witnessed) = (leader.city.clone(), rehearsal.target.layout == "witnessed");
     let other = rehearsal.other_city(&city).await?;
     let cut_at = Instant::now();
-    rehearsal.note(format!("{city} is cut from the other places"));
+    rehearsal.note(format!("disconnecting {city} from the other sites"));
     rehearsal.target.isolate(&city).await?;
     if witnessed {
         let next = rehearsal.next_leader(|next| next.term > leader.term).await?;
-        rehearsal.note(format!("{} leads in {}", next.node_name, next.city));
+        rehearsal.note(format!("the leader is now {} in {}", next.node_name, next.city));
         rehearsal.measured("city-isolation", cut_at).await?;
     }
     refused(rehearsal, &city).await?;
@@ -224,7 +224,7 @@ async fn city_isolation(rehearsal: &mut Rehearsal) -> Result<()> {
     let situation = if witnessed { &Situation::LEADER_CUT_OFF } else { &Situation::OUTAGE };
     rehearsal.observe(situation).await;
     let healed_at = Instant::now();
-    rehearsal.note(format!("{city} is joined to the other places"));
+    rehearsal.note(format!("reconnecting {city} to the other sites"));
     rehearsal.target.heal().await?;
     rehearsal.whole().await?;
     if !witnessed {
@@ -247,14 +247,14 @@ async fn refused(rehearsal: &mut Rehearsal, city: &str) -> Result<()> {
         match read(Consistency::Linearizable).await {
             Err(error) => break error,
             Ok(_) if Instant::now() > deadline => {
-                anyhow::bail!("{city} still answers linearizable reads without a quorum")
+                anyhow::bail!("{city} still serves linearizable reads although it has no quorum")
             }
             Ok(_) => {}
         }
     };
     let stale = read(Consistency::StaleOk).await?;
     let stale_ms = stale.stamp.unwrap_or_default().stale_ms;
-    rehearsal.note(format!("{city} refuses: {error}"));
-    rehearsal.note(format!("{city} answers stale reads, and says they are {stale_ms} ms old"));
+    rehearsal.note(format!("{city} refuses linearizable reads: {error}"));
+    rehearsal.note(format!("{city} still serves stale reads, and reports that their data is {stale_ms} ms old"));
     Ok(())
 }

@@ -34,7 +34,7 @@ const KEY: [(&str, &str); 9] = [
     ("candidate", "#d79b2e"),
     ("learner", "#c9c3e6"),
     ("down", "#3a3f47"),
-    ("waiting to be formed", "#e3e7ec"),
+    ("not yet a member", "#e3e7ec"),
     ("superseded", "#b06a9a"),
     ("fenced", "#7a5230"),
     ("no answer", "#cf3d35"),
@@ -89,9 +89,9 @@ fn measures(out: &mut String, measures: &[Measure]) {
     let limit = |of: Option<u64>| of.map_or_else(|| "–".to_owned(), |ms| format!("{ms} ms"));
     put(
         out,
-        "<table><tr><th>event</th><th>runs</th><th>RTO p50</th><th>p99</th>\
-         <th>without the machine's own stalls: p50</th><th>allowed</th><th>p99</th>\
-         <th>allowed</th></tr>",
+        "<table><tr><th>event</th><th>runs</th><th>RTO p50</th><th>p99</th><th>p50 excluding \
+         stalls of the test machine</th><th>limit</th><th>p99 excluding \
+         stalls</th><th>limit</th></tr>",
     );
     for of in measures {
         put(
@@ -120,14 +120,14 @@ fn facts(out: &mut String, report: &DrillReport) {
         ("Log entries lost (RPO)", report.rpo_entries.to_string()),
         (
             "Acknowledged writes",
-            format!("{}, of them lost: {}", report.acknowledged, report.acknowledged_lost),
+            format!("{}, of which {} were lost", report.acknowledged, report.acknowledged_lost),
         ),
         ("Failed requests", report.failed_requests.to_string()),
         (
             "Split brain",
             format!(
-                "{} request ids asked for on both sides, each for another amount; granted on \
-                 both: {}",
+                "{} request ids were sent to both cities with conflicting content; accepted by \
+                 both cities: {}",
                 report.contested, report.split_brain_writes
             ),
         ),
@@ -150,7 +150,7 @@ fn facts(out: &mut String, report: &DrillReport) {
 fn signature(report: &DrillReport) -> String {
     match &report.signature {
         Some(of) => format!(
-            "{} signed the report at {}, and that it held the state {} at log index {}",
+            "{} signed the report at {}, and attested its state digest {} at log index {}",
             of.node, of.signed_at, of.state_sha256, of.log_index
         ),
         None => format!("none: {}", report.not_signed_because.as_deref().unwrap_or("not asked")),
@@ -202,7 +202,7 @@ fn session_of(out: &mut String, number: usize, session: &Session) {
     }
     put(out, "</p>");
     put(out, &timeline(session));
-    put(out, "<h2>What was done and found</h2><table>");
+    put(out, "<h2>Steps and observations</h2><table>");
     for (number, step) in session.steps.iter().enumerate() {
         put(
             out,
@@ -216,7 +216,7 @@ fn session_of(out: &mut String, number: usize, session: &Session) {
     }
     put(out, "</table>");
     alerts(out, &session.alerts);
-    put(out, "<h2>States at the end</h2><table>");
+    put(out, "<h2>State digests at the end of the drill</h2><table>");
     for of in &session.digests {
         // Writing to a String cannot fail.
         let _ = write!(

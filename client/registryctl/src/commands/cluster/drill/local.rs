@@ -42,7 +42,7 @@ impl Local {
         self.stopped = true;
         if let Err(error) = self.told(&["stop"], STOP_TIMEOUT).await {
             let folder = self.folder.display();
-            note(&format!("the local cluster in {folder} may still run: {error:#}"));
+            note(&format!("the local cluster in {folder} may still be running: {error:#}"));
         }
     }
 
@@ -51,10 +51,10 @@ impl Local {
         let mut child = Command::new(program()?);
         child.args(self.with_folder(arguments)).stdin(Stdio::null()).kill_on_drop(true);
         let ended = tokio::time::timeout(timeout, child.output()).await;
-        let ended = ended.with_context(|| format!("{} did not end in time", what()))?;
+        let ended = ended.with_context(|| format!("{} timed out", what()))?;
         let ended = ended.with_context(what)?;
         let told = String::from_utf8_lossy(&ended.stderr);
-        ensure!(ended.status.success(), "{} ended with {}: {told}", what(), ended.status);
+        ensure!(ended.status.success(), "{} failed with {}: {told}", what(), ended.status);
         Ok(())
     }
 
@@ -76,7 +76,7 @@ impl Drop for Local {
             .stdin(Stdio::null())
             .output();
         if !ended.is_ok_and(|ended| ended.status.success()) {
-            note(&format!("the local cluster in {} may still run", self.folder.display()));
+            note(&format!("the local cluster in {} may still be running", self.folder.display()));
         }
     }
 }
@@ -86,7 +86,7 @@ fn program() -> Result<PathBuf> {
     if let Some(named) = std::env::var_os(PROGRAM_VARIABLE) {
         return Ok(named.into());
     }
-    let own = std::env::current_exe().context("finding this program")?;
+    let own = std::env::current_exe().context("finding the path of registryctl")?;
     let beside = own.with_file_name(PROGRAM);
     if !beside.is_file() {
         bail!(Usage(format!(

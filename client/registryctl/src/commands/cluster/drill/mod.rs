@@ -61,7 +61,7 @@ pub(crate) struct DrillCommand {
     /// A local cluster needs the `demo` program in the same directory as registryctl.
     #[arg(long, value_parser = layouts(), conflicts_with = "target")]
     layout: Option<String>,
-    /// Number of times that each event is repeated, 1 to 1000.
+    /// Number of times that the drill is repeated, 1 to 1000.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     runs: u32,
     /// Round-trip time between the cities of the local cluster, in milliseconds.
@@ -77,10 +77,10 @@ pub(crate) struct DrillCommand {
     /// Folder in which reports are stored. The local cluster also stores its data there.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]
     reports: PathBuf,
-    /// Prometheus's `promtool`, which evaluates the alert rules. Default: the one on the PATH.
+    /// Path of Prometheus's `promtool`, which evaluates the alert rules. Default: found in PATH.
     ///
-    /// With this option, a drill fails if its alerts cannot be evaluated. Without it, the report
-    /// only says so.
+    /// With this option, a drill fails if its alerts cannot be evaluated. Without this option, the
+    /// drill can still pass, and its report notes that the alerts were not evaluated.
     #[arg(long, value_name = "FILE")]
     promtool: Option<PathBuf>,
     /// Prometheus rule file to evaluate. Default: the rules that are shipped with this release.
@@ -126,7 +126,7 @@ fn layouts() -> PossibleValuesParser {
     PossibleValuesParser::new([
         value("dual-city", "Two cities with three nodes each"),
         value("witnessed", "Two cities with two nodes each, and one node at a witness site"),
-        value("both", "Both, one after the other"),
+        value("both", "Both layouts, one after the other"),
     ])
 }
 
@@ -356,7 +356,7 @@ impl DrillCommand {
 
 fn announce(drill: Drill, conditions: &Conditions) {
     let Conditions { target, layout, runs, .. } = conditions;
-    output::note(&format!("{}, {layout} ({target}), {runs} times", drill.name()));
+    output::note(&format!("drill {}, layout {layout}, cluster {target}, runs: {runs}", drill.name()));
 }
 
 fn not_here(drill: Drill, why: &str) -> Usage {
@@ -368,7 +368,7 @@ fn left_out(drill: Drill, place: &Place, why: String) -> LeftOut {
         Place::Given(target) => target.layout.clone(),
         Place::Local { layout } => layout.clone(),
     };
-    output::note(&format!("{}, {layout}, is skipped: {why}", drill.name()));
+    output::note(&format!("skipping the drill {} for the layout {layout}: {why}", drill.name()));
     LeftOut { name: drill.name(), layout, why }
 }
 

@@ -27,7 +27,7 @@ pub(super) async fn compare(target: &Target) -> Result<()> {
     bail!(Coded {
         reason: "TARGET_DIFFERS",
         text: format!(
-            "the target file of {:?} is not the cluster as it is: {}; nothing was done",
+            "the target file of {:?} does not match the running cluster: {}; nothing was done",
             target.name,
             differences.join("; ")
         ),
@@ -40,11 +40,11 @@ fn differences(target: &Target, nodes: &[NodeStatus]) -> Vec<String> {
         .into_iter()
         .max_by_key(|of| (of.recovery_epoch, of.term, of.applied_log_index));
     let Some(record) = newest.and_then(|of| of.topology.as_ref()) else {
-        return vec!["no node of a formed cluster answers at its endpoints".to_owned()];
+        return vec!["no node of a bootstrapped cluster responds at the endpoints in the target file".to_owned()];
     };
     let mut found = Vec::new();
     if record.layout != target.layout {
-        found.push(format!("its layout is {}, the file says {}", record.layout, target.layout));
+        found.push(format!("the cluster's layout is {}, but the target file says {}", record.layout, target.layout));
     }
     if let Some(one) = &record.one_city {
         found.push(format!("{} is out of the quorum", one.city_out));
@@ -54,7 +54,7 @@ fn differences(target: &Target, nodes: &[NodeStatus]) -> Vec<String> {
     let named: BTreeSet<u64> = present.iter().map(|node| node.id).collect();
     let voters = record.nodes.iter().filter(|node| node.standing == "voter");
     let missing = voters.filter(|node| !named.contains(&node.node_id));
-    found.extend(missing.map(|node| format!("{} votes and is not in it", node.node_name)));
+    found.extend(missing.map(|node| format!("the voter {} is missing from the target file", node.node_name)));
     found.extend(present.iter().filter_map(|node| elsewhere(node, nodes)));
     found
 }
@@ -66,13 +66,14 @@ fn of_node(node: &Node, record: &Topology) -> Option<String> {
         (None, true) => None,
         (None, false) => Some(format!("the cluster has no node {id} ({name})")),
         (Some(of), true) => {
-            Some(format!("the spare node {id} ({name}) is a {} already", of.standing))
+            Some(format!("node {id} ({name}) is a spare node in the target file, but already has the \
+                 status {} in the cluster", of.standing))
         }
         (Some(of), false) if of.standing != "voter" => {
-            Some(format!("node {id} ({name}) is no voter, but {}", of.standing))
+            Some(format!("node {id} ({name}) is not a voter: its status is {}", of.standing))
         }
         (Some(of), false) if (&of.node_name, &of.city) != (name, city) => Some(format!(
-            "node {id} is {} in {}, the file says {name} in {city}",
+            "node {id} is {} in {}, but the target file says {name} in {city}",
             of.node_name, of.city
         )),
         (Some(_), false) => None,
@@ -84,7 +85,7 @@ fn elsewhere(node: &Node, nodes: &[NodeStatus]) -> Option<String> {
     let asked = nodes.iter().find(|of| of.endpoint == node.endpoint)?;
     let found = asked.status.as_ref().ok()?.node_id;
     (found != node.id).then(|| {
-        format!("node {found} answers at {}, where the file has node {}", node.endpoint, node.id)
+        format!("node {found} responds at {}, but the target file lists node {} at that address", node.endpoint, node.id)
     })
 }
 

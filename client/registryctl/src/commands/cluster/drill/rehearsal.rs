@@ -30,7 +30,7 @@ const SINGLE_CITY_CALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of writes that each probe must complete to show that the service is available.
 const SOME_WRITES: usize = 20;
 
-/// One drill from its first to its last run.
+/// The state of a drill in progress, shared by all of its runs on one cluster.
 pub(super) struct Rehearsal {
     pub(super) target: Target,
     pub(super) watch: Watch,
@@ -49,13 +49,15 @@ pub(super) struct Rehearsal {
     pub(super) run_id: String,
 }
 
-/// An event, and the period in which its service interruption is measured.
+/// An event of a drill, such as a switchover, and the period in which its service interruption is
+/// measured.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Measured {
     pub(super) name: &'static str,
     pub(super) from: Instant,
     pub(super) until: Instant,
-    /// Whether the entire period counts, rather than the longest gap between responses in it.
+    /// Whether the entire period counts as the interruption. Otherwise only the longest gap between
+    /// two responses counts.
     pub(super) whole: bool,
 }
 
@@ -67,7 +69,7 @@ impl Rehearsal {
         // directory may be read-only.
         let machine = StallMonitor::start(&target.folder)
             .or_else(|_| StallMonitor::start(&std::env::temp_dir()))
-            .context("watching this machine")?;
+            .context("starting to monitor this machine for stalls")?;
         let watch = Watch::start(&target)?;
         let cities: Vec<String> = target.cities().into_iter().take(2).collect();
         let mut probes = Vec::new();
@@ -123,14 +125,14 @@ impl Rehearsal {
             members.iter().all(fit).then_some(())
         };
         self.watch.wait_for_fresh_poll().await?;
-        self.watch.until("every node to be up and to have caught up", PATIENCE, whole).await?;
+        self.watch.until("every node to respond and to catch up with the log", PATIENCE, whole).await?;
         self.some_writes().await
     }
 
     pub(super) async fn some_writes(&self) -> Result<()> {
         for probe in &self.probes {
             let wrote = probe.more(SOME_WRITES, PROBE_PATIENCE).await;
-            ensure!(wrote, "no {SOME_WRITES} writes were answered within {PROBE_PATIENCE:?}");
+            ensure!(wrote, "fewer than {SOME_WRITES} writes were acknowledged within {PROBE_PATIENCE:?}");
         }
         Ok(())
     }
@@ -156,7 +158,7 @@ impl Rehearsal {
         let term = moved["term"].as_u64().unwrap_or(u64::MAX);
         // If the other city is preferred, the leadership may have returned there already.
         let leader = self.next_leader(|leader| leader.city == city || leader.term > term).await?;
-        self.note(format!("{} leads in {}", leader.node_name, leader.city));
+        self.note(format!("the leader is now {} in {}", leader.node_name, leader.city));
         Ok(())
     }
 
@@ -166,7 +168,7 @@ impl Rehearsal {
     }
 
     pub(super) async fn leader(&self) -> Result<GetStatusReply> {
-        self.watch.until("a leader", PATIENCE, leader).await
+        self.watch.until("the cluster to elect a leader", PATIENCE, leader).await
     }
 
     /// Returns a follower, preferably one in the leader's city.
@@ -174,7 +176,7 @@ impl Rehearsal {
         let leader = self.leader().await?;
         let near = self.target.members_in(&leader.city).into_iter();
         let mut followers = near.chain(self.target.members()).filter(|of| of.id != leader.node_id);
-        followers.next().context("every member leads")
+        followers.next().context("the cluster has no follower")
     }
 
     /// Waits for a leader that satisfies `wanted` and is not at the witness site.
@@ -185,7 +187,7 @@ impl Rehearsal {
         let witness = witness(self.record().await?);
         let fits = |of: &GetStatusReply| wanted(of) && of.city != witness;
         let found = |statuses: &[NodeStatus]| leader(statuses).filter(fits);
-        self.watch.until("the next leader", PATIENCE, found).await
+        self.watch.until("a new leader to be elected", PATIENCE, found).await
     }
 
     /// Returns the cluster topology that the ledger records.
@@ -195,7 +197,7 @@ impl Rehearsal {
             let newest = answers.max_by_key(|of| (of.recovery_epoch, of.applied_log_index))?;
             newest.topology.clone()
         };
-        self.watch.until("the record of the cluster", PATIENCE, newest).await
+        self.watch.until("a node to report the cluster topology", PATIENCE, newest).await
     }
 
     pub(super) async fn wait_for_topology(
@@ -214,10 +216,11 @@ impl Rehearsal {
     pub(super) async fn other_city(&self, city: &str) -> Result<String> {
         let record = self.record().await?;
         let others = record.cities.into_iter().filter(|of| of.city != city && !of.is_witness);
-        others.map(|of| of.city).next().context("there is no other city")
+        others.map(|of| of.city).next().context("the cluster has no second main city")
     }
 
-    /// Waits until the node's own status satisfies `wanted`.
+    /// Waits until the node's own status satisfies `wanted`. `what` describes the condition for the
+    /// timeout message.
     pub(super) async fn wait_for_status(
         &self,
         node: &Node,
@@ -228,7 +231,7 @@ impl Rehearsal {
             let own = statuses.iter().find(|of| of.endpoint == node.endpoint)?;
             own.status.as_ref().ok().filter(|status| wanted(status)).map(|_| ())
         };
-        self.watch.until(&format!("{}: {what}", node.name), PATIENCE, said).await
+        self.watch.until(what, PATIENCE, said).await
     }
 
     /// Waits until the leader's alarm `code` is active or, if `there` is false, cleared. Records
@@ -238,10 +241,15 @@ impl Rehearsal {
             let leader = leader(statuses)?;
             (has_alarm(&leader, code) == there).then_some(leader.node_name)
         };
-        let says = if there { "says" } else { "does not say any more" };
-        let what = format!("a leader that {says} {code}");
+        let what = match there {
+            true => format!("the leader to raise the alarm {code}"),
+            false => format!("the leader to clear the alarm {code}"),
+        };
         let name = self.watch.until(&what, PATIENCE, told).await?;
-        self.note(format!("{name}, which leads, {says} {code}"));
+        self.note(match there {
+            true => format!("the leader {name} raises the alarm {code}"),
+            false => format!("the leader {name} has cleared the alarm {code}"),
+        });
         Ok(())
     }
 
@@ -265,7 +273,7 @@ impl Rehearsal {
             };
             (!statuses.is_empty() && !nodes.iter().any(up)).then_some(())
         };
-        self.watch.until(&format!("{} to be down", names(nodes)), PATIENCE, ended).await
+        self.watch.until(&format!("{} to stop", names(nodes)), PATIENCE, ended).await
     }
 
     pub(super) async fn start(&mut self, nodes: &[Node]) -> Result<()> {
@@ -277,7 +285,7 @@ impl Rehearsal {
             };
             nodes.iter().all(up).then_some(())
         };
-        self.watch.until(&format!("{} to answer", names(nodes)), PATIENCE, answering).await
+        self.watch.until(&format!("{} to respond", names(nodes)), PATIENCE, answering).await
     }
 
     /// Admits a spare node as a learner, which receives the log but does not vote.
@@ -337,7 +345,7 @@ impl Rehearsal {
         arguments: &[&str],
     ) -> Result<Value> {
         self.note(format!("operator {}: registryctl {}", operator + 1, arguments.join(" ")));
-        let program = std::env::current_exe().context("finding this program")?;
+        let program = std::env::current_exe().context("finding the path of registryctl")?;
         let mut child = Command::new(program);
         child.arg("--endpoints").arg(endpoints.join(","));
         child.arg("--identity").arg(target.operator_path(operator));
@@ -347,12 +355,12 @@ impl Rehearsal {
         child.stdin(Stdio::null()).kill_on_drop(true);
         let ended = tokio::time::timeout(OPERATOR_COMMAND_TIMEOUT, child.output()).await;
         let command = arguments.join(" ");
-        let ended = ended.with_context(|| format!("`{command}` did not end in time"))??;
+        let ended = ended.with_context(|| format!("`{command}` timed out"))??;
         if !ended.status.success() {
             let told = String::from_utf8_lossy(&ended.stderr);
-            bail!("`registryctl {command}` ended with {}: {}", ended.status, told.trim());
+            bail!("`registryctl {command}` failed with {}: {}", ended.status, told.trim());
         }
-        serde_json::from_slice(&ended.stdout).with_context(|| format!("answer of `{command}`"))
+        serde_json::from_slice(&ended.stdout).with_context(|| format!("parsing the output of `{command}`"))
     }
 
     /// Returns a client that calls only the nodes of one city.

@@ -39,7 +39,8 @@ pub(super) struct DrillReport {
     pub(super) contested: usize,
     /// The number of contested request ids that both cities accepted.
     pub(super) split_brain_writes: usize,
-    /// Whether the alert rules were evaluated in every session. A session says why not.
+    /// Whether the alert rules were evaluated in every session. If not, the session's `alerts`
+    /// field gives the reason.
     pub(super) alerts_evaluated: bool,
     pub(super) sessions: Vec<Session>,
     /// A node's signature over all other fields of the report.
@@ -136,20 +137,22 @@ impl DrillReport {
     }
 
     fn judged(mut self) -> Self {
-        for (count, what) in [
-            (self.acknowledged_lost, "acknowledged writes are lost"),
-            (self.failed_requests, "requests failed"),
-            (self.split_brain_writes, "request ids were granted on both sides"),
+        let (lost, failed) = (self.acknowledged_lost, self.failed_requests);
+        let twice = self.split_brain_writes;
+        for (count, failure) in [
+            (lost, format!("{lost} acknowledged writes are lost")),
+            (failed, format!("{failed} requests failed")),
+            (twice, format!("{twice} request ids were accepted by both cities (split brain)")),
         ] {
             if count > 0 {
-                self.failures.push(format!("{count} {what}"));
+                self.failures.push(failure);
             }
         }
-        // A drill cannot pass a check that it never exercised.
+        // Fail the drill if a check had nothing to examine, because such a check proves nothing.
         for (count, what) in [
             (self.measures.len(), "no event was measured"),
             (self.acknowledged, "no write was acknowledged"),
-            (self.contested, "no request was asked for on both sides"),
+            (self.contested, "the split-brain test sent no request to both cities"),
         ] {
             if count == 0 {
                 self.failures.push(what.to_owned());
@@ -184,7 +187,7 @@ impl Measure {
         let most = ("p99", self.rto_own_ms_p99, self.limit_ms_p99);
         let over = [half, most].into_iter().filter_map(|(name, ms, limit)| {
             let limit = limit.filter(|limit| ms > *limit)?;
-            Some(format!("{}: RTO {name} was {ms} ms, {limit} ms are allowed", self.event))
+            Some(format!("{}: RTO {name} was {ms} ms, above the limit of {limit} ms", self.event))
         });
         over.collect::<Vec<String>>().into_iter()
     }
@@ -232,7 +235,7 @@ fn nearest_rank(sorted: &[u64], per_cent: usize) -> u64 {
 fn differing(digests: &[NodeDigest]) -> Option<String> {
     let first = digests.first()?;
     let other = digests.iter().find(|of| of.state_sha256 != first.state_sha256)?;
-    Some(format!("{} and {} hold different states", first.node, other.node))
+    Some(format!("{} and {} have different state digests", first.node, other.node))
 }
 
 #[cfg(test)]

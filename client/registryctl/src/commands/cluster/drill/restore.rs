@@ -30,7 +30,7 @@ pub(super) async fn from_backup(rehearsal: &mut Rehearsal) -> Result<()> {
     let promised = writes(rehearsal).await?;
     let follow = ["backup", "follow", "--out", &log, "--from-backup", &out, "--once"];
     let archived = rehearsal.typed(&follow).await?;
-    let last = archived["next_log_index"].as_u64().context("next_log_index of the archive")? - 1;
+    let last = archived["next_log_index"].as_u64().context("the output of `backup follow` has no next_log_index")? - 1;
     let digest = digest_at(rehearsal, last).await?;
     rehearsal.measured("backup", from).await?;
 
@@ -45,7 +45,7 @@ pub(super) async fn from_backup(rehearsal: &mut Rehearsal) -> Result<()> {
         failed => failed,
     };
     let nodes: Vec<Node> = restored.members().collect();
-    rehearsal.note(format!("stopped {} of the restored registry", names(&nodes)));
+    rehearsal.note(format!("stopping the nodes of the restored registry: {}", names(&nodes)));
     for node in &nodes {
         restored.stop(node).await?;
     }
@@ -61,8 +61,8 @@ async fn writes(rehearsal: &Rehearsal) -> Result<ProbeLog> {
     let name = format!("{}-archived", rehearsal.run_id);
     let probe = Probe::start(registry, &name, target.account(0));
     let wrote = probe.more(50, PATIENCE).await;
-    ensure!(wrote, "no 50 writes were answered within {PATIENCE:?}");
-    probe.stop().await.context("a probe came to harm")
+    ensure!(wrote, "fewer than 50 writes were acknowledged within {PATIENCE:?}");
+    probe.stop().await.context("a probe (the drill's test client) ended abnormally")
 }
 
 /// Returns the state digest of the live cluster at `log_index`.
@@ -73,7 +73,7 @@ async fn digest_at(rehearsal: &Rehearsal, log_index: u64) -> Result<String> {
         .filter_map(|node| node.status.ok())
         .map(|status| hex(&status.digest_at_index))
         .filter(|digest| !digest.is_empty());
-    digests.next().with_context(|| format!("no node remembers its state at log index {log_index}"))
+    digests.next().with_context(|| format!("no node has retained its state digest for log index {log_index}"))
 }
 
 async fn restore(
@@ -85,27 +85,27 @@ async fn restore(
     position: u64,
 ) -> Result<()> {
     let nodes: Vec<Node> = restored.members().collect();
-    let first = nodes.first().context("the restored registry has no node")?;
-    rehearsal.note(format!("restores {} to log index {position}", first.name));
+    let first = nodes.first().context("the target file of the restored registry lists no node")?;
+    rehearsal.note(format!("restoring the backup on {}, up to log index {position}", first.name));
     restored.restore(first, backup, archive, position).await?;
-    rehearsal.note(format!("starts {}", names(&nodes)));
+    rehearsal.note(format!("starting {}", names(&nodes)));
     restored.start(&nodes).await?;
     let up = |statuses: &[registry_client::NodeStatus]| {
         let all = !statuses.is_empty() && statuses.iter().all(|node| node.status.is_ok());
         all.then_some(())
     };
-    watch.until("the restored registry's nodes to answer", PATIENCE, up).await?;
+    watch.until("the restored registry's nodes to respond", PATIENCE, up).await?;
     let timeout = BOOTSTRAP_TIMEOUT.as_secs().to_string();
     let found = ["--timeout", &timeout, "cluster", "bootstrap"];
     rehearsal.run_command_on(restored, 0, std::slice::from_ref(&first.endpoint), &found).await?;
-    let leads = watch.until("a leader of the restored registry", PATIENCE, leader).await?;
-    rehearsal.note(format!("{} leads the restored registry", leads.node_name));
+    let leads = watch.until("the restored registry to elect a leader", PATIENCE, leader).await?;
+    rehearsal.note(format!("{} is the leader of the restored registry", leads.node_name));
     let registry = impatient(restored.officer()?, endpoints(restored), PATIENCE)?;
     let name = format!("{}-restored", rehearsal.run_id);
     let probe = Probe::start(registry, &name, restored.account(0));
     let wrote = probe.more(1, PATIENCE).await;
-    probe.stop().await.context("a probe came to harm")?;
-    ensure!(wrote, "the restored registry answered no write within {PATIENCE:?}");
+    probe.stop().await.context("a probe (the drill's test client) ended abnormally")?;
+    ensure!(wrote, "the restored registry acknowledged no write within {PATIENCE:?}");
     Ok(())
 }
 
@@ -118,20 +118,23 @@ async fn compared(
     promised: &ProbeLog,
     digest: &str,
 ) -> Result<()> {
-    let leads = watch.until("a leader of the restored registry", PATIENCE, leader).await?;
-    let told = leads.restoration.context("the restored registry does not say what it is")?;
+    let leads = watch.until("the restored registry to elect a leader", PATIENCE, leader).await?;
+    let told = leads.restoration.context("the restored registry does not report the backup from which it was restored")?;
     let held = hex(&told.state_digest);
     ensure!(
         held == digest,
-        "the restored registry began with the state {held}, the other held {digest}"
+        "the restored registry started with the state digest {held}, but the original registry \
+         had {digest}"
     );
-    rehearsal.note(format!("the state at log index {} is the same: {digest}", told.log_index));
+    rehearsal.note(format!("the restored and the original registry have the same state digest at log index {}: \
+         {digest}", told.log_index));
     let registry = impatient(restored.officer()?, endpoints(restored), PATIENCE)?;
     let presence = promised.presence(&registry).await?;
-    ensure!(presence.lost.is_empty(), "not restored: {}", presence.lost.join("; "));
-    ensure!(presence.asked > 0, "nothing was promised before the backup");
+    ensure!(presence.lost.is_empty(), "these acknowledged writes were not restored: {}", presence.lost.join("; "));
+    ensure!(presence.asked > 0, "no write was acknowledged before the log was archived, so the restore cannot be checked");
     rehearsal.note(format!(
-        "{} acknowledged writes, retried, have the answers they had",
+        "{} acknowledged writes were retried on the restored registry, and each got its \
+         original response",
         presence.asked
     ));
     Ok(())

@@ -80,7 +80,7 @@ impl ProgressWriter {
             if looks % POLLS_PER_WRITE != 0 {
                 continue;
             }
-            // Errors are ignored, because the drill must not depend on its observers.
+            // Ignore write errors, because a drill must not fail for lack of its progress file.
             let text = self.json(at_ms).to_string();
             if tokio::fs::write(&new, text).await.is_ok() {
                 let _ = tokio::fs::rename(&new, &path).await;

@@ -38,7 +38,8 @@ pub(super) struct Session {
     pub(super) nodes: Vec<NodeLine>,
     pub(super) probes: Vec<ProbeLine>,
     pub(super) contest: ContestLine,
-    /// The state digests of all final members, at the same log index.
+    /// The state digest of every node that is a member at the end of the session, all at the same
+    /// log index.
     pub(super) digests: Vec<NodeDigest>,
     pub(super) rpo_entries: usize,
     /// The number of log entries written during the session, by any client.
@@ -152,7 +153,7 @@ impl Session {
                 rehearsal.note(format!("failed: {error:#}"));
                 failures.push(format!("run {run}: {error:#}"));
                 if let Err(error) = rehearsal.target.undo().await {
-                    failures.push(format!("undoing what the drill had begun: {error:#}"));
+                    failures.push(format!("undoing the drill's changes: {error:#}"));
                 }
                 break;
             }
@@ -198,7 +199,7 @@ impl Session {
         let (load_averages, stalls) = ([before.load_average, load_average()], machine.stalls());
         let mut logs = Vec::new();
         for (probe, city) in probes.into_iter().zip(target.cities()) {
-            logs.push((city, probe.stop().await.context("a probe came to harm")?));
+            logs.push((city, probe.stop().await.context("a probe (the drill's test client) ended abnormally")?));
         }
         let changes = watch.stop().await?;
         let last_log_index = last_log_index(&target).await?;
@@ -212,8 +213,8 @@ impl Session {
                     lost_positions.extend(found.lost_positions);
                 }
                 Err(error) => failures.push(format!(
-                    "whether everything is there that the probe in {city} was promised could not \
-                     be seen: {error:#}"
+                    "could not check that all writes acknowledged to the probe in {city} are \
+                     present: {error:#}"
                 )),
             }
             let told = log.failures();
@@ -237,7 +238,8 @@ impl Session {
             };
             nodes.extend(lines.map(named));
         }
-        // Last, because `promtool` must not compete with the nodes during a measurement.
+        // Evaluate the alerts last, so that `promtool` does not compete with the nodes for CPU time
+        // during a measurement.
         let alerts = alerts.evaluate(recorder, reports, &run_id, &mut failures).await;
         if let Some(what) = alerts.warning() {
             output::note(&format!("  {what}"));
@@ -404,7 +406,7 @@ async fn digests(target: &Target) -> Result<Vec<NodeDigest>> {
         let missing: Vec<&str> = missing.map(|of| of.node.as_str()).collect();
         ensure!(
             Instant::now() < deadline,
-            "{} do not remember their state at log index {log_index}",
+            "these nodes have not retained their state digest for log index {log_index}: {}",
             missing.join(", ")
         );
         tokio::time::sleep(POLL_INTERVAL).await;

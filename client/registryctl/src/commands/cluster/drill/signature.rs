@@ -63,13 +63,13 @@ impl Signature {
                     return Self::read(&document, &authority, &pem);
                 }
                 Ok(None) => refused.push(format!(
-                    "{} does not remember its state at log index {log_index}",
+                    "{} has not retained its state digest for log index {log_index}",
                     node.name
                 )),
                 Err(error) => refused.push(format!("{}: {error}", node.name)),
             }
         }
-        bail!("no node signed it: {}", refused.join("; "))
+        bail!("no node signed the report: {}", refused.join("; "))
     }
 
     fn read(document: &SignedDocument, authority: &PeerAuthority, pem: &str) -> Result<Self> {
@@ -93,20 +93,20 @@ impl Signature {
 /// cluster, the CA included in the report is used.
 pub(super) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result<bool> {
     let Some(told) = report.get(KEY) else { return Ok(false) };
-    let told: Signature = serde_json::from_value(told.clone()).context("its signature")?;
+    let told: Signature = serde_json::from_value(told.clone()).context("parsing the report's signature")?;
     let pem = &told.peer_authority;
     let authority = match authority.filter(|_| report["target"] != LOCAL) {
         Some(given) => given.clone(),
-        None => PeerAuthority::from_pem("that the report names".to_owned(), pem.as_bytes())?,
+        None => PeerAuthority::from_pem("included in the report".to_owned(), pem.as_bytes())?,
     };
     let document = unhex(&told.document).and_then(|of| SignedDocument::decode(&of[..]).ok());
-    let document = document.context("its signature is not a valid signed document")?;
+    let document = document.context("the report's signature is not a valid signed document")?;
     let signed = Signature::read(&document, &authority, pem)?;
-    ensure!(signed == told, "{} signed something else than the report shows", signed.node);
+    ensure!(signed == told, "the signature details in the report differ from the statement that {} signed", signed.node);
     let sha256 = hex(&report_sha256(report)?);
     ensure!(
         signed.report_sha256 == sha256,
-        "{} signed a report with the hash {}, this one has {sha256}",
+        "{} signed a report with the hash {}, but this report has the hash {sha256}",
         signed.node,
         signed.report_sha256
     );

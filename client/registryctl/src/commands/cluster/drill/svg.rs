@@ -62,7 +62,7 @@ impl Chart {
     /// Draws a background band for each period in which an interruption was measured.
     fn measured(&mut self, session: &Session, height: f64) {
         for of in &session.measured {
-            let title = format!("{}: nothing was answered for {} ms", of.event, of.rto_ms);
+            let title = format!("{}: the service was interrupted for {} ms", of.event, of.rto_ms);
             let band = self.span("measured", of.from_ms, of.until_ms, &title);
             self.out.append(band.set("y", 14).set("height", height - ROW - 14.0));
         }
@@ -91,7 +91,7 @@ impl Chart {
             self.out.append(bar.set("y", rounded(self.y + BAR - height)));
         }
         for (from_ms, until_ms) in &probe.gaps_ms {
-            let title = format!("no write answered for {} ms", until_ms - from_ms);
+            let title = format!("no write was acknowledged for {} ms", until_ms - from_ms);
             self.bar("gap", *from_ms, *until_ms, &title);
         }
         self.y += ROW;

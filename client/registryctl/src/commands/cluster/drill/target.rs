@@ -47,7 +47,7 @@ pub(crate) struct Target {
     pki: PathBuf,
     /// The names of two operators. The second approves the proposals of the first.
     operators: [String; 2],
-    /// The registry officer as whom the probes write.
+    /// The name of the registry officer whose identity the probes use for their writes.
     officer: String,
     /// The target file of a stopped cluster into which a backup may be restored.
     #[serde(default)]
@@ -70,7 +70,8 @@ pub(crate) struct Target {
 #[serde(deny_unknown_fields)]
 struct Account {
     account_id: u64,
-    /// Accepted for the files of older releases, whose probes deposited money at this bank.
+    /// Ignored. Target files for older releases have this key, because their probes deposited money
+    /// at this bank.
     #[serde(default, rename = "bank_id")]
     _bank_id: Option<u32>,
 }
@@ -109,7 +110,7 @@ impl Target {
     fn check(&self) -> Result<()> {
         if self.accounts.len() < ACCOUNTS {
             let found = self.accounts.len();
-            bail!(Usage(format!("accounts: {ACCOUNTS} are needed, {found} are named")));
+            bail!(Usage(format!("accounts: drills need {ACCOUNTS} accounts, but the file lists {found}")));
         }
         if !LAYOUTS.contains(&self.layout.as_str()) {
             let (known, found) = (LAYOUTS.join(" or "), &self.layout);
@@ -142,11 +143,11 @@ impl Target {
         let missing = drill.commands().iter().filter(|key| !self.commands.contains_key(**key));
         let missing: Vec<String> = missing.map(|key| format!("`{key}`")).collect();
         if !missing.is_empty() {
-            return Some(format!("[commands] of the target file lacks {}", missing.join(" and ")));
+            return Some(format!("the [commands] section of the target file must define {}", missing.join(" and ")));
         }
         match drill {
             Drill::DiskPutBack if !self.present().iter().any(|node| node.spare) => Some(
-                "the target file names no spare node that could take a lost one's place".into(),
+                "the target file lists no spare node that could replace a failed node".into(),
             ),
             Drill::Restore if self.restored.is_none() => Some(
                 "restored: the target file names no cluster into which a backup could be restored"
@@ -187,7 +188,7 @@ impl Target {
 
     pub(super) fn node(&self, id: u64) -> Result<Node> {
         let found = self.nodes.iter().find(|node| node.id == id).cloned();
-        found.with_context(|| format!("node {id} leads and is not in the target's file: add it"))
+        found.with_context(|| format!("the leader, node {id}, is missing from the target file: add that node"))
     }
 
     /// Returns the members' endpoints, starting with those in `city`.
@@ -211,14 +212,14 @@ impl Target {
 
     /// Reads the target into which a backup of this cluster may be restored.
     pub(super) fn restored(&self) -> Result<Self> {
-        let path = self.restored.as_ref().context("the target file names no other cluster")?;
+        let path = self.restored.as_ref().context("the target file names no cluster to restore into (key `restored`)")?;
         Self::read(&self.folder.join(path))
     }
 
     /// Creates a directory for the backups of a drill.
     pub(super) fn backups(&self, name: &str) -> Result<PathBuf> {
         let folder = self.folder.join("backups").join(name);
-        std::fs::create_dir_all(&folder).with_context(|| format!("making {}", folder.display()))?;
+        std::fs::create_dir_all(&folder).with_context(|| format!("creating the folder {}", folder.display()))?;
         Ok(folder)
     }
 

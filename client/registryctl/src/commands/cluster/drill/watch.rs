@@ -12,7 +12,7 @@ use tokio::task::JoinHandle;
 use super::target::{Node, Target};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-const POLLING_STOPPED: &str = "nobody looks at the nodes any more";
+const POLLING_STOPPED: &str = "the polling of the nodes' statuses has stopped";
 
 /// The statuses of all nodes, in the order of the target file.
 pub(super) type Statuses = Arc<Vec<NodeStatus>>;
@@ -85,7 +85,7 @@ impl Watch {
             }
             let changed = tokio::time::timeout_at(deadline, latest.changed()).await;
             let Ok(changed) = changed else {
-                bail!("waited {} s for {what}", timeout.as_secs());
+                bail!("timed out after {} s while waiting for {what}", timeout.as_secs());
             };
             changed.context(POLLING_STOPPED)?;
         }
@@ -93,7 +93,7 @@ impl Watch {
 
     pub(super) async fn stop(self) -> Result<Vec<Change>> {
         self.stop.send_replace(true);
-        self.task.await.context("looking at the nodes")
+        self.task.await.context("polling the nodes' statuses")
     }
 }
 
@@ -107,7 +107,8 @@ async fn look(
     let mut seen: Vec<(&'static str, String)> = vec![("", String::new()); nodes.len()];
     while !*stopped.borrow() {
         let at = Instant::now();
-        // Addresses that the client discovered later follow those of the target.
+        // Keep only the target file's nodes. The client lists any addresses that it discovered
+        // later after them.
         let mut statuses = operator.statuses(0).await;
         statuses.truncate(nodes.len());
         for (node, (status, before)) in statuses.iter().zip(&mut seen).enumerate() {

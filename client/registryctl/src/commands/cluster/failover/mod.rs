@@ -1,5 +1,5 @@
-//! `failover`: manages the leader's city, the cities in the quorum, and the right to continue
-//! alone.
+//! `failover`: chooses the leader's city, takes cities out of the quorum and back in, and recovers
+//! from the loss of a city.
 
 mod proof;
 mod recover;
@@ -23,9 +23,9 @@ use crate::output::Page;
 /// Switchover and failover between the cities (operator).
 #[derive(Debug, Subcommand)]
 pub(crate) enum FailoverCommand {
-    /// Check that a city can lead, then move the leader there (operator).
+    /// Check that a city is ready, then move the leader there (operator).
     ///
-    /// It takes about a second, and no request fails.
+    /// The switchover takes about a second, and no request fails.
     Switchover(switchover::Switchover),
     /// Set the preferred city for the leader (operator).
     Prefer(Prefer),

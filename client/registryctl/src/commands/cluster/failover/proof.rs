@@ -1,4 +1,5 @@
-//! Describes the proof of a recovery: either no entry was lost, or certain entries may be lost.
+//! Describes the evidence about data loss in a recovery: either it is proven that no log entry was
+//! lost, or certain entries may be lost.
 
 use std::path::Path;
 
@@ -64,24 +65,25 @@ pub(super) fn risks(proof: &Proof) -> Vec<String> {
     let mut risks = Vec::new();
     if !proof.lacking.is_empty() {
         risks.push(format!(
-            "{}: the log is missing acknowledged entries, because the disk was rolled back to \
-             an older copy; the recovery uses the log of the other survivors",
+            "{}: the node's log is missing acknowledged entries, because its disk was rolled \
+             back to an older copy; the recovery uses the log of the other survivors",
             proof.lacking.join(", ")
         ));
     }
     if !proof.is_proven && !proof.doubtful.is_empty() {
         risks.push(format!(
-            "it is unknown whether the disk of {} was rolled back to an older copy: each was \
-             started after the city was lost, or runs an older version. If so, {} may be lost. \
-             A log archive may contain later entries: name it with --archive",
+            "the disks of {} may have been rolled back to an older copy: these nodes cannot \
+             rule it out, because they were started after the city was lost or run an older \
+             release. After such a rollback, {} may be lost. To check a log archive for later \
+             entries, name it with --archive",
             proof.doubtful.join(", "),
             may_be_lost(proof)
         ));
     }
     if let Some(last) = proof.acknowledged_through {
         risks.push(format!(
-            "at least log entries {} to {last} were acknowledged and are on no survivor: they \
-             would be lost, and their request ids would be treated as new",
+            "at least log entries {} to {last} were acknowledged, but no surviving node has \
+             them: these entries would be lost, and their request ids would be treated as new",
             proof.kept_through + 1
         ));
     }

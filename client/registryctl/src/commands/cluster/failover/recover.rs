@@ -102,13 +102,14 @@ impl Recover {
                 .many("survivors", plan.survivors.iter().map(survivor).collect())
                 .many("risks", risks.iter().map(risk).collect());
             if self.dry_run {
-                let headline = "nothing was changed: this is the plan".to_owned();
+                let headline = "nothing was changed: this is the recovery plan".to_owned();
                 return Ok(page.with_headline(headline));
             }
             match refused.take() {
                 Some((before, error)) if before == plan => return Err(error),
                 Some(_) => {
-                    output::note("the survivors have received more entries, so this is a new plan")
+                    output::note("the surviving nodes have received more log entries, so the recovery \
+                         plan has changed")
                 }
                 None => {}
             }
@@ -144,14 +145,14 @@ impl Recover {
         let absent = survey.absent(&plan);
         let headline = match absent.is_empty() {
             true => format!(
-                "recovered: {} continues without {}; a commit is durable in one city only until \
-                 `failover return`",
+                "recovered: {} continues without {}; until `failover return`, writes are stored \
+                 in one city only",
                 after.city, self.lost
             ),
             false => format!(
-                "recovered: {} continues without {}, and without {} until you start it and run \
-                 this command again; a commit is durable in one city only until `failover \
-                 return`",
+                "recovered: {} continues without {}; {} did not take part: start each such node \
+                 and run this command again; until `failover return`, writes are stored in one \
+                 city only",
                 after.city,
                 self.lost,
                 absent.join(", ")
@@ -172,14 +173,14 @@ impl Recover {
         let archive = self.archive.as_deref();
         let archived = archive.map(|folder| proof::archived(folder, &plan)).transpose()?.flatten();
         let proof = survey.proof(&plan, archived);
-        // The plan already accounts for losses that the survivors know of. This handles the
-        // archive.
+        // The plan already accounts for the losses that the survivors know of. Here the log archive
+        // reveals a further loss, which the operator must accept too.
         if let (true, Some(last)) = (is_new, proof.acknowledged_through) {
             if !self.accept_loss {
                 bail!(
-                    "the archive ends at log entry {last}, but the survivors end at {}: restore \
-                     from it (`registryctl runbook restore-from-backup`), or accept the loss \
-                     with --accept-loss",
+                    "the archive ends at log entry {last}, but the surviving nodes' logs end at \
+                     entry {}: restore from the archive (`registryctl runbook \
+                     restore-from-backup`), or accept the loss with --accept-loss",
                     proof.kept_through
                 );
             }
@@ -251,14 +252,15 @@ impl Approve {
         };
         let seen = self.plan.to_ascii_lowercase();
         if self.accept_loss && !hex(&plan_sha256(&plan)).starts_with(&seen) {
-            // The first operator may have used an archive that contains later entries.
+            // The first operator's plan may admit a loss that only a log archive revealed, so try
+            // that variant of the plan.
             plan.with_possible_loss = true;
         }
         let sha256 = hex(&plan_sha256(&plan));
         if seen.len() < 16 || !sha256.starts_with(&seen) {
             bail!(Usage(format!(
-                "the survivors' current state results in a different plan, {sha256}: compare \
-                 both with `failover recover --dry-run`"
+                "the surviving nodes' current state results in a different plan, with the hash \
+                 {sha256}: compare the two plans with `failover recover --dry-run`"
             )));
         }
         if confirmation::is_asked(global) {
@@ -274,7 +276,7 @@ impl Approve {
             )));
         }
         Ok(Page::default()
-            .with_headline("approved at every survivor".to_owned())
+            .with_headline("your approval is recorded on every surviving node".to_owned())
             .one(described(&plan)))
     }
 }
@@ -288,19 +290,20 @@ impl Wipe {
         operator.wipe_node(endpoint, &self.node).await?;
         let what = format!("{} to exit", self.node);
         let ended = awaited(global, &what, async || match operator.status(endpoint, 0).await {
-            // An empty node at this address has been restarted by its service manager.
+            // An empty node at this address also counts: the node exited, and its service manager
+            // restarted it.
             Ok(status) if status.bootstrapped => Err(format!("{} still responds", self.node)),
             Ok(_) | Err(_) => Ok(()),
         });
         if let Err(missing) = ended.await {
-            let text = format!("{missing}: it was asked to remove its data and has not exited");
+            let text = format!("{missing}: the node was asked to erase its data, but has not exited");
             let hint = "check the node's log, and stop the node".to_owned();
             let alarm = Alarm { text: text.clone(), exit_code: exit::OTHER, hint };
             return Ok(Page::default().with_headline(text).with_alarm(alarm));
         }
         let headline = format!(
-            "{} has stopped serving, and removes its data and exits; give it a new id and TLS \
-             certificates before it joins again with `cluster admit`",
+            "{} has stopped serving, and will erase its data and exit; give the node a new id \
+             and new TLS certificates before it joins again with `cluster admit`",
             self.node
         );
         Ok(Page::default().with_headline(headline))
@@ -318,7 +321,8 @@ fn check_obstacles(survey: &Survey, plan: &RecoveryPlan) -> Result<()> {
                 text: format!(
                     "{name} could not complete the recovery, so nothing was changed: {obstacles}"
                 ),
-                hint: "correct that on the node's machine, or stop that node and recover with the other survivors",
+                hint: "fix the cause on the node's machine, or stop that node and recover with \
+                     the other survivors",
             });
         }
     }
@@ -398,8 +402,8 @@ pub(super) async fn serving(
         }
     }
     bail!(
-        "the survivors did not serve within {SERVING_TIMEOUT:?}: read their logs, and see \
-         `registryctl runbook city-lost`"
+        "the surviving nodes did not resume service within {SERVING_TIMEOUT:?}: read their \
+         logs, and see `registryctl runbook city-lost`"
     )
 }
 
@@ -515,21 +519,22 @@ fn risks(plan: &RecoveryPlan, survey: &Survey) -> Vec<String> {
              stop all of them permanently before executing this plan"
         ));
         risks.push(format!(
-            "acknowledged entries may exist {where_} only: an unknown number of them would be \
-             lost, and their request ids would be treated as new"
+            "some acknowledged log entries may exist only {where_}: an unknown number of \
+             entries would be lost, and their request ids would be treated as new"
         ));
     } else {
         risks.push(format!(
-            "if {lost} is in fact still running, its nodes can neither commit nor elect a \
-             leader without these survivors; they must never be started again except to be wiped"
+            "even if {lost} is in fact still running, its nodes can neither commit writes nor \
+             elect a leader without the surviving nodes; never start that city's nodes again, \
+             except to wipe them"
         ));
     }
     let records = survey.survivors.iter().filter_map(|(_, reply)| reply.topology.as_ref());
     let has_right = records.into_iter().any(|record| record.recovery_city == *lost);
     if plan.with_override && has_right {
         risks.push(format!(
-            "{lost} holds the right to recover: if it also recovered, there would be two \
-             ledgers with conflicting holdings"
+            "{lost} is the recovery city, which may continue alone: if it has also run a \
+             recovery, there would be two ledgers with conflicting holdings"
         ));
     }
     let absent = survey.absent(plan);

@@ -54,7 +54,7 @@ impl Report {
         let absent = survey.absent(&plan);
         let headline = match &absent[..] {
             [] => "every survivor signed".to_owned(),
-            absent => format!("every survivor but {} signed", absent.join(", ")),
+            absent => format!("every survivor except {} signed", absent.join(", ")),
         };
         let record = Record::default()
             .with("lost_city", plan.lost_city.as_str())
@@ -124,14 +124,14 @@ impl VerifyReport {
         for key in REPEATED {
             if report[key] != said[key] {
                 bail!(registry_client::recovery_report::ReportError::Contradiction(format!(
-                    "the file says {key} {}, the survivors signed {}",
+                    "the file gives {key} as {}, but the survivors signed {}",
                     report[key], said[key]
                 )));
             }
         }
         let who = match &verified.not_signed[..] {
             [] => "every survivor".to_owned(),
-            absent => format!("every survivor but {}, which was unreachable,", absent.join(", ")),
+            absent => format!("every survivor except {}, which was unreachable,", absent.join(", ")),
         };
         let headline = format!(
             "{who} signed this plan and held the same state afterwards; the rest of the file is \

@@ -60,7 +60,7 @@ impl Override {
         let nodes = global.operator()?.statuses_of_all(0).await;
         let known = nodes.iter().filter_map(|node| node.status.as_ref().ok());
         let newest = known.max_by_key(|status| (status.recovery_epoch, status.applied_log_index));
-        let newest = newest.context("no node answers")?;
+        let newest = newest.context("no node responds")?;
         let description = json!({
             "what": "sealed override: lets the city's survivors recover once in this recovery epoch",
             "cluster_id": newest.cluster_id,
@@ -127,7 +127,7 @@ impl Seal {
         let newest =
             statuses.max_by_key(|status| (status.recovery_epoch, status.applied_log_index));
         let topology = newest.and_then(|status| status.topology.as_ref());
-        let topology = topology.context("no node of a formed cluster answers")?;
+        let topology = topology.context("no node of a bootstrapped cluster responds")?;
         let (mut signed, mut cities) = (Vec::new(), Vec::new());
         for node in &nodes {
             let Ok(status) = &node.status else { continue };
@@ -141,9 +141,9 @@ impl Seal {
         let silent: Vec<&str> = silent.map(|of| of.city.as_str()).collect();
         if !silent.is_empty() {
             bail!(
-                "no node of {} signed: the override must be approved by a second operator and \
-                 belong to this recovery epoch, and a node of each city must respond; the file \
-                 is unchanged",
+                "no node of {} signed the override: check that a second operator has approved \
+                 it, that no recovery has happened since it was created, and that a node of \
+                 each city responds; the file is unchanged",
                 silent.join(" and ")
             );
         }
@@ -151,7 +151,7 @@ impl Seal {
         sealed.content["signed"] = signed.into();
         sealed.write()?;
         let headline =
-            format!("sealed: {count} nodes of {} signed", distinct(&cities).join(" and "));
+            format!("sealed: {count} nodes of {} signed the override", distinct(&cities).join(" and "));
         Ok(Page::default().with_headline(headline))
     }
 }
@@ -189,7 +189,7 @@ impl VerifyOverride {
             .with("signed_by_nodes", signed_by.join(", "))
             .with("signed_in", cities.join(", "));
         let headline = format!(
-            "{} may recover once in recovery epoch {} of {}",
+            "this override lets {} fail over once, in recovery epoch {} of the cluster {}",
             said.city, said.recovery_epoch, said.cluster_id
         );
         Ok(Page::default().with_headline(headline).one(record))

@@ -37,12 +37,12 @@ impl Switchover {
         let operator = global.operator()?;
         let before = self.settled(&operator).await;
         let page = Page::default().many("preflight", check_lines(&before));
-        if let Some(alarm) = failed_checks(&before, "the switchover was not begun", HINT) {
-            let headline = "not begun: a preflight check failed".to_owned();
+        if let Some(alarm) = failed_checks(&before, "the switchover was not started", HINT) {
+            let headline = "not started: a preflight check failed".to_owned();
             return Ok(page.with_headline(headline).with_alarm(alarm));
         }
         if self.dry_run {
-            return Ok(page.with_headline(format!("all checks passed: {} can lead", self.to)));
+            return Ok(page.with_headline(format!("all checks passed: the leader can move to {}", self.to)));
         }
         if !self.for_now {
             let request = PreferCityRequest { request_id: String::new(), city: self.to.clone() };
@@ -51,8 +51,8 @@ impl Switchover {
         let moved = self.handed_over(&operator).await?;
         let after = self.settled(&operator).await;
         let headline = match moved.from_node_id == moved.to_node_id {
-            true => format!("node {} leads in {} already", moved.to_node_id, self.to),
-            false => format!("node {} leads in {}", moved.to_node_id, self.to),
+            true => format!("the leader, node {}, is already in {}", moved.to_node_id, self.to),
+            false => format!("the leader is now node {} in {}", moved.to_node_id, self.to),
         };
         let record = Record::default()
             .with("from_node_id", moved.from_node_id)

@@ -16,11 +16,13 @@ use tempfile::TempPath;
 
 use crate::exit::Coded;
 
-/// Linux follows the same number of links in a path.
+/// Maximum number of symbolic links to follow in a path. Linux has the same limit.
 const LINKS_LIMIT: usize = 40;
-/// Characters of a file's name that its temporary file repeats. A name has at most 255 bytes.
+/// Maximum number of characters of a file's name that are reused in the name of its temporary file,
+/// which must fit in 255 bytes.
 const TEMPORARY_NAME_LIMIT: usize = 50;
-/// Entries of these folders, to which `/dev/stdout` leads, are open descriptors and not files.
+/// Folders whose entries are open file descriptors rather than files. `/dev/stdout` links into
+/// them.
 const DESCRIPTOR_FOLDERS: [&str; 2] = ["/proc", "/dev/fd"];
 
 /// The users that may read a newly created file.
@@ -43,9 +45,11 @@ impl Audience {
 
 /// The kind of object that a path given by the user refers to.
 enum Destination {
-    /// Nothing exists at this path, which has no link as its last component.
+    /// Nothing exists at this path. Any symbolic link at the end of the user's path is already
+    /// resolved.
     Missing(PathBuf),
-    /// A regular file at this path, which has no link as its last component.
+    /// A regular file exists at this path. Any symbolic link at the end of the user's path is
+    /// already resolved.
     File(PathBuf, Metadata),
     /// A pipe, a device or an inherited descriptor.
     Stream,
@@ -53,7 +57,8 @@ enum Destination {
 
 impl Destination {
     fn find(path: &Path) -> io::Result<Self> {
-        // The kernel follows the links first, so that its protection of shared folders applies.
+        // Let the kernel follow the symbolic links first, so that it can refuse another user's link
+        // in a shared folder such as /tmp.
         let existing = match fs::metadata(path) {
             Ok(existing) if !existing.is_file() => return Ok(Self::Stream),
             Ok(existing) => Some(existing),
@@ -86,7 +91,7 @@ pub(crate) struct OutputFile {
     /// The path as the user gave it, for error messages.
     path: PathBuf,
     file: BufWriter<File>,
-    /// The temporary file and its final path. There is none when writing directly.
+    /// The temporary file and its final path, or `None` when writing directly to the destination.
     staged: Option<(TempPath, PathBuf)>,
 }
 
@@ -146,7 +151,8 @@ impl Write for OutputFile {
     }
 }
 
-/// Appends, so that `--out /dev/stdout >> log` does not erase the log.
+/// Opens a pipe, a device or an inherited descriptor. A redirected file is opened for appending, so
+/// that `--out /dev/stdout >> log` does not erase the log.
 fn open_stream(path: &Path) -> io::Result<File> {
     let is_file = fs::metadata(path)?.is_file();
     OpenOptions::new().write(true).append(is_file).open(path)
@@ -156,7 +162,7 @@ fn is_read_only(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem)
 }
 
-/// Pipes and terminals cannot be synchronized.
+/// Flushes a file to disk. Does nothing for pipes and terminals, which do not support `fsync`.
 fn sync(file: &File) -> io::Result<()> {
     let kind = file.metadata()?.file_type();
     if kind.is_file() || kind.is_block_device() { file.sync_all() } else { Ok(()) }
@@ -165,8 +171,8 @@ fn sync(file: &File) -> io::Result<()> {
 fn move_into_place(temporary: TempPath, target: &Path) -> io::Result<()> {
     match temporary.persist(target) {
         Ok(()) => {
-            // A drop folder cannot be opened, and some network file systems cannot synchronize a
-            // folder. The file itself is durable in both cases.
+            // Ignore a failure to flush the folder: a write-only folder cannot be opened, and some
+            // network file systems cannot flush folders. The file's content is already on disk.
             let _ = File::open(folder_of(target)).and_then(|folder| folder.sync_all());
             Ok(())
         }
@@ -221,7 +227,8 @@ pub(crate) fn create_new(path: &Path, bytes: &[u8], audience: Audience) -> Resul
                     bail!(already_exists(path))
                 }
                 Err(error) => Err(error),
-                // An incomplete document would block the next attempt.
+                // If the write fails, remove the incomplete file, because it would block the next
+                // attempt.
                 Ok(file) => write(file).inspect_err(|_| drop(fs::remove_file(&target))),
             }
         }

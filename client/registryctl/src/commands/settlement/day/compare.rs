@@ -52,7 +52,7 @@ pub(super) struct Differences {
     pub(super) count: usize,
     /// Whether every difference is an immediately settled trade that the file omits.
     pub(super) lacks_settled_at_once: bool,
-    /// Whether the day has only a prefix of the file, and nothing else differs.
+    /// Whether the day has only the file's first trades, and nothing else differs.
     pub(super) day_has_only_the_beginning: bool,
     /// The file's rows in the day's order of acceptance, if the two orders differ.
     pub(super) other_order: Option<Vec<usize>>,
@@ -74,7 +74,8 @@ pub(super) struct Comparison<'f> {
     part: Part,
     by_number: HashMap<u64, usize>,
     rows: Vec<Row>,
-    /// The matched rows, in the day's order.
+    /// The indexes of the file's rows that were found among the day's trades, in the day's order of
+    /// acceptance.
     order: Vec<usize>,
     /// The first rows whose content differs.
     changed: BTreeMap<usize, Kind>,

@@ -1,9 +1,9 @@
 //! `day confirm`: the exchange confirms or disputes a clearing.
 //!
 //! A dispute stops the day for all participants, and must not be caused by a wrong file. The file
-//! is therefore compared with the day before anything is sent. Refusing is cheap: the exchange
-//! repeats one command, and nothing is delivered meanwhile. A mistaken dispute can delay settlement
-//! for the whole evening.
+//! is therefore compared with the day's trades before anything is sent. Refusing to send costs
+//! little: the exchange repeats one command. A mistaken dispute can delay settlement for the whole
+//! evening.
 
 use std::path::PathBuf;
 
@@ -39,8 +39,8 @@ pub(crate) struct Confirm {
     /// sent unchecked. If it differs from the registry's hash, the day becomes DISPUTED.
     #[arg(long)]
     sha256: Option<String>,
-    /// The file is right and the registry's trades are wrong: make the day DISPUTED, so
-    /// that they can be amended.
+    /// Dispute the clearing, because the file is right and the registry's trades are wrong. The day
+    /// becomes DISPUTED, so that its trades can be amended.
     #[arg(long, requires = "trades", conflicts_with = "sha256")]
     dispute: bool,
 }
@@ -88,7 +88,7 @@ impl Confirm {
         // A dispute discards the clearing, so use the hash that was read before sending.
         let registry_sha256 = match cleared {
             Ok(Some(day)) => hex(&day.clearing_sha256),
-            _ => "(no longer kept)".to_owned(),
+            _ => "(no longer stored)".to_owned(),
         };
         let own_sha256 = hex(&clearing_sha256);
         Ok(page.with_alarm(disputed(&self.date, &own_sha256, &registry_sha256, same_trades)))
@@ -161,7 +161,7 @@ impl Books {
     }
 }
 
-const NOTHING_SENT: &str = "nothing was sent, and the day still waits for its confirmation";
+const NOTHING_SENT: &str = "nothing was sent, and the day's clearing is still unconfirmed";
 
 fn refused(cleared: &Day, alarm: Alarm) -> PreSendDecision {
     let page = Page::default().with_headline(NOTHING_SENT.to_owned()).one(day::day(cleared));
@@ -171,7 +171,8 @@ fn refused(cleared: &Day, alarm: Alarm) -> PreSendDecision {
 fn another_day(date: &str, place: &str, moment: &str) -> Alarm {
     Alarm {
         text: format!(
-            "nothing was sent: this is not the file of day {date}. {place}: traded at {moment}"
+            "nothing was sent: the file contains a trade that was not made on {date}. {place}: \
+             traded at {moment}"
         ),
         exit_code: exit::OTHER,
         hint: "give this day's file, or set --date to the date of the file".to_owned(),
@@ -188,9 +189,9 @@ fn other_trades(date: &str, file: &Rows<Trade>, found: &Differences) -> Alarm {
              them, unlike the file for `day manifest`"
         }
         false => {
-            "if it is the wrong file, give the right one. If the file is right and the registry's \
-             trades are wrong, repeat the command with --dispute: the day stops, and `day amend` \
-             corrects them"
+            "if you gave the wrong file, repeat the command with the right file. If the file is \
+             right and the registry's trades are wrong, repeat the command with --dispute: \
+             settlement of the day then stops, and you can correct the trades with `day amend`"
         }
     };
     Alarm {
@@ -206,16 +207,16 @@ fn other_trades(date: &str, file: &Rows<Trade>, found: &Differences) -> Alarm {
 fn disputed(date: &str, own_sha256: &str, registry_sha256: &str, same_trades: bool) -> Alarm {
     let hint = match same_trades {
         true => format!(
-            "the file's trades match the registry's, but the clearings differ: before amending \
-             anything, have the operators compare the versions of `registryctl` and the nodes. \
-             To resume the day, send the manifest again: `day manifest --date {date}`"
+            "the file's trades match the registry's, but the clearing results differ: before \
+             amending anything, have the operators compare the versions of `registryctl` and \
+             the nodes. To resume the day, send the manifest again: `day manifest --date {date}`"
         ),
         false => format!(
-            "correct any wrong trades with `day amend --date {date}`; then, or if only the \
-             confirmed file was wrong, send the manifest again: `day manifest --date {date}`; \
-             the day must then be cleared and confirmed again. The file for `day confirm` \
-             includes the trades that were settled immediately, unlike the file for `day \
-             manifest`"
+            "if any of the registry's trades are wrong, correct them with `day amend --date \
+             {date}`. In every case, then send the manifest again: `day manifest --date \
+             {date}`. The day must then be cleared and confirmed again. The file for `day \
+             confirm` includes the trades that were settled immediately, unlike the file for \
+             `day manifest`"
         ),
     };
     Alarm {

@@ -14,8 +14,8 @@ pub(crate) struct Deliver {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// Omit the results up to this sequence number (in order of acceptance), if you already have
-    /// them.
+    /// Skip the results of trades up to this sequence number (in order of acceptance), if you
+    /// already have those results.
     #[arg(long, default_value_t = 0)]
     after: u64,
 }

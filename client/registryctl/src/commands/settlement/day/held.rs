@@ -38,8 +38,8 @@ pub(super) async fn list(global: &Global, asked: &QueryDate) -> Result<Page> {
                 .with_detail("shortages_cut", holders.is_cut),
         )
         .many("held_trades", lines.collect());
-    // Omit the list if the caller may not read accounts. An empty list would suggest that no
-    // account is short.
+    // Omit the list of shortages if the caller may not read accounts. An empty list would suggest
+    // that no account is short.
     let mut page = match holders.are_seen {
         true => page.told("shortages", holders.shortages(&trades)),
         false => page,
@@ -48,8 +48,8 @@ pub(super) async fn list(global: &Global, asked: &QueryDate) -> Result<Page> {
         return Ok(page);
     }
     if holders.is_cut {
-        let told = "more accounts may be short: top up the listed accounts, retry their trades and run \
-             this command again";
+        let told = "more accounts may be short of allowances or money: top up the listed accounts, \
+             retry their trades and run this command again";
         page = page.note(told.to_owned());
     }
     if trades.iter().any(|trade| trade.reason == "ACCOUNT_FROZEN") {
@@ -115,24 +115,24 @@ fn ended(results: &[TradeResult]) -> (String, Vec<String>) {
     let notes = [
         (
             delivered > 0,
-            "a seller owes the allowances that the reserve delivered for it: see `query \
-             overview`, and return them with `cash return-tonnes`",
+            "the reserve delivered allowances for a seller, who now owes them: see `query \
+             overview`, and return the allowances with `cash return-tonnes`",
         ),
         (
             covered > 0,
-            "a buyer owes the money that the reserve paid for it: see `cash reconciliation`, \
-             and repay it with `cash reserve repay`",
+            "the reserve paid for a buyer, who now owes that money: see `cash reconciliation`, \
+             and repay the money with `cash reserve repay`",
         ),
         (
             lacks(TradeStatus::Held, "CASH_SHORT"),
-            "a buyer is short of money, and its top-up window is still open or the reserve at \
-             its bank is too small: wait, or fund the reserve with `cash reserve fund`, then \
-             run this command again",
+            "a buyer is short of money, and either still has time to top up, or the reserve at \
+             its bank is too small to pay: wait for the top-up window to end, or fund the \
+             reserve with `cash reserve fund`, then run this command again",
         ),
         (
             lacks(TradeStatus::Held, "GOODS_SHORT"),
-            "a seller is short of allowances, and a party's top-up window is still open or the \
-             money cannot be covered yet: run this command again later",
+            "a seller is short of allowances, and either a party still has time to top up, or \
+             the reserve cannot cover the trade's money yet: run this command again later",
         ),
         (
             lacks(TradeStatus::Failed, "CASH_SHORT"),

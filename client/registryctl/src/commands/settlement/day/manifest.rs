@@ -1,8 +1,8 @@
-//! `day manifest`: ends the exchange's stream of trades.
+//! `day manifest`: the exchange declares that it has sent all of a day's trades.
 //!
-//! The file's date, count and totals are compared with the day's before anything is sent. A
-//! difference that only the hash reveals is left to the registry, whose rejection changes nothing.
-//! This way, all trades of a large day are read only when something is wrong.
+//! The file's date, trade count and totals are compared with the day's before anything is sent. If
+//! only the hash differs, the registry rejects the manifest, which changes nothing. So the command
+//! reads all trades of a large day only when something is wrong.
 
 use std::path::PathBuf;
 
@@ -81,8 +81,8 @@ impl Manifest {
         if !waits || (other_day.is_none() && has_totals(&day, manifest)) {
             return Ok(());
         }
-        // The day's totals include immediately settled trades, so different totals alone do not
-        // prove a mismatch.
+        // Compare trade by trade. The day's totals include trades that were settled immediately,
+        // which the manifest omits, so different totals alone do not prove a mismatch.
         let (found, stream) = look::compare(global, &self.date, &trades.rows, Part::Stream).await?;
         match other_day.or_else(|| explain(trades, &found)) {
             Some(explained) => {
@@ -122,7 +122,7 @@ impl Manifest {
         let date = &self.date;
         let (row, moment) = of_another_day(&trades.rows, date)?;
         Some(RejectionDetails {
-            told: format!("this is not the file of day {date}: traded at {moment}"),
+            told: format!("the file contains a trade that was not made on {date}: traded at {moment}"),
             place: trades.place(row),
             advice: "give this day's file, or set --date to the date of the file".to_owned(),
         })
@@ -172,7 +172,7 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<RejectionDetails> 
     if found.day_has_only_the_beginning {
         let (taken, all) = (file.rows.len() - found.count, file.rows.len());
         return Some(RejectionDetails {
-            told: format!("the day has only the first {taken} of the file's {all} trades"),
+            told: format!("the registry has accepted only the first {taken} of the file's {all} trades"),
             place,
             advice:
                 "send the remaining trades first: run `day submit` with this file and the same \
@@ -203,8 +203,8 @@ fn reordered(file: &Rows<Trade>, order: &[usize]) -> Option<RejectionDetails> {
         ),
         place: file.place(at),
         advice:
-            "give the file as it was submitted; if you have only this file, repeat the command \
-             with --any-order"
+            "use the same file that was submitted with `day submit`; if you have only this \
+             file, repeat the command with --any-order"
                 .to_owned(),
     })
 }

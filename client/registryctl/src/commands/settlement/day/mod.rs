@@ -57,7 +57,8 @@ pub(crate) enum DayCommand {
     /// If the file's trades differ from the registry's, nothing is sent, and the first row that
     /// differs is reported. If the file is right, add --dispute. The day then becomes DISPUTED
     /// (exit code 3) and stops for all participants, until the trades are corrected with `day
-    /// amend` and `day manifest` is sent again. Next after a confirmation: `day deliver`.
+    /// amend` and `day manifest` is sent again. After a confirmation, the next step is `day
+    /// deliver`.
     Confirm(confirm::Confirm),
     /// Replace or void one trade of a disputed day (exchange).
     Amend(trade::Amend),
@@ -72,12 +73,14 @@ pub(crate) enum DayCommand {
     RetryHeld(held::Numbers),
     /// Fail held trades permanently after the top-up window has ended (registry).
     ///
-    /// Since version 9 of the rules, a trade that can be covered is delivered, and a trade whose
-    /// party still has time to top up stays held. Only the remaining trades fail.
+    /// Since version 9 of the rules, a trade whose shortage the reserve can cover is delivered
+    /// instead. A trade stays held if one of its parties still has time to top up. Only the
+    /// remaining trades fail.
     FailHeld(held::Numbers),
     /// Propose to end a day's top-up window earlier (registry).
     ///
-    /// The parties of held trades get an event, and keep at least 30 minutes after the approval.
+    /// The parties to held trades are notified by an event, and still have at least 30 minutes to
+    /// top up after the approval.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.

@@ -1,4 +1,5 @@
-//! Computes the shortages behind held trades, and suggests how each account can top up.
+//! Computes the shortages of allowances or money that cause trades to be held, and suggests how
+//! each account can top up.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +17,8 @@ use crate::words::grouped;
 /// Maximum number of accounts that one run reads. A later run shows further accounts once these are
 /// topped up.
 const MAX_ACCOUNTS_READ: usize = 1_000;
-/// Maximum number of concurrent reads. Concurrent reads share their quorum rounds.
+/// Maximum number of concurrent reads. Concurrent reads are faster, because a node confirms its
+/// quorum once for all of them.
 const MAX_CONCURRENT_READS: usize = 16;
 
 /// The accounts of the parties to held trades.
@@ -175,21 +177,21 @@ impl Shortage<'_> {
         let lack = grouped(lacks);
         let told = match (registered, pledged) {
             (0, 0) => format!(
-                "account {id} is short of {lack} t of {instrument} in trading; it has none in \
-                 registered and none pledged"
+                "account {id} is short of {lack} t of {instrument} in its trading position; it \
+                 has no such allowances in its registered position, and none pledged"
             ),
             (there, 0) => {
                 let there = grouped(there);
                 format!(
-                    "account {id} is short of {lack} t of {instrument} in trading; it has \
-                     {there} t in registered"
+                    "account {id} is short of {lack} t of {instrument} in its trading position; \
+                     it has {there} t in its registered position"
                 )
             }
             (there, pledged) => {
                 let (there, pledged) = (grouped(there), grouped(pledged));
                 format!(
-                    "account {id} is short of {lack} t of {instrument} in trading; it has \
-                     {there} t in registered, {pledged} t pledged"
+                    "account {id} is short of {lack} t of {instrument} in its trading position; \
+                     it has {there} t in its registered position, and {pledged} t pledged"
                 )
             }
         };
@@ -212,12 +214,13 @@ impl Shortage<'_> {
             .with_text(told);
         if frozen > 0 {
             let frozen = grouped(frozen);
-            record = record.with_text(format!("a court froze {frozen} t: `freeze list`"));
+            record = record.with_text(format!("a court has frozen {frozen} t of the account's allowances: see `freeze list`"));
         }
         if pending > 0 {
             let pending = grouped(pending);
             record = record.with_text(format!(
-                "{pending} t that it bought can be sold when the next day opens"
+                "the account also bought {pending} t, which it can sell once the next \
+                 settlement day opens"
             ));
         }
         match command {
@@ -235,8 +238,8 @@ impl Shortage<'_> {
                 && parse_signed_fen(&cash.available_yuan).is_ok_and(|fen| fen > 0)
         });
         let others: Vec<_> = others.collect();
-        // Money is booked only after the bank has reported it. The reference prevents a second
-        // booking.
+        // Suggest a deposit with the bank's reference. Money may be booked only after the bank has
+        // reported it, and the reference prevents a second booking.
         let command = format!(
             "registryctl cash deposit --account {id} --bank {bank_id} --amount {lacks} \
              --bank-reference REFERENCE"
@@ -253,11 +256,12 @@ impl Shortage<'_> {
             .with_text(format!("account {id} is short of {told} yuan at bank {bank_id}"));
         for cash in others {
             let (there, bank) = (grouped(&cash.available_yuan), cash.bank_id);
-            record = record.with_text(format!("it has {there} yuan at bank {bank}"));
+            record = record.with_text(format!("the account also has {there} yuan at bank {bank}"));
         }
         record
             .with_text(format!(
-                "once bank {bank_id} reports the money as received, with its reference:"
+                "once bank {bank_id} reports the money as received, run this command with the \
+                 bank's reference:"
             ))
             .with_text(command)
     }

@@ -36,8 +36,8 @@ pub(crate) struct Submit {
     /// Maximum number of requests in flight.
     #[arg(long, default_value_t = 8)]
     in_flight: usize,
-    /// Chunk number of the file's first request. To append to earlier trades, use the `chunk count`
-    /// of `day show` plus 1.
+    /// Chunk number of the file's first request; each request sends one chunk of trades. To append
+    /// to earlier trades, use the `chunk count` of `day show` plus 1.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     first_chunk: u32,
     /// Name of this run. After an interruption, repeat the command with the same name, file and
@@ -149,7 +149,8 @@ impl Submit {
                     .to_owned(),
             },
             None => RejectionDetails {
-                told: "the day has these trades, but in different chunks or in a different order"
+                told: "the registry has already accepted these trades, but in different chunks or \
+                     in a different order"
                     .to_owned(),
                 place: trades.place(first),
                 advice:

@@ -24,7 +24,7 @@ pub(crate) struct List {
     /// Only trades with this status.
     #[arg(long, value_enum)]
     status: Option<Status>,
-    /// For the next page: the number at the end of the previous page.
+    /// For the next page: the number printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Trades per page, 1 to 1000.
@@ -62,7 +62,7 @@ pub(crate) struct Amend {
     /// Void the trade, which removes it from the day.
     #[arg(long)]
     void: bool,
-    /// Reason, which stays in the record.
+    /// Reason for the amendment, which is recorded permanently.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]

@@ -1,10 +1,12 @@
-//! Records the nodes' metrics during a drill, and has `promtool` evaluate the alert rules
-//! against them.
+//! Records the nodes' metrics during a drill, and has `promtool` evaluate the alert rules against
+//! those metrics.
 //!
-//! Rules wait for minutes or hours before they fire, and a drill keeps a fault for seconds. So
-//! there are two kinds of check. The whole recording shows whether the drill itself would have
-//! paged anybody. Each [`Situation`] is also extended to hours, which shows what would fire if
-//! nobody repaired the fault.
+//! Alert rules wait for minutes or hours before they fire, but a drill's fault lasts only seconds.
+//! So there are two kinds of check:
+//!
+//! - The whole recording shows whether the drill itself would have paged anybody.
+//! - The metrics of each [`Situation`] are extended to several hours, which shows the alerts that
+//!   would fire if nobody repaired the fault.
 
 mod promtool;
 mod scrape;
@@ -34,18 +36,19 @@ const SHIPPED_RULES: &str =
     include_str!("../../../../../../../deploy/prometheus/registry.rules.yml");
 /// The subdirectory of the reports in which recordings are stored.
 const FOLDER: &str = "alerts";
-/// Maximum time for the nodes' metrics to show a situation. It limits how long a drill prolongs a
-/// fault, and is well below the timeout of the probes.
+/// Maximum time to wait for an injected fault to appear in the nodes' metrics. The fault stays in
+/// place meanwhile, so this is well below the timeout of the probes' requests.
 const SITUATION_TIMEOUT: Duration = Duration::from_secs(45);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// A situation counts when this many consecutive scrapes show it.
+/// The number of consecutive scrapes that must show a fault before its metrics are recorded.
 const STEADY_SCRAPES: usize = 3;
 
 /// The alert rules to evaluate, and the program that evaluates them.
 #[derive(Clone, Debug)]
 pub(super) struct AlertOptions {
     rules: Arc<str>,
-    /// If the operator names the program, a drill fails unless the alerts were evaluated.
+    /// The path given with `--promtool`. If it is set, a drill fails unless its alerts were
+    /// evaluated.
     promtool: Option<PathBuf>,
 }
 
@@ -67,7 +70,7 @@ pub(super) struct Check {
     /// The path of the test file, relative to the directory of the reports.
     pub(super) file: String,
     sha256: String,
-    /// `None` if `promtool` did not run.
+    /// Whether the test passed, or `None` if `promtool` did not run.
     pub(super) passed: Option<bool>,
 }
 
@@ -120,7 +123,7 @@ impl AlertOptions {
         run_id: &str,
     ) -> Result<Vec<Check>> {
         let folder = reports.join(FOLDER).join(run_id);
-        fs::create_dir_all(&folder).with_context(|| format!("making {}", folder.display()))?;
+        fs::create_dir_all(&folder).with_context(|| format!("creating the folder {}", folder.display()))?;
         let write = |path: PathBuf, bytes: &[u8]| {
             fs::write(&path, bytes).with_context(|| format!("writing {}", path.display()))
         };
@@ -150,7 +153,7 @@ impl AlertOptions {
         for check in checks {
             let complaint = promtool::run(program, &reports.join(&check.file)).await;
             let complaint = complaint.with_context(|| {
-                format!("cannot run {}, which is a part of Prometheus", program.display())
+                format!("cannot run {}, a tool that is shipped with Prometheus", program.display())
             })?;
             check.passed = Some(complaint.is_none());
             let situation = check.expected.situation;
@@ -171,7 +174,7 @@ impl AlertReport {
 }
 
 impl Recorder {
-    /// Fails if the metrics of a member are not available.
+    /// Starts recording the nodes' metrics. Fails if the metrics of any member cannot be read.
     pub(super) async fn start(target: &Target, options: &AlertOptions) -> Result<Self> {
         let scraper = Scraper::connect(target, Arc::clone(&options.rules)).await?;
         let (stop, stopped) = oneshot::channel();
@@ -253,7 +256,8 @@ impl Recorder {
         failures.append(&mut self.failures);
         drop(self.stop);
         let scrapes = self.recording.await?;
-        // Only an outage may page, and it does so only if it lasts long enough.
+        // During the drill itself, only an outage may page an operator, and only if the outage
+        // lasts long enough.
         let allowed = self.situations.iter().flat_map(|of| of.must_page.iter().chain(of.may_page));
         let may_page = allowed.copied().chain(UNRELATED_PAGES).collect();
         let expected = Expectation { situation: "whole-drill", may_page, ..Expectation::default() };

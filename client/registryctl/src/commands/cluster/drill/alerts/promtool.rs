@@ -16,8 +16,8 @@ use super::scrape::{Scrape, metric_name};
 pub(super) const RULES_FILE: &str = "registry.rules.yml";
 /// The interval between two scrapes of a recording.
 pub(super) const RECORDING_INTERVAL: Duration = Duration::from_secs(5);
-/// A situation is extended to this many minutes, which exceeds the four hours for which
-/// `RegistryMemberStopped` waits.
+/// The number of minutes to which a fault's recorded metrics are extended. It exceeds the four
+/// hours that the alert `RegistryMemberStopped` waits before it fires.
 const EXTENDED_MINUTES: u32 = 260;
 const PROMTOOL_TIMEOUT: Duration = Duration::from_secs(600);
 
@@ -28,7 +28,8 @@ pub(in crate::commands::cluster::drill) struct Expectation {
     pub(in crate::commands::cluster::drill) must_page: BTreeSet<&'static str>,
     pub(in crate::commands::cluster::drill) must_fire: BTreeSet<&'static str>,
     pub(in crate::commands::cluster::drill) must_not_fire: BTreeSet<&'static str>,
-    /// No alert with the severity `page` may fire unless it is listed here or in `must_page`.
+    /// The alerts that are allowed to page an operator, in addition to those in `must_page`. Any
+    /// other page fails the check.
     pub(in crate::commands::cluster::drill) may_page: BTreeSet<&'static str>,
 }
 

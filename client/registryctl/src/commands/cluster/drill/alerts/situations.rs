@@ -7,7 +7,7 @@ use super::scrape::{NodeMetrics, Scrape};
 #[derive(Debug)]
 pub(in crate::commands::cluster::drill) struct Situation {
     pub(super) name: &'static str,
-    /// Whether any node serves.
+    /// Whether at least one node serves requests in this situation.
     serves: bool,
     /// Alarms that serving nodes raise once the situation is reached.
     alarms_of_serving_nodes: &'static [&'static str],
@@ -16,12 +16,13 @@ pub(in crate::commands::cluster::drill) struct Situation {
     pub(super) must_page: &'static [&'static str],
     /// Alerts that must fire without paging.
     pub(super) must_fire: &'static [&'static str],
-    /// Tickets that would mislead the operator.
+    /// Alerts that must not fire, because they would mislead the operator.
     pub(super) must_not_fire: &'static [&'static str],
     pub(super) may_page: &'static [&'static str],
 }
 
-/// Pages that depend on the machines and the market, and that a drill therefore does not judge.
+/// Paging alerts that drills ignore, because they depend on the machines or the market rather than
+/// on the injected fault.
 pub(super) const UNRELATED_PAGES: [&str; 3] =
     ["RegistryDiskLow", "RegistryCertificateEndsSoon", "RegistryDayDisputed"];
 
