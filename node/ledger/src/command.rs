@@ -31,7 +31,7 @@ pub enum Command {
     Genesis(Genesis),
     /// Opens the account of a legal entity.
     OpenAccount {
-        /// Unified social credit code, as sent.
+        /// The unified social credit code, exactly as the client sent it.
         uscc: String,
         /// Legal name, 1 to 200 bytes.
         name: String,
@@ -42,9 +42,9 @@ pub enum Command {
         account: AccountId,
         /// The new name, 1 to 200 bytes, or `None` to keep the current name.
         name: Option<String>,
-        /// The new credit code as sent, or `None` to keep the current code.
+        /// The new credit code, exactly as the client sent it, or `None` to keep the current code.
         uscc: Option<String>,
-        /// Reference of the new licence, 1 to 200 bytes.
+        /// Reference of the holder's new business licence, 1 to 200 bytes.
         document: String,
     },
     /// Atomically opens many accounts with their opening balances. Needs a checker: see
@@ -55,18 +55,19 @@ pub enum Command {
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Moves allowances between the two free positions of one account (划转).
+    /// Moves allowances between an account's registered position and its trading position (划转).
     MoveHolding {
         account: AccountId,
         instrument: InstrumentCode,
-        /// The source position. The other free position is the destination.
+        /// The position that the allowances leave. If it is the registered position, they move to
+        /// the trading position, and vice versa.
         from: FreePosition,
         /// The quantity, greater than 0.
         quantity: Quantity,
     },
     /// Admits a settlement bank.
     OpenBank {
-        /// The bank's interbank category code.
+        /// The bank's three-digit interbank code.
         bank: BankId,
         /// The bank's name, 1 to 200 bytes.
         name: String,
@@ -78,7 +79,7 @@ pub enum Command {
         /// The amount, greater than 0.
         amount: Fen,
     },
-    /// Books or moves a payment under its bank's reference.
+    /// Books a payment, or moves it out of suspense, under the reference that its bank gave it.
     ///
     /// It wraps [`Command::Deposit`], [`Command::DepositToSuspense`], [`Command::FundReserve`],
     /// [`Command::AllocateSuspense`] or [`Command::ReturnSuspense`].
@@ -91,7 +92,7 @@ pub enum Command {
     /// Registers an instrument.
     RegisterInstrument {
         instrument: InstrumentCode,
-        /// The base for the first day's price limits, greater than 0.
+        /// The price from which the first day's price limits are computed, greater than 0.
         reference_price: Price,
     },
     /// Issues allowances into an account's registered position.
@@ -114,7 +115,7 @@ pub enum Command {
     },
     /// Atomically accepts the next chunk of the day's trades.
     SubmitTrades(Chunk),
-    /// Closes the day's stream of trades.
+    /// Ends the submission of a day's trades, and compares them with the exchange's manifest.
     SubmitManifest {
         date: Date,
         /// The exchange's summary of the trades that it sent.
@@ -140,8 +141,8 @@ pub enum Command {
     /// Delivers the next trades in the order of acceptance.
     DeliverTrades {
         date: Date,
-        /// The sequence number of the first trade, counted from 1. It must not be beyond the day's
-        /// delivery cursor.
+        /// The sequence number of the first trade to deliver, counted from 1. It must not skip a
+        /// trade that has not been processed yet.
         from_sequence: u64,
         /// The maximum number of trades to deliver.
         max_trades: u32,
@@ -246,7 +247,7 @@ pub enum Command {
         account: AccountId,
         /// The amount, greater than 0.
         amount: Fen,
-        /// Reference of the finding, 1 to 200 bytes.
+        /// Reference of the document that identifies the money's owner, 1 to 200 bytes.
         document: String,
     },
     /// Returns money in suspense to its sender.
@@ -294,27 +295,28 @@ pub enum Command {
     /// A bank reports the balance that it holds.
     ReportBalance {
         bank: BankId,
-        /// The date to whose end the balance refers.
+        /// The date of the balance. The bank held this amount at the end of that day.
         as_of: Date,
         /// The balance, 0 or more.
         balance: Fen,
     },
     /// A command about a compliance year's obligations.
     Compliance(ComplianceCommand),
-    /// A command about the instrument of the carbon inclusion platform.
+    /// A command about personal carbon credits (碳普惠), which platforms record for individuals.
     Inclusive(InclusiveCommand),
     /// Sets a parameter's value from a given day. Needs a checker.
     SetParameter {
         setting: Setting,
-        /// The first day on which the value applies. `None` means today, or the first later day
-        /// that is not yet decided.
+        /// The first day on which the value applies. `None` means the earliest day for which the
+        /// parameter can still be changed, which is today or later.
         valid_from: Option<Date>,
         /// Reference of the authority's notice, 1 to 200 bytes.
         document: String,
     },
     /// A repo command.
     Repo(RepoCommand),
-    /// A command about an account's lifecycle. Needs a checker.
+    /// A command that changes an account's status or settings, such as restricting or closing it.
+    /// Needs a checker.
     Holder(HolderCommand),
     /// A command about offsets (certified reductions) that are held in another registry.
     Offset(OffsetCommand),
@@ -328,8 +330,8 @@ pub enum Command {
         /// The selling province, if the seller is a provincial authority.
         province: Option<ProvinceCode>,
     },
-    /// Sets the base of the price limits for an instrument that trades again after a gap. Needs a
-    /// checker.
+    /// Sets the previous close, from which the price limits are computed, for an instrument that
+    /// resumes trading after a break. Needs a checker.
     SetPreviousClose { date: Date, instrument: InstrumentCode, price: Price, document: String },
     /// Records the trading totals from before the first settlement day. Needs a checker.
     SetEarlierTotals(Box<EarlierTotals>),
@@ -337,23 +339,25 @@ pub enum Command {
     SetConsent { account: AccountId, bank: BankId, until: Option<Date> },
     /// A seller returns allowances that the reserve delivered on its behalf.
     ReturnTonnes { account: AccountId, instrument: InstrumentCode, quantity: Quantity },
-    /// Charges the fees for an account's trades up to and including a final day.
+    /// Charges an account's trading fees for all days up to and including `through`, which must be
+    /// final.
     ChargeTradingFees { account: AccountId, bank: BankId, through: Date },
-    /// Pays fees or the reserve's money out of the market. Needs a checker.
+    /// Pays collected fees, or money from the reserve, out of the market. Needs a checker.
     PayOut { bank: BankId, from_reserve: bool, amount: Fen, document: String },
     /// A command about log checkpoints, proof certificates or participants' signatures.
     Proof(ProofCommand),
-    /// A correction or an order by two officers. Needs a checker.
+    /// A financial-control command, such as the correction of a wrong booking. Needs a checker.
     Controls(ControlsCommand),
 }
 
 impl Command {
     /// Returns whether the command can take effect only through an approved proposal.
     ///
-    /// On the wire, such a command can arrive only inside [`Command::Propose`], and an approval
-    /// executes no other kind of command. The node's table of operations has the same information,
-    /// but the ledger cannot depend on that table and must enforce the rule itself. A test in the
-    /// node checks that the two agree.
+    /// Clients can send such a command only inside [`Command::Propose`], and an approval executes
+    /// only such commands.
+    ///
+    /// The node's table of operations also lists these commands. The ledger cannot depend on that
+    /// table, so it repeats the list here. A test in the node checks that the two lists agree.
     #[must_use]
     pub fn needs_checker(&self) -> bool {
         if let Self::Pledge(command) = self {
@@ -388,7 +392,8 @@ impl Command {
 }
 
 impl Ledger {
-    /// Executes the entry's own command, or the command that the entry approves.
+    /// Executes `command`, which is either the log entry's own command or the proposed command that
+    /// the entry approves.
     pub(crate) fn execute_command(
         &mut self,
         entry: &Entry,

@@ -33,9 +33,10 @@ pub struct Request {
     pub id: String,
     /// SHA-256 of the request as it was sent. Different content under the same id is rejected.
     pub fingerprint: [u8; 32],
-    /// SHA-256 of the request's canonical form, if it was sent in another form. Requests with equal
-    /// values have the same canonical form. It is boxed, because it is rare and entries are moved
-    /// often.
+    /// SHA-256 of the request's canonical encoding, or `None` if the request was sent in that
+    /// encoding. Two requests with equal field values have the same canonical encoding.
+    ///
+    /// The hash is boxed to keep entries small, because it is rarely set.
     pub canonical: Option<Box<[u8; 32]>>,
     /// The participant's signature, if the request was signed.
     pub signed: Option<Box<crate::proof::Signed>>,
@@ -49,7 +50,7 @@ impl Request {
     }
 }
 
-/// A cluster's identity and initial members. The genesis never changes.
+/// A cluster's identity and initial members, as set when it is bootstrapped. They never change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Genesis {
     /// The cluster id, which every peer call carries.
@@ -73,7 +74,7 @@ pub struct Member {
 /// An account and its opening balances, imported from another system.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpeningBooks {
-    /// Unified social credit code, as sent.
+    /// The unified social credit code, exactly as the client sent it.
     pub uscc: String,
     /// Legal name, 1 to 200 bytes.
     pub name: String,
@@ -108,7 +109,7 @@ pub struct Chunk {
 /// The exchange's summary of the trades that it sent for a day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Manifest {
-    /// Number of trades in the stream.
+    /// Number of trades that the exchange sent.
     pub trade_count: u64,
     /// Total quantity of the trades.
     pub quantity: Quantity,

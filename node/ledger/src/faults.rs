@@ -1,12 +1,12 @@
-//! Faults: states that the rules exclude. No request can cause one, so each comes from a bug or
-//! from corruption of a node's memory.
+//! Faults: states that the rules make impossible. No request can cause a fault, so every fault
+//! comes from a bug or from corruption of a node's memory.
 //!
 //! - A command that finds a fault before it changes anything is rejected, and an alarm is raised.
 //! - A fault that is found in the middle of a change leaves the state corrupt. The caller of
 //!   [`Ledger::apply`] must check [`Ledger::corruption`] before it stores or shows the state.
 //!
-//! Before version 12 of the rules, the command continues and only the alarm is raised. The
-//! operators' runbook is `docs/runbooks/ledger-fault.md`.
+//! Before version 12 of the rules, the command continues in both cases, and only the alarm is
+//! raised. The operators' runbook is `docs/runbooks/ledger-fault.md`.
 
 use std::fmt;
 
@@ -17,8 +17,8 @@ use crate::rejection::{Reason, Rejection};
 use crate::rules::FAULTS_ARE_REPORTED;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
-/// The first fault of each kind since the ledger was loaded. Faults are not records, and no rule
-/// reads them.
+/// The first fault of each kind since the ledger was loaded. Faults are not stored on disk, and
+/// they do not affect how later commands are executed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Faults {
     inconsistency: Option<String>,
@@ -26,7 +26,7 @@ pub(crate) struct Faults {
 }
 
 impl Ledger {
-    /// Describes the first fault after which the ledger could continue.
+    /// Describes the first fault that did not stop the ledger, if there was one.
     #[must_use]
     pub fn inconsistency(&self) -> Option<&str> {
         self.faults.inconsistency.as_deref()
@@ -48,25 +48,29 @@ impl Ledger {
         fault.get_or_insert_with(|| what.to_string());
     }
 
-    /// Reports a missing item that the command has already validated, or that an index refers to.
+    /// Reports as corruption that an item is missing although it must exist, because the command
+    /// has already validated it or an index refers to it.
     #[cold]
     pub(crate) fn report_missing<T: fmt::Debug>(&mut self, what: T) {
         self.report_corruption(format_args!("{what:?} is missing"));
     }
 
-    /// As [`Ledger::report_missing`], for a settlement day.
+    /// Reports that a settlement day is missing although it must exist. See
+    /// [`Ledger::report_missing`].
     #[cold]
     pub(crate) fn report_missing_day(&mut self, date: Date) {
         self.report_corruption(format_args!("the settlement day {date} is missing"));
     }
 
-    /// As [`Ledger::report_missing`], for the trade at an index of a day's trades.
+    /// Reports that the trade at `index` of a day is missing although it must exist. See
+    /// [`Ledger::report_missing`].
     #[cold]
     pub(crate) fn report_missing_trade(&mut self, date: Date, index: usize) {
         self.report_corruption(format_args!("the trade at index {index} of {date} is missing"));
     }
 
-    /// Raises the alarm if the command was rejected because of a fault.
+    /// If a command was rejected because of an inconsistent state, remembers that fault so that the
+    /// node raises an alarm.
     pub(crate) fn note_inconsistency(&mut self, outcome: &Result<Receipt, Rejection>) {
         if let Err(rejection) = outcome
             && rejection.reason == Reason::InconsistentState
@@ -75,8 +79,8 @@ impl Ledger {
         }
     }
 
-    /// Checks that the account's position still holds the allowances that `claim` has reserved
-    /// there.
+    /// Checks that an account's position really holds the `quantity` that was reserved in it.
+    /// `claim` names the surrender, freeze or other record that reserved it, for the error message.
     pub(crate) fn require_reserved(
         &self,
         claim: fmt::Arguments<'_>,
@@ -96,7 +100,8 @@ impl Ledger {
         )
     }
 
-    /// Rejects the command if the records that it reads contradict each other.
+    /// Rejects the command with `INCONSISTENT_STATE` unless `holds` is true. Callers use this to
+    /// assert that the records they read agree with each other.
     pub(crate) fn require_consistent(
         &self,
         holds: bool,

@@ -27,7 +27,7 @@ impl TradesHasher {
         self.0.update(trade_bytes(trade));
     }
 
-    /// Returns the hash, which a manifest must match.
+    /// Returns the hash of the day's trades. The exchange's manifest must state the same hash.
     #[must_use]
     pub fn finish(self) -> [u8; 32] {
         self.0.finalize().into()
@@ -94,8 +94,11 @@ pub struct CashLine {
     pub net: Fen,
 }
 
-/// Returns the SHA-256 of a day's clearing. Each list must be sorted by its key. It must have one
-/// line for every key with a trade, even if the line nets to zero.
+/// Returns the SHA-256 of a day's clearing result.
+///
+/// `banks` must be sorted by bank, `goods` by account and instrument, and `cash` by account and
+/// bank. Each list needs a line for every such combination that had a trade, even if the line nets
+/// to zero.
 #[must_use]
 pub fn clearing_sha256(
     date: Date,
@@ -156,7 +159,8 @@ impl ClearingHasher {
     }
 }
 
-/// Encodes a count. The day's number of trades keeps it far below `u32::MAX`.
+/// Encodes a count as four big-endian bytes. Counts are bounded by the number of trades in a day,
+/// which is far below `u32::MAX`.
 pub(crate) fn count_bytes(count: usize) -> [u8; 4] {
     u32::try_from(count).unwrap_or(u32::MAX).to_be_bytes()
 }

@@ -1,4 +1,4 @@
-//! Instruments and their issuance. The vintage is part of the instrument.
+//! Instruments and their issuance. Each vintage of allowances is a separate instrument.
 
 use crate::amount::format_price;
 use crate::holder::account::{overflow, positive_quantity};
@@ -18,7 +18,7 @@ pub(crate) struct Instrument {
     pub(crate) issued: Quantity,
     /// Total quantity in all positions of all accounts.
     pub(crate) held: Quantity,
-    /// Base of the next day's price limits.
+    /// The last closing price, from which the next day's price limits are computed.
     pub(crate) last_close: Price,
     /// The date of the last close. `None` while `last_close` is still the reference price from the
     /// registration.
@@ -26,7 +26,8 @@ pub(crate) struct Instrument {
 }
 
 impl Ledger {
-    /// Returns the instrument, or a rejection that names `field`.
+    /// Returns a registered instrument. Otherwise returns a rejection that reports `field` as the
+    /// invalid field.
     pub(crate) fn known_instrument(
         &self,
         instrument: InstrumentCode,
@@ -136,7 +137,8 @@ impl Ledger {
     }
 }
 
-/// Returns the balancing posting for newly issued allowances.
+/// Returns the posting that balances an issuance: it debits `quantity` from the instrument's
+/// `Issued` control account.
 pub(crate) fn from_issuance(instrument: InstrumentCode, quantity: Quantity) -> Posting {
     let quantity = Quantity(quantity.0.saturating_neg());
     Posting::GoodsControl { instrument, control: GoodsControl::Issued, quantity }

@@ -20,17 +20,18 @@ pub struct InvariantReport {
     pub accounts: u64,
     /// Holdings, counted once per account and instrument.
     pub holdings: u64,
-    /// Instruments whose issued quantity is fully accounted for.
+    /// Instruments whose issued quantity was checked against the held and retired quantities.
     pub instruments: u64,
-    /// Banks whose balance is the sum of their sub-ledgers and control accounts.
+    /// Banks whose balance was checked against the sum of their customers' balances and their
+    /// control accounts.
     pub banks: u64,
-    /// Days whose counters agree with their trades.
+    /// Settlement days whose counters were checked against their trades.
     pub days: u64,
     /// Trades of the checked days.
     pub trades: u64,
     /// Pledges in any state.
     pub pledges: u64,
-    /// Stored responses that decode and are indexed.
+    /// Stored responses that were decoded and looked up in their index.
     pub answers: u64,
 }
 
@@ -88,9 +89,10 @@ impl Ledger {
         let pending_in: DenseSet = self.pending_in.iter().map(|id| id.0).collect();
         for (number, stored) in (1_u32..).zip(self.balances.iter()) {
             count(&mut report.accounts);
-            // An account that changed again under version 10 of the rules stays in the index, which
-            // is harmless. From version 12, a surrender or a security can empty the position before
-            // a day opens.
+            // Every account that must be rewritten when the next day opens must be in the index
+            // `pending_in`. The index may hold other accounts too. An account stays in it if it
+            // changes again under version 10 of the rules. From version 12, it also stays if a
+            // surrender or a security has used up its pending allowances.
             let is_indexed = match pending_in.contains(number) {
                 true => stored.has_pending_in() || self.rules_version() >= FINANCIAL_CONTROLS,
                 false => !stored.needs_release_on_opening(),
@@ -137,14 +139,18 @@ impl Ledger {
         let mut sums = PositionTotals::default();
         self.all_balances().for_each(|(_, balances)| sums.add(balances));
         let same = self.instruments.keys().all(|code| sums.of(*code) == self.totals.of(*code));
-        // Changed balances are added back to the totals only when the ledger is sealed.
+        // The totals are up to date only while the ledger is sealed, because sealing is what adds
+        // changed balances back to them.
         ensure(same || !self.is_sealed(), || {
             format!("positions add up to {sums:?}, kept are {:?}", self.totals)
         })
     }
 
-    /// Checks that deposited + interbank - withdrawn = accounts' balances + fees + reserve +
-    /// suspense + proceeds at each bank, and that the interbank positions sum to zero.
+    /// Checks that money is conserved.
+    ///
+    /// - At each bank, deposits plus interbank receipts minus withdrawals must equal the accounts'
+    ///   balances plus the fees, reserve, suspense and proceeds.
+    /// - The interbank positions of all banks must sum to zero.
     fn check_money(&self, report: &mut InvariantReport) -> Result<(), BrokenInvariant> {
         let mut sums: BTreeMap<_, i128> = BTreeMap::new();
         for (number, balances) in self.all_balances() {
@@ -200,8 +206,10 @@ impl Ledger {
         kept.next().map_or(Ok(()), |what| Err(BrokenInvariant(format!("{what}, though closed"))))
     }
 
-    /// Checks that the money in `pending_out` equals the open withdrawals plus the frozen amounts
-    /// and the locked proceeds, and that claims belong to known accounts and banks.
+    /// Checks that each account's money in `pending_out` equals its open withdrawals, frozen
+    /// amounts and locked proceeds together.
+    ///
+    /// Also checks that every debt to the reserve belongs to a known account and bank.
     fn check_withdrawals(&self) -> Result<(), BrokenInvariant> {
         let mut asked: BTreeMap<_, i128> = BTreeMap::new();
         let last = self.withdrawals_requested();
@@ -246,11 +254,12 @@ impl Ledger {
         Ok(())
     }
 
-    /// Checks the pledged and frozen positions against their causes:
+    /// Checks the `pledged` and `frozen` positions against the pledges and freezes:
     ///
-    /// - The pledged quantity equals the total of the open pledges and securities.
+    /// - The pledged quantity equals the total of the open pledges and the security for debts to
+    ///   the reserve.
     /// - The frozen quantity equals the total of the freezes.
-    /// - A pledge's count of stays equals the number of freezes that name it.
+    /// - Each pledge's `stays` count equals the number of freezes that block it.
     fn check_encumbered(&self, report: &mut InvariantReport) -> Result<(), BrokenInvariant> {
         let mut pledged: BTreeMap<_, i128> = BTreeMap::new();
         let mut frozen: BTreeMap<_, i128> = BTreeMap::new();

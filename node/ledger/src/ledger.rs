@@ -45,12 +45,12 @@ pub(crate) const READ_AHEAD: usize = 32;
 
 /// The whole state of the registry.
 ///
-/// Everything that [`Ledger::apply`] reads is part of [`Ledger::records`], except for indexes,
-/// which [`Ledger::load`] rebuilds.
+/// Everything that [`Ledger::apply`] reads is either stored in [`Ledger::records`], or is an index
+/// that [`Ledger::load`] rebuilds from those records.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
     pub(crate) genesis: Recorded<Option<Genesis>>,
-    /// The current cluster topology. It exists whenever the genesis does.
+    /// The current cluster topology. It is `None` only while `genesis` is `None`.
     pub(crate) topology: Recorded<Option<Arc<Topology>>>,
     /// The origin of this registry, if it was restored from a backup.
     pub(crate) restoration: Recorded<Option<Restoration>>,
@@ -126,7 +126,8 @@ pub struct Ledger {
 
     /// Index from a legal entity's credit code to its account.
     pub(crate) by_uscc: CodeIndex,
-    /// Index: the accounts of provincial authorities, which every sale is checked against.
+    /// Index of the accounts of provincial authorities. The seller of every trade is looked up in
+    /// it, because a province may sell only by auction.
     pub(crate) provincial_accounts: BTreeSet<AccountId>,
     /// Index of the accounts whose balances must be rewritten when the next day opens. It may
     /// contain duplicates.
@@ -164,14 +165,15 @@ impl Ledger {
         };
         match known {
             Ok(Some(answer)) => answer,
-            // This rejection is not stored: the request id is invalid, or belongs to different
-            // content.
+            // The request id is invalid, or was already used for a different request. This
+            // rejection is therefore not stored under the id.
             Err(rejection) => self.answer(entry, Err(rejection)),
             Ok(None) => {
                 if let Err(rejection) = self.check_signature(entry) {
                     return self.answer(entry, Err(rejection));
                 }
-                // Compute the fingerprint first, because the command may change the rules version.
+                // Compute the request's fingerprint before executing the command. The fingerprint
+                // depends on the rules version, which the command may change.
                 let asked = request.map(|(key, of)| (key, &*of.id, self.fingerprint_of(of)));
                 let outcome = self
                     .check_procedure(&entry.actor, &entry.command)
@@ -210,7 +212,7 @@ impl Ledger {
         }
     }
 
-    /// Returns ledger time. The rules use this name for `ledger_time`.
+    /// Returns ledger time. This is a shorter name for `ledger_time`, for use inside the crate.
     pub(crate) fn now(&self) -> LedgerTime {
         *self.now
     }

@@ -3,8 +3,8 @@
 use crate::receipt::CashBalance;
 use crate::types::BankId;
 
-/// An account's cash balance per bank. This is 8 bytes smaller than a `SmallVec`, which would not
-/// fit in [`Balances`](super::Balances).
+/// An account's cash balance at each bank. A `SmallVec` would be 8 bytes larger than this enum, and
+/// would not fit in the 128 bytes of [`Balances`](super::Balances).
 #[derive(Clone, Debug, Default)]
 pub(super) enum CashByBank {
     #[default]

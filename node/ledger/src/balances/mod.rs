@@ -1,11 +1,14 @@
-//! Account balances. They are stored in a list indexed by account number. Each entry caches its
-//! hash, so that the old value can be removed from the digest without hashing it again.
+//! Account balances, stored in a list that is indexed by account number.
 //!
-//! Allowances that an account buys are pending until the next settlement day opens. To avoid
-//! changing millions of records at that point, each entry stores the day on which it last changed.
-//! A read on a later day sees the pending allowances in the trading position ([`BalancesView`]). Before
-//! version 10 of the rules no day is stored, and opening a day changes every entry with pending
-//! allowances.
+//! Each entry caches its hash. When the entry changes, the cached hash is subtracted from the state
+//! digest, so the old value need not be hashed again.
+//!
+//! Allowances that an account buys are pending until the next settlement day opens. Opening a day
+//! must not rewrite millions of entries, so each entry stores the day on which it last changed. A
+//! read on a later day reports the pending allowances as tradable ([`BalancesView`]).
+//!
+//! Before version 10 of the rules, entries store no day, and opening a day rewrites every entry
+//! that has pending allowances.
 
 mod cash;
 mod records;
@@ -29,12 +32,14 @@ pub(crate) struct Balances {
     /// The holdings, sorted by instrument.
     holdings: SmallVec<[(InstrumentCode, Holding); 1]>,
     cash: CashByBank,
-    /// The number of settlement days that had been opened at the last change, or 0 if unknown.
+    /// How many settlement days had been opened when these balances last changed, or 0 if that is
+    /// unknown.
     changed_on: u32,
-    /// The last batch of changes for the store that included this entry. It is not part of the
-    /// stored record.
+    /// The number of the last batch of changes in which this entry was handed to the store. This
+    /// field is not itself stored.
     pub(crate) changes_round: u32,
-    /// The hash of this record that is included in the digest sums, or zero if no hash is included.
+    /// The hash that this record currently contributes to the ledger's digests, or all zeros if it
+    /// contributes nothing.
     pub(crate) summed: [u8; 32],
 }
 
@@ -55,14 +60,15 @@ impl Balances {
         BalancesView { stored: self, is_released: (1..days).contains(&self.changed_on) }
     }
 
-    /// Returns a view of the balances exactly as stored. Use it only for a new account, or for
-    /// balances that `balances_mut` has just returned.
+    /// Returns the balances exactly as stored, without making earlier days' purchases tradable.
+    /// This is correct only for a new account, or for balances that `balances_mut` has just
+    /// returned.
     pub(crate) fn current(&self) -> BalancesView<'_> {
         BalancesView { stored: self, is_released: false }
     }
 
     pub(crate) fn set_holding(&mut self, instrument: InstrumentCode, holding: Holding) {
-        // With so few entries, a linear scan is faster than a binary search.
+        // An account has few holdings, so a linear scan is faster than a binary search.
         if let Some((_, known)) = self.holdings.iter_mut().find(|(code, _)| *code == instrument) {
             *known = holding;
             return;
@@ -138,17 +144,19 @@ impl Ledger {
         (1_u32..).zip(self.balances.iter().map(move |balances| balances.on(days)))
     }
 
-    /// Prefetches the balances of `accounts` into the CPU cache. Pass dozens of accounts per call:
-    /// the CPU stalls on address translation, and that takes about as long for many addresses as
-    /// for one.
+    /// Prefetches the balances of `accounts` into the CPU cache.
+    ///
+    /// Pass dozens of accounts per call. Most of the delay is address translation, and the CPU
+    /// translates many addresses in about the time that it needs for one.
     pub(crate) fn read_ahead(&self, accounts: impl Iterator<Item = AccountId> + Clone) {
         let all = accounts.filter_map(|id| self.balances.get(place(id)?));
         all.clone().for_each(|balances| prefetch_index(std::slice::from_ref(balances), 0));
         all.for_each(|balances| prefetch_index(balances.summed.as_slice(), 0));
     }
 
-    /// Returns an account's balances for modification, and marks their record as changed. It
-    /// bypasses `Table`, which may copy the value, because every trade calls it twice.
+    /// Returns an account's balances for modification, and marks their record as changed.
+    ///
+    /// Every trade calls this twice, so it avoids the `Table` trait, which may copy the value.
     pub(crate) fn balances_mut(&mut self, id: AccountId) -> Option<&mut Balances> {
         let (days, says_day) = (self.days_opened(), self.rules_version() >= COMPACT_RECORD_UPDATES);
         if place(id).is_none_or(|at| at >= self.balances.len()) {
@@ -163,7 +171,8 @@ impl Ledger {
         Some(balances)
     }
 
-    /// Records that `buyer` has bought an instrument of which it had no pending allowances.
+    /// Adds `buyer` to the accounts whose pending allowances are released when the next day opens.
+    /// Only rules before version 10 need that list.
     pub(crate) fn note_pending_in(&mut self, buyer: AccountId) {
         if self.rules_version() < COMPACT_RECORD_UPDATES {
             self.pending_in.push(buyer);

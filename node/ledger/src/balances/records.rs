@@ -1,5 +1,7 @@
-//! The record of an account's balances. It changes more often than any other record, so it is
-//! compact: an account with one instrument and one bank fits in one hash block.
+//! The stored record of an account's balances.
+//!
+//! This record changes more often than any other, so its encoding is compact. An account with one
+//! instrument and one bank fits in one SHA-256 block.
 
 use super::Balances;
 use crate::encoding::codec::{Problem, Reader, Writer};
@@ -10,8 +12,8 @@ use crate::records::{Marked, Record, TYPICAL_RECORD_BYTES, holding_of, positions
 use crate::types::{AccountId, BankId, Fen};
 
 const FORMAT: u8 = 2;
-/// Like `FORMAT`, but preceded by the number of the day on which the pending allowances were
-/// bought.
+/// The format tag of a record that begins with the day on which its pending allowances were bought.
+/// The rest of the record is the same as with `FORMAT`.
 const FORMAT_WITH_DAY: u8 = 3;
 
 impl Record for record::Balances {

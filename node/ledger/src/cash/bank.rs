@@ -16,7 +16,7 @@ use crate::validation::text;
 pub(crate) struct Bank {
     pub(crate) books: BankBooks,
     pub(crate) own: OwnMoney,
-    /// The proceeds that the bank has received as pledgee from sales of collateral.
+    /// The money that the bank has received, as a pledgee, from sales of collateral.
     pub(crate) proceeds: Fen,
 }
 
@@ -33,8 +33,8 @@ pub(crate) struct BankBooks {
 impl Bank {
     /// Returns the amount that the bank must hold.
     pub(crate) fn balance(&self) -> Fen {
-        // Cannot overflow: deposits plus interbank receipts equal the balance plus withdrawals,
-        // which is at most the market's total deposits.
+        // Cannot overflow: deposits plus interbank receipts are at most the total deposits of the
+        // whole market, and that total fits in a `Fen`.
         let came = self.books.deposited.checked_add(self.books.interbank);
         came.and_then(|came| came.checked_sub(self.own.control_accounts.withdrawn))
             .unwrap_or_default()
@@ -196,7 +196,8 @@ impl Ledger {
     }
 }
 
-/// Returns the balancing posting for money that enters the market.
+/// Returns the posting that balances a deposit: it debits `amount` from the bank's `Deposited`
+/// control account.
 pub(crate) fn from_outside(bank: BankId, amount: Fen) -> Posting {
     let amount = Fen(amount.0.saturating_neg());
     Posting::CashControl { bank, control: CashControl::Deposited, amount }

@@ -1,5 +1,5 @@
-//! Each bank's expected balance at the end of past days, so that a bank's report is compared with
-//! the books of the report's date.
+//! Remembers how much each bank had to hold at the end of each past day. A bank's balance report
+//! can then be compared with the books as they were on the report's date.
 
 use crate::calendar::{beijing_day_number, day_number};
 use crate::ledger::Ledger;
@@ -8,8 +8,8 @@ use crate::rules::BALANCES_HAVE_DATES;
 use crate::types::{BankId, Date, Fen};
 
 impl Ledger {
-    /// Stores all banks' balances before the first change of the day. Every rule that changes a
-    /// bank's balance calls this first.
+    /// Stores every bank's balance as today's opening balance, unless today's is already stored.
+    /// Every rule must call this before it changes a bank's balance.
     pub(crate) fn note_opening_balances(&mut self) {
         let today = u32::try_from(beijing_day_number(self.now())).unwrap_or(u32::MAX);
         let is_noted = self.opening_balances.last_key_value().is_some_and(|(day, _)| *day == today);
@@ -19,15 +19,17 @@ impl Ledger {
         }
     }
 
-    /// Returns the amount that a bank had to hold at the end of a date in Beijing. For a date
-    /// before version 12 of the rules, returns the balance when that version was activated.
+    /// Returns the amount that a bank had to hold at the end of a date in Beijing.
+    ///
+    /// Daily balances are stored only since version 12 of the rules. For an earlier date, this
+    /// returns the balance at the time when version 12 was activated.
     pub(crate) fn bank_balance_on(&self, bank: BankId, date: Date) -> Fen {
         let next_day = u32::try_from(day_number(date).saturating_add(1)).unwrap_or(u32::MAX);
         let balance = match self.opening_balances.range(next_day..).next() {
             Some((_, balances)) => balances.iter().find(|(id, _)| *id == bank).map(|(_, it)| *it),
             None => self.banks.get(bank).map(|known| known.balance()),
         };
-        // A bank that was admitted later held nothing.
+        // A bank that was admitted after `date` held nothing on that date.
         balance.unwrap_or_default()
     }
 }

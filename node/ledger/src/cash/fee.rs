@@ -81,7 +81,7 @@ impl Ledger {
     fn trading_fees(&self, account: AccountId, after: Option<Date>, through: Date) -> Option<Fen> {
         let days = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Included(through));
         self.days.range(days).try_fold(Fen(0), |sum, (date, day)| {
-            // Skip a day without a fee, so that its trades are not loaded from disk.
+            // Skip a day whose fee rate is zero, so that its trades are not loaded from disk.
             let Some(rate) = Some(self.trading_fee(*date)).filter(|rate| rate.0 > 0) else {
                 return Some(sum);
             };

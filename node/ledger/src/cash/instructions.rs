@@ -45,8 +45,8 @@ impl PaymentInstructions {
     }
 }
 
-/// The state of a delivered day that determines a bank's trade payments. They do not change while
-/// this value stays the same.
+/// The progress of a settlement day, as far as it affects one bank's payments. The bank's payments
+/// for trades stay the same as long as this value does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PaymentDay {
     pub date: Date,
@@ -75,7 +75,7 @@ impl Ledger {
         Ok(PaymentInstructions::of(day, sides))
     }
 
-    /// Returns the state of the delivered day from which a bank's payment instructions are
+    /// Returns the progress of a delivered day, from which a bank's payment instructions are
     /// computed.
     ///
     /// # Errors
@@ -91,8 +91,8 @@ impl Ledger {
         Ok(PaymentDay { date, bank, trades: day.last_sequence(), delivered, held })
     }
 
-    /// Returns the accounts' payments at the bank for `count` of the day's trades, skipping the
-    /// first `after`. Sellers' amounts are positive and buyers' amounts are negative.
+    /// Returns the payments at one bank for a range of the day's trades: `count` trades, after
+    /// skipping the first `after`. A seller's amount is positive and a buyer's amount is negative.
     #[must_use]
     pub fn payment_sides(&self, of: PaymentDay, after: u64, count: u64) -> Vec<(AccountId, Fen)> {
         let mut sides = Vec::new();
@@ -118,7 +118,8 @@ impl PaymentInstructions {
     #[must_use]
     pub fn of(day: PaymentDay, sides: Vec<(AccountId, Fen)>) -> Self {
         let PaymentDay { date, bank, held, .. } = day;
-        // Cannot overflow: no sum exceeds the day's total, which was checked.
+        // Cannot overflow: no sum exceeds the total amount of the day's trades, which was checked
+        // when they were accepted.
         let interbank = sides.iter().fold(0_i64, |sum, (_, side)| sum.saturating_add(side.0));
         let lines = nets(sides);
         let sum = |lines: &[PaymentLine], of: fn(i64) -> i64| {

@@ -1,5 +1,7 @@
-//! Under `strict`, a seller who borrows allowances from the reserve gives their proceeds as
-//! security. The money stays in the seller's `pending_out` until the allowances are returned.
+//! Locks the sale proceeds of a seller who borrowed allowances from the reserve to deliver a trade.
+//!
+//! This applies under `strict` controls. The money is security for the loan, and stays in the
+//! seller's `pending_out` position until the allowances are returned.
 
 use super::{
     ControlAccounts, cash_debit_posting, into_control_account, minus, plus, release_money,
@@ -17,10 +19,12 @@ use crate::rules::SELLERS_GIVE_SECURITY;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
 use crate::validation::text;
 
-/// The money at one bank that secures one account's debt of one instrument.
+/// Sale proceeds that are locked at one bank, as security for allowances that an account borrowed
+/// from the reserve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LockedProceeds {
-    /// The last day to return the allowances. After it, two officers can take the money.
+    /// The last day on which the account may return the allowances. After that day, two officers
+    /// can seize the money.
     pub repay_by: Date,
     pub amount: Fen,
 }
@@ -38,7 +42,8 @@ impl Ledger {
         self.locked_proceeds.range(banks).map(|((.., bank), locked)| (*bank, *locked))
     }
 
-    /// Returns whether the current rules and controls lock the proceeds of lent allowances.
+    /// Returns whether a seller's proceeds must be locked when the seller borrows allowances from
+    /// the reserve.
     pub(crate) fn locks_proceeds(&self) -> bool {
         #[cfg(feature = "planted")]
         if crate::planted::is_disabled(crate::planted::Fix::ProceedsAreLocked) {
@@ -47,10 +52,11 @@ impl Ledger {
         self.is_strict_since(SELLERS_GIVE_SECURITY)
     }
 
-    /// Locks the seller's proceeds for the `lent` allowances of a trade that has just settled.
+    /// Locks the money that the seller of a trade has just received for the `lent` allowances,
+    /// which the reserve delivered on the seller's behalf.
     pub(crate) fn lock_proceeds(&mut self, date: Date, trade: &Trade, lent: Quantity) {
         let Trade { seller: account, seller_bank: bank, instrument, .. } = *trade;
-        // This is at most the trade's amount, which was checked.
+        // Cannot overflow: the product is at most the trade's amount, which has been validated.
         let amount = Fen(lent.0.saturating_mul(trade.price.0));
         let before = self.locked_proceeds.get(&(account, instrument, bank));
         let repay_by = before
@@ -68,7 +74,8 @@ impl Ledger {
         self.record(what, postings);
     }
 
-    /// Unlocks the proceeds at all banks, if the account no longer owes the instrument.
+    /// Unlocks the account's proceeds at all banks, if the account has returned all allowances of
+    /// this instrument to the reserve.
     pub(crate) fn unlock_proceeds_if_repaid(
         &mut self,
         account: AccountId,
@@ -85,8 +92,10 @@ impl Ledger {
         }
     }
 
-    /// Settles an allowance debt from the locked proceeds. The reserve receives the value, at the
-    /// last close, of as many owed tonnes as the money covers. The rest of the money is unlocked.
+    /// Seizes an account's locked proceeds to settle its overdue debt of allowances.
+    ///
+    /// The owed allowances are valued at the last closing price. The reserve receives the value of
+    /// as many owed tonnes as the money covers, and the rest of the money is unlocked.
     pub(crate) fn take_locked_proceeds(
         &mut self,
         (account, bank): (AccountId, BankId),

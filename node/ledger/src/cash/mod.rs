@@ -33,7 +33,7 @@ pub use security::Security;
 pub(crate) use withdrawal::OpenWithdrawals;
 pub use withdrawal::{OPEN_WITHDRAWALS_LIMIT, WithdrawalFilter};
 
-/// The request field that a rejection of an amount names.
+/// The name of the request field that is reported when an amount is rejected.
 const AMOUNT: &str = "amount_yuan";
 
 /// A bank's control accounts: money that belongs to no account holder, and the total paid out.
@@ -62,7 +62,7 @@ pub(crate) struct OwnMoney {
 /// A balance that a bank reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReportedBalance {
-    /// The date to whose end the balance refers.
+    /// The date of the balance. The bank held this amount at the end of that day.
     pub as_of: Date,
     pub balance: Fen,
     /// Ledger time of the report.
@@ -196,8 +196,8 @@ pub(crate) fn positive_amount(amount: Fen) -> Result<(), Rejection> {
     ))
 }
 
-/// Adds two amounts. Neither this nor `minus` fails in practice, because the market's total money
-/// fits in a `Fen`.
+/// Adds two amounts of money. An overflow cannot happen in practice, because all money in the
+/// market together fits in a `Fen`.
 pub(crate) fn plus(amount: Fen, more: Fen) -> Result<Fen, Rejection> {
     amount.checked_add(more).ok_or_else(|| overflow(AMOUNT))
 }

@@ -23,7 +23,7 @@ use crate::validation::text;
 
 /// Maximum length of a normalized bank reference, in bytes.
 pub const BANK_REFERENCE_LIMIT: usize = 64;
-/// The request field that a rejection of a reference names.
+/// The name of the request field that is reported when a bank reference is rejected.
 const FIELD: &str = "bank_reference";
 
 /// A bank's payment reference, normalized for comparison: no spaces, half-width characters, upper
@@ -35,7 +35,7 @@ impl BankReference {
     /// Normalizes and validates a reference.
     ///
     /// # Errors
-    /// `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER` of the field `bank_reference`.
+    /// Rejects the field `bank_reference` with `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER`.
     pub fn parse(written: &str) -> Result<Self, Rejection> {
         let compared = text::comparable(written);
         text::check_line(&compared, FIELD)?;
@@ -66,8 +66,8 @@ stored_enum! {
         }
         /// Money held in suspense, because its owner is unknown.
         Suspense = 2 {
-            /// The amount that has been neither allocated to an owner nor returned under the
-            /// payment's reference.
+            /// The part of the payment that is still in suspense. It decreases when money is
+            /// allocated to its owner or returned under this payment's reference.
             left: Fen,
         }
         /// A payment into the settlement risk reserve.
@@ -78,7 +78,7 @@ stored_enum! {
 /// A payment that a bank reported and that was booked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Payment {
-    /// Number of the event that booked it.
+    /// Number of the event that booked the payment.
     pub event: u64,
     /// Ledger time of the booking.
     pub booked_at: LedgerTime,
@@ -118,8 +118,8 @@ impl KeyPart for PaymentKey {
     }
 }
 
-/// All payments that were booked with a reference. Each permanently takes about 80 bytes of a
-/// node's memory and 45 bytes of its disk.
+/// All payments that were booked with a bank reference. Payments are never removed, and each takes
+/// about 80 bytes of a node's memory and 45 bytes of its disk.
 pub(crate) type Payments = BTreeMap<PaymentKey, Payment>;
 
 impl Ledger {
@@ -136,8 +136,8 @@ impl Ledger {
         !self.payments.is_empty()
     }
 
-    /// Executes a command that books a referenced payment, or that moves a referenced payment out
-    /// of suspense.
+    /// Executes `booking`, which books a payment or moves it out of suspense, and records the
+    /// result under the bank's `reference`.
     pub(crate) fn book_payment(
         &mut self,
         entry: &Entry,
@@ -180,8 +180,8 @@ impl Ledger {
         Ok(receipt)
     }
 
-    /// Returns the record of a payment that the next event will book. Rejects a reference that is
-    /// already booked.
+    /// Builds the record for a new payment, which the next event will book. Rejects the payment if
+    /// its reference has already been booked.
     fn new_payment(
         &self,
         bank: BankId,
@@ -206,8 +206,8 @@ impl Ledger {
         Err(Rejection::new(Reason::PaymentBooked, FIELD, message))
     }
 
-    /// Returns a suspense payment's record after `amount` has been allocated to its owner or
-    /// returned.
+    /// Returns the record of a payment in suspense, with `amount` subtracted from the part that is
+    /// still in suspense.
     fn less_in_suspense(
         &self,
         bank: BankId,

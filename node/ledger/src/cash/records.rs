@@ -11,7 +11,7 @@ stored_struct!(ReportedBalance: as_of, balance, reported_at);
 stored_struct!(OwnMoney: control_accounts, withdrawals, reported);
 stored_struct!(OpenWithdrawal: number, account, bank, amount, requested_at);
 
-/// The withdrawal's number is stored only in the key.
+/// A withdrawal's record omits the withdrawal's number, because the record's key holds it.
 impl Record for record::Withdrawal {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         let OpenWithdrawal { account, bank, amount, requested_at, .. } =

@@ -1,5 +1,7 @@
-//! The settlement risk reserve (结算风险准备金). It pays the cash shortfall of a held trade's buyer, so
-//! that the seller need not wait. The buyer then owes the reserve that amount.
+//! The settlement risk reserve (结算风险准备金).
+//!
+//! If a trade is held because its buyer is short of money, the reserve can pay the missing amount,
+//! so that the seller need not wait. The buyer then owes that amount to the reserve.
 
 use std::ops::Bound;
 
@@ -156,8 +158,8 @@ impl Ledger {
         }
     }
 
-    /// Returns the index and content of a trade of a delivered day that is held because the buyer
-    /// is short of cash.
+    /// Looks up a trade of a delivered day, and returns its index and content. Rejects the trade
+    /// unless it is held because the buyer is short of money.
     fn held_for_cash(&self, date: Date, number: TradeNumber) -> Result<(u32, Trade), Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Delivered)?;
         let refuse = |reason, problem: &str| {
@@ -187,8 +189,8 @@ impl Ledger {
         }
     }
 
-    /// Returns the bank's control accounts after the reserve has paid the buyer's current
-    /// shortfall, and that shortfall.
+    /// Computes how much money the trade's buyer is short of. Returns the bank's control accounts
+    /// as they will be once the reserve has paid that amount, and the amount itself.
     fn reserve_for(&self, trade: &Trade) -> Result<(ControlAccounts, Fen), Rejection> {
         const FIELD: &str = "trade_number";
         let Trade { number, buyer, buyer_bank: bank, .. } = *trade;

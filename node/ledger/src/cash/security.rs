@@ -1,5 +1,7 @@
-//! Under `strict`, cover from the reserve is bounded and secured. The allowances that the reserve
-//! paid for stay in the buyer's `pledged` position until the debt is repaid.
+//! Limits and security for loans from the reserve, under `strict` controls.
+//!
+//! When the reserve pays for a buyer, the purchased allowances stay in the buyer's `pledged`
+//! position until the buyer has repaid the debt.
 
 use super::minus;
 use crate::amount::{format_price, format_yuan};
@@ -18,9 +20,10 @@ use crate::validation::text;
 /// The allowances that secure one account's debt to the reserve at one bank.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Security {
-    /// The last day to repay. After it, two officers can take the allowances.
+    /// The last day on which the account may repay. After that day, two officers can seize the
+    /// allowances.
     pub repay_by: Date,
-    /// The locked quantities, in order of instrument and without zeros.
+    /// The locked quantity of each instrument, sorted by instrument. No quantity is zero.
     pub allowances: Vec<(InstrumentCode, Quantity)>,
 }
 
@@ -52,7 +55,8 @@ impl Ledger {
         Ok((close, self.price_limits(instrument, date, close).block.unwrap_or((close, close))))
     }
 
-    /// Rejects credit at a price outside the block band, or above the debtor's limit.
+    /// Checks a loan from the reserve under `strict` controls. Rejects it if the trade's price is
+    /// outside the price band for block trades, or if the borrower's debt would exceed the limit.
     pub(crate) fn check_credit(
         &self,
         date: Date,
@@ -97,8 +101,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Returns the money owed at all banks plus the value of the allowances owed at their last
-    /// close, in fen.
+    /// Returns an account's total debt to the reserve, in fen: the money that it owes at all banks,
+    /// plus the allowances that it owes, valued at their last closing price.
     fn debt_to_reserve(&self, account: AccountId) -> i128 {
         let claims = self.claims_after(account, BankId(0)).take_while(|(of, ..)| *of == account);
         let lent =
@@ -141,7 +145,8 @@ impl Ledger {
         self.post_and_record(what, postings);
     }
 
-    /// Unlocks the security of a debt that has been repaid in full.
+    /// Unlocks the allowances that secured a debt to the reserve, once the debt has been repaid in
+    /// full.
     pub(super) fn release_security(&mut self, account: AccountId, bank: BankId) {
         let Some(security) = self.security(account, bank) else { return };
         let unlock = |(code, quantity): &(_, _)| unlocked(account, *code, *quantity);
@@ -162,8 +167,10 @@ impl Ledger {
         Err(Rejection::new(Reason::CurePeriodOpen, "account_id", message))
     }
 
-    /// Moves enough of the security to pay the debt, valued at the last close, to the reserve's
-    /// account, which can then sell it. The rest is unlocked.
+    /// Seizes the allowances that secure an overdue debt to the reserve.
+    ///
+    /// They are valued at the last closing price. Enough of them to pay the debt move to the
+    /// reserve's account, which can then sell them. The rest are unlocked.
     pub(crate) fn take_security(
         &mut self,
         account: AccountId,

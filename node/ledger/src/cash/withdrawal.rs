@@ -46,8 +46,8 @@ impl OpenWithdrawals {
         self.by_account.get(&account).map_or(0, BTreeSet::len)
     }
 
-    /// Returns up to `limit` matching withdrawals with numbers above `after`, in order. A filter by
-    /// account uses the index.
+    /// Returns up to `limit` matching withdrawals with numbers above `after`, in order. If the
+    /// filter names an account, only that account's withdrawals are scanned.
     fn after(&self, filter: WithdrawalFilter, after: u64, limit: usize) -> Vec<OpenWithdrawal> {
         let Some(first) = after.checked_add(1) else { return Vec::new() };
         let wanted =

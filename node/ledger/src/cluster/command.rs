@@ -9,17 +9,17 @@ pub struct NodeDescription {
     /// Raft node id, greater than 0. It must differ from the id of every other node, including
     /// retired nodes.
     pub node_id: u64,
-    /// Display name: 1 to 64 characters from `A-Z a-z 0-9 - _`. It must be unique in the same way
-    /// as the id.
+    /// Display name: 1 to 64 characters from `A-Z a-z 0-9 - _`. It must differ from the name of
+    /// every other node, including retired nodes.
     pub name: String,
-    /// One of the cluster's cities.
+    /// The city in which the node runs. It must be one of the cluster's cities.
     pub city: String,
     /// `host:port` of the node's peer port. It must be unique among the nodes that are not retired.
     pub peer_address: String,
     /// `host:port` of the node's client port. It must be unique among the nodes that are not
     /// retired.
     pub client_address: String,
-    /// Random id of the node's data folder. It must differ from that of every other node.
+    /// Random id of the node's data folder. No two nodes may have the same storage id.
     pub storage_id: [u8; 16],
 }
 
@@ -28,19 +28,20 @@ pub struct NodeDescription {
 pub struct Recovery {
     /// The new recovery epoch, which is the previous epoch plus one.
     pub recovery_epoch: u64,
-    /// The city that was given up.
+    /// The city that was lost.
     pub lost_city: String,
     /// The surviving voters outside the lost city. There must be at least one. All other nodes are
     /// retired.
     pub survivors: Vec<u64>,
-    /// Maker and checker, e.g. `operator/op-1`.
+    /// The maker and the checker of the failover, e.g. `operator/op-1`.
     pub approved_by: Vec<String>,
     /// The highest log index that any survivor held.
     pub last_log_index: u64,
-    /// Whether the city failed over with a single-use override, because it was not the recovery
-    /// city.
+    /// Whether the surviving city used a single-use override, because it was not the recovery city
+    /// (the city that may fail over alone).
     pub with_override: bool,
-    /// Whether too few nodes survived to prove that no committed entry was lost.
+    /// Whether committed entries may have been lost, because too few nodes survived to rule that
+    /// out.
     pub with_possible_loss: bool,
 }
 
@@ -50,11 +51,11 @@ pub enum ClusterCommand {
     /// Adds a node as a learner, which receives the log but does not vote. Repeating the command
     /// with identical values changes nothing.
     AddLearner(NodeDescription),
-    /// Promotes a learner to voter. It fills a free voter slot of its city, or replaces another
-    /// voter of that city, which is retired.
+    /// Promotes a learner to voter. The learner either fills a free voter slot in its city, or
+    /// replaces a voter of that city. A replaced voter is retired.
     ///
-    /// Since version 3 of the rules this also works in a city that is out of the quorum. The node
-    /// then votes once the city has rejoined.
+    /// Since version 3 of the rules, a learner can also be promoted while its city is out of the
+    /// quorum. It starts voting when the city has rejoined.
     PromoteToVoter {
         node_id: u64,
         /// The voter to replace, or `None` to fill a free voter slot.
@@ -71,8 +72,11 @@ pub enum ClusterCommand {
         /// The new `host:port` of the node's client port.
         client_address: String,
     },
-    /// Takes a city out of the quorum, after which commits are durable in only one city. Since
-    /// version 3 of the rules, it also cancels the return of a rejoining city. Needs a checker.
+    /// Takes a city out of the quorum, after which commits are durable in only one city. Needs a
+    /// checker.
+    ///
+    /// Since version 3 of the rules, this command can also stop a city that is still rejoining the
+    /// quorum.
     LeaveCity {
         /// The city that leaves the quorum.
         city: String,

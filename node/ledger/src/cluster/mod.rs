@@ -1,9 +1,9 @@
 //! The cluster topology, as recorded in the ledger: the voters, the city that may fail over alone,
 //! and the rules version in force.
 //!
-//! The ledger holds the desired membership, and the leader implements it. The leader changes Raft's
-//! voters to match [`Topology::voters`] and then confirms the change. A membership change therefore
-//! survives the loss of the leader that began it.
+//! The ledger holds the desired membership. The leader changes Raft's voters to match
+//! [`Topology::voters`], and then confirms the change in the ledger. If the leader fails halfway,
+//! the next leader finishes the change.
 
 mod command;
 mod records;

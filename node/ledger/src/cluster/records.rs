@@ -1,5 +1,5 @@
-//! The stored record of the cluster topology. It is absent while the topology equals that of the
-//! genesis.
+//! The stored record of the cluster topology. No record is stored as long as the topology is still
+//! the one that the genesis defined.
 
 use std::sync::Arc;
 
@@ -45,7 +45,8 @@ impl Record for record::Topology {
         Some(())
     }
 
-    /// Replaces the topology derived from the genesis record, which is loaded first.
+    /// Loads the stored topology. The genesis record is loaded first and sets the initial topology,
+    /// which this one replaces.
     fn load(self, ledger: &mut Ledger, value: &[u8], _: &[u8; 32]) -> Result<(), Problem> {
         let founded = ledger.topology.as_ref().ok_or("comes without a genesis")?;
         let (layout, seats) = (founded.layout, founded.seats.clone());

@@ -9,8 +9,8 @@ use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 
 impl Ledger {
-    /// Returns the topology after a failover, in which every node that is not a survivor is
-    /// retired. Repeating it for the current recovery epoch changes nothing.
+    /// Returns the topology after a failover, in which every node except the survivors is retired.
+    /// If the failover is already recorded, the topology is returned unchanged.
     pub(super) fn recovered(&self, now: &Topology, recovery: &Recovery) -> TopologyUpdate {
         let lost = &recovery.lost_city;
         require_main_city(now, lost)

@@ -1,11 +1,10 @@
-//! Restoring a registry from another cluster's backup: detaching the ledger from the source
-//! cluster, and recording its origin.
+//! Restores a registry from another cluster's backup, by detaching the ledger from that source
+//! cluster.
 //!
-//! A detached ledger rejects every command until a new cluster is bootstrapped on it, as a ledger
-//! without a genesis does.
+//! Detaching removes the genesis and the topology. Holdings, stored responses and events are
+//! retained. An event and a permanent record identify the source cluster.
 //!
-//! The genesis and the topology are removed. Holdings, stored responses and events are retained. An
-//! event and a permanent record identify the source.
+//! A detached ledger rejects every command until a new cluster is bootstrapped on it.
 
 use crate::cluster::topology::Topology;
 use crate::encoding::stored::stored_struct;
@@ -17,8 +16,8 @@ use crate::rejection::{Reason, Rejection};
 use crate::types::LedgerTime;
 use crate::validation::text;
 
-/// The origin of a restored registry. This record is permanent, like the event that reports the
-/// restore.
+/// Describes the cluster and the backup from which a registry was restored. This record is never
+/// removed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restoration {
     /// The id of the only cluster that may be bootstrapped on the restored ledger.
@@ -30,7 +29,7 @@ pub struct Restoration {
     /// Index of the last log entry that was restored.
     pub log_index: u64,
     pub term: u64,
-    /// The source's state digest immediately after that log entry.
+    /// The source cluster's state digest immediately after the last restored log entry.
     pub state_digest: [u8; 32],
     /// Number of events in the source's journal.
     pub events: u64,
@@ -53,11 +52,12 @@ pub struct CutOff {
     /// Index of the last applied log entry.
     pub log_index: u64,
     pub term: u64,
-    /// The log index to which the restore event is attributed.
+    /// The log index that the `Restored` event will carry.
     pub cut_log_index: u64,
     /// The current time.
     pub at: LedgerTime,
-    /// Random bytes, like those that a leader adds to each entry.
+    /// Random bytes that salt the `Restored` event. For ordinary events, the leader puts such a
+    /// salt in each log entry.
     pub salt: [u8; 32],
     /// The actor that performs the restore, e.g. `node/11`.
     pub actor: String,
@@ -125,8 +125,8 @@ impl Ledger {
         Ok(restoration)
     }
 
-    /// Returns the topology of a newly bootstrapped cluster. It follows the genesis, but a restored
-    /// ledger keeps its rules version.
+    /// Returns the topology of a newly bootstrapped cluster, as the genesis defines it. A restored
+    /// ledger keeps the rules version that it had in the backup.
     ///
     /// # Errors
     /// Fails if the registry was restored for a different cluster id.

@@ -123,8 +123,9 @@ impl Ledger {
         }
         let mut after = now.clone();
         if takes_back {
-            // The city's nodes may already be Raft voters, although the leader has not confirmed
-            // it. The city is out only after the leader confirms their removal.
+            // The leader may already have made the city's nodes Raft voters without having
+            // confirmed that yet. Assume that it has, so that the city counts as out only once the
+            // leader confirms their removal.
             after.in_force = now.voters();
         }
         after.one_city = Some(OneCity {
@@ -180,8 +181,8 @@ fn known_city<'a>(now: &'a Topology, city: &str) -> Result<&'a usize, Rejection>
     })
 }
 
-/// Checks that `city` is one of the two main cities. Only those can leave the quorum, fail over or
-/// host the leader.
+/// Checks that `city` is one of the two main cities, and not a witness site. Only a main city can
+/// leave the quorum, fail over or host the leader.
 pub(super) fn require_main_city(now: &Topology, city: &str) -> Result<(), Rejection> {
     known_city(now, city)?;
     let refuse = |message| Err(Rejection::new(Reason::LayoutForbids, "city", message));
@@ -283,7 +284,7 @@ fn add_learner(now: &Topology, node: &NodeDescription) -> TopologyUpdate {
         standing: Standing::Learner,
     };
     match now.members.get(&node.node_id) {
-        // A retry after a lost response.
+        // The same node is already recorded, so this is a retry after a lost response.
         Some(earlier) if *earlier == member => {}
         Some(earlier) => {
             let state = match earlier.standing {
@@ -373,7 +374,7 @@ fn promote(now: &Topology, node_id: u64, replaces: Option<u64>) -> TopologyUpdat
 
 fn retire(now: &Topology, node_id: u64) -> TopologyUpdate {
     let node = match now.members.get(&node_id) {
-        // A retry after a lost response.
+        // The node is already retired, so this is a retry after a lost response.
         Some(node) if node.standing == Standing::Retired => node,
         _ => present(now, node_id, "node_id")?,
     };

@@ -15,7 +15,8 @@ pub enum Layout {
     DualCity,
     /// Two cities and a witness site with one node. A commit needs a simple majority of all voters.
     Witnessed,
-    /// One set of voters in one city. Used for comparison runs.
+    /// One set of voters in one city. This layout is a baseline for measurements of the other
+    /// layouts.
     SingleCity,
 }
 
@@ -55,12 +56,14 @@ stored_numbers!(Standing, "standing": Voter = 1, Learner = 2, Retired = 3);
 pub struct ClusterMember {
     /// Raft node id. It is never reused.
     pub node_id: u64,
-    /// Display name. Empty for a node of the genesis.
+    /// Display name. It is empty for the nodes with which the cluster was bootstrapped.
     pub name: String,
     pub city: String,
-    /// `host:port` of the node's peer port. Empty for a node of the genesis.
+    /// `host:port` of the node's peer port. It is empty for the nodes with which the cluster was
+    /// bootstrapped.
     pub peer_address: String,
-    /// `host:port` of the node's client port. Empty for a node of the genesis.
+    /// `host:port` of the node's client port. It is empty for the nodes with which the cluster was
+    /// bootstrapped.
     pub client_address: String,
     /// Random id of the node's data folder. A node that returns with a different storage id has
     /// lost the entries that it acknowledged, so its peers refuse it.
@@ -89,14 +92,14 @@ pub struct OneCity {
 
 stored_struct!(OneCity: city_out, since, document, returning);
 
-/// An authorization to fail over without being the recovery city. It is valid for one failover.
+/// A single-use authorization that lets a city fail over although it is not the recovery city.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedOverride {
     /// The city that may use the override.
     pub city: String,
     /// SHA-256 of the secret, which is stored offline.
     pub secret_sha256: [u8; 32],
-    /// Ledger time when it was issued.
+    /// Ledger time at which the override was issued.
     pub issued_at: LedgerTime,
 }
 
@@ -123,7 +126,7 @@ pub enum ClusterChange {
     CityPreferred,
     /// The recovery city, which may fail over alone, was changed.
     RecoveryRightMoved,
-    /// A city was authorized to fail over once without being the recovery city.
+    /// A city other than the recovery city was authorized to fail over once.
     OverrideIssued,
     /// The surviving nodes failed over after the loss of a city.
     Recovered,
@@ -166,8 +169,10 @@ pub struct Topology {
     pub seats: BTreeMap<String, usize>,
     /// All nodes by id, including retired nodes.
     pub members: BTreeMap<u64, ClusterMember>,
-    /// The voters that the leader last confirmed. After a city's return is cancelled, and until the
-    /// next confirmation, these are the voters that the return may already have installed.
+    /// The voters that the leader last confirmed.
+    ///
+    /// There is one exception. If a city is stopped while it rejoins the quorum, this includes that
+    /// city's voters until the next confirmation, because Raft may already count them.
     pub in_force: VoterSets,
     /// Set while a city is out of the quorum.
     pub one_city: Option<OneCity>,
@@ -265,9 +270,11 @@ impl Topology {
         self.one_city.as_ref().is_some_and(|one| one.returning && one.city_out == city)
     }
 
-    /// Returns whether `voters` are the desired voters, the last confirmed voters, or the joint
-    /// configuration of both. Any other membership raises an alarm, because a city may have been
-    /// dropped.
+    /// Returns whether Raft's `voters` are consistent with this topology.
+    ///
+    /// They must be the desired voters, the last confirmed voters, or the joint configuration of
+    /// those two. Any other membership raises an alarm, because a city may have been dropped from
+    /// the quorum.
     #[must_use]
     pub fn allows(&self, voters: &[BTreeSet<u64>]) -> bool {
         let (voters, commanded) = (sorted(voters), self.voters());
@@ -290,8 +297,8 @@ impl Topology {
         })
     }
 
-    /// Returns the only city in which commits are durable while the other city is out. This is the
-    /// witness site if no other site has voters left.
+    /// While one city is out of the quorum, returns the remaining city, where commits are still
+    /// durable. Returns the witness site only if no other site has voters left.
     #[must_use]
     pub fn durable_city(&self) -> Option<&str> {
         let out = &self.one_city.as_ref()?.city_out;

@@ -104,8 +104,8 @@ mod tests {
             for to in &goals {
                 let mut current = from.clone();
                 while let Some(next) = next_voters(&current, to) {
-                    // Two quorums are disjoint only if some split of the nodes gives each
-                    // membership a quorum. Try every split.
+                    // If the two memberships had disjoint quorums, the nodes could be split into
+                    // two groups with one quorum in each. Check that no such split exists.
                     for mask in 0..256 {
                         let nodes = chosen(mask);
                         let rest = chosen(!mask & 255);

@@ -9,7 +9,8 @@ use std::fmt;
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
-/// A digest of state; equal digests mean equal records.
+/// A digest of a set of records. Two sets have the same digest only if they contain the same
+/// records.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Digest(pub [u8; 32]);
 

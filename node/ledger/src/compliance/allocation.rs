@@ -103,9 +103,8 @@ impl Ledger {
         Ok(ComplianceReceipt::Allocated { allocation, holding: after }.into())
     }
 
-    /// Checks a pre-allocation against the allowed share of the firm's latest verified emissions. A
-    /// firm with no verified emissions for an earlier year has no limit, because there is no basis
-    /// for one.
+    /// Checks that a firm's pre-allocation stays within the allowed share of its latest verified
+    /// emissions. A firm that has no verified emissions for an earlier year is not limited.
     fn check_pre_allocation(
         &self,
         account: AccountId,

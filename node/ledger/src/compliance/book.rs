@@ -7,7 +7,8 @@ use super::types::{
 };
 use crate::types::AccountId;
 
-/// The keys by which an entry is indexed.
+/// An entry of a `Book`. The methods return the account and the province under which the entry is
+/// indexed.
 pub(crate) trait Entry {
     fn account(&self) -> AccountId;
     fn province(&self) -> Option<ProvinceCode>;
@@ -54,7 +55,8 @@ impl Entry for Surrender {
     }
 }
 
-/// All entries of one kind.
+/// An append-only list of all compliance entries of one kind, such as all allocations or all
+/// surrenders.
 #[derive(Clone, Debug)]
 pub(crate) struct Book<T> {
     entries: Vec<T>,

@@ -1,8 +1,8 @@
 //! Carry-over: allowances of an old vintage are retired, and the same quantity of a later vintage
 //! is issued.
 //!
-//! An account's limit depends on its net sales. These are computed here from the trades of the
-//! given days, so that settling a trade does not have to maintain them.
+//! How much an account may carry over depends on its net sales in a given period. They are computed
+//! here from that period's trades, so that settling a trade need not update a running total.
 
 use super::{
     CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, ComplianceYear, QUANTITY, Sector,

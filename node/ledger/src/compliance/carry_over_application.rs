@@ -45,8 +45,8 @@ impl Ledger {
         }
     }
 
-    /// Applies for a carry-over. The old vintage's last usable day does not apply here, because
-    /// firms apply after it.
+    /// Applies for a carry-over. The application is accepted even after the old vintage's last
+    /// usable day, because that is when firms normally apply.
     fn apply_carry_over(
         &mut self,
         account: AccountId,
@@ -137,9 +137,9 @@ impl Ledger {
 
     /// Processes a batch of applications atomically.
     ///
-    /// Each application is checked again, so a limit that was lowered or a deadline that turned out
-    /// to be missed rejects the batch. An application of a frozen account must wait until the
-    /// freeze ends.
+    /// Each application is validated again. The whole batch is rejected if, for example, a firm's
+    /// limit has since been lowered, the firm has missed a surrender deadline, or its account is
+    /// frozen.
     fn process_carry_overs(
         &mut self,
         numbers: &[u64],

@@ -1,5 +1,7 @@
-//! Eligibility and limits for carry-over. The limit is the smaller of the firm's holding at the
-//! cut-off and a base quantity plus a share of its net sales.
+//! Decides which firms may carry over allowances, and how many.
+//!
+//! A firm's limit is a base quantity plus a share of its net sales, but at most the quantity that
+//! it held on the cut-off date.
 
 use std::collections::BTreeSet;
 
@@ -18,14 +20,14 @@ use crate::validation::text;
 
 const ACCOUNT: &str = "account_id";
 
-/// An account's status for the carry-over into one vintage.
+/// An account's eligibility, limit and used quantity for the carry-over into one vintage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CarryOverStanding {
     pub fixed: Option<CarryOverLimit>,
-    /// The quantity carried over or applied for.
+    /// The quantity that the account has already carried over or applied to carry over.
     pub used: Quantity,
     pub terms: CarryOverTerms,
-    /// Net sales according to the registry's own settlement days.
+    /// The account's net sales, computed from the trades that this registry settled.
     pub net_sold: Quantity,
     pub is_emitter: bool,
     pub missed_years: Vec<ComplianceYear>,
@@ -133,8 +135,8 @@ impl Ledger {
         Ok(held.min(saturated(self.firms_limit(account, sector, vintage, net_sold.0.into(), days))))
     }
 
-    /// Returns a firm's limit before it is capped at the holding. `sector` is used only if the firm
-    /// has no recorded sectors.
+    /// Returns a firm's carry-over limit, without yet capping it at the quantity that the firm
+    /// holds. `sector` is used only if no sectors are recorded for the firm.
     pub(super) fn firms_limit(
         &self,
         account: AccountId,

@@ -30,20 +30,23 @@ pub enum Sector {
     Aluminium,
 }
 
-/// The figures from which a firm's limit is computed.
+/// The figures from which a firm's carry-over limit is computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CarryOverFigures {
     pub account: AccountId,
     pub sector: Sector,
-    /// The holding of all earlier vintages at the cut-off. The ledger's state has no history, so
-    /// the node that appends the approval to the log validates this against
-    /// [`crate::history::held_for_carry_over`].
+    /// The quantity of all earlier vintages that the firm held on the cut-off date.
+    ///
+    /// The ledger cannot check this figure, because it does not store past holdings. The node that
+    /// appends the approval to the log checks it against [`crate::history::held_for_carry_over`].
     pub held: Quantity,
-    /// Net sales according to the exchange's books.
+    /// The firm's net sales according to the exchange's books.
     pub net_sold: Quantity,
-    /// Whether both figures are imported, because the registry started too late to know them.
+    /// Whether `held` and `net_sold` were imported from an earlier system, because this registry
+    /// started too late to compute them.
     pub is_taken_over: bool,
-    /// The firm's individual deadline, if a court order prevented it from applying in time.
+    /// A later application deadline for this firm alone, if a court order prevented it from
+    /// applying in time.
     pub apply_until: Option<Date>,
 }
 

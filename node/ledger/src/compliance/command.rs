@@ -1,14 +1,15 @@
-//! Commands of yearly compliance.
+//! Commands of the yearly compliance cycle: allocation, verified emissions, surrender, carry-over
+//! and transfers.
 
 use super::types::{AllocationKind, ComplianceYear, ProvinceCode, TransferCause};
 use crate::holder::Succession;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
-/// A command of yearly compliance.
+/// A command of the yearly compliance cycle, such as an allocation or a surrender.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ComplianceCommand {
-    /// Assigns an emitter's account to a province, or makes an account of the kind "province" that
-    /// province's own account.
+    /// Assigns an account to a province. An emitter's account becomes one of the province's firms.
+    /// An account of the kind "province" becomes the province's own account.
     AssignProvince {
         account: AccountId,
         province: ProvinceCode,
@@ -41,7 +42,7 @@ pub enum ComplianceCommand {
     },
     /// Records a firm's verified emissions for a year for the first time.
     RecordEmissions {
-        /// The province that records them, or `None` if the registry does.
+        /// The province that records the emissions, or `None` if the registry records them.
         by: Option<ProvinceCode>,
         account: AccountId,
         year: ComplianceYear,
@@ -52,7 +53,7 @@ pub enum ComplianceCommand {
     },
     /// Replaces an entry of verified emissions with a new entry. Needs a checker.
     CorrectEmissions {
-        /// Number of the entry that is currently in force.
+        /// Number of the entry to correct. It must be the entry that is currently in force.
         corrects: u64,
         /// The verified emissions, which must not be negative.
         verified: Quantity,
@@ -94,14 +95,15 @@ pub enum ComplianceCommand {
         /// The quantity, which must be positive.
         quantity: Quantity,
     },
-    /// Accepts a request for help, and sets the helper's allowances aside until the firm's province
-    /// decides.
+    /// Agrees to surrender the helper's allowances on a firm's behalf. They are set aside until the
+    /// firm's province decides on the surrender.
     GiveHelp {
         helper: AccountId,
         /// The application's number.
         surrender: u64,
     },
-    /// Ends a request for help to which the helper has not yet agreed.
+    /// Declines or withdraws a firm's request that another holder (the helper) surrender on its
+    /// behalf. This is possible only until the helper agrees.
     DeclineHelp {
         /// The account that ends the request: the helper or the firm.
         party: AccountId,
@@ -110,7 +112,8 @@ pub enum ComplianceCommand {
         /// The reason, 1 to 200 bytes.
         reason: String,
     },
-    /// Surrenders a firm's withheld allocation from its province's account. Needs a checker.
+    /// Surrenders, on a firm's behalf, the allowances that its province withheld from its
+    /// allocation. They are taken from the province's account. Needs a checker.
     EntrustSurrender {
         /// The province whose account is debited.
         province: ProvinceCode,
@@ -132,9 +135,10 @@ pub enum ComplianceCommand {
         to: InstrumentCode,
         /// The quantity, which must be positive.
         quantity: Quantity,
-        /// First day whose trades count.
+        /// First day whose trades count towards the account's net sales.
         sold_from: Date,
-        /// Last day whose trades count. It must have passed, and every day up to it must be final.
+        /// Last day whose trades count towards the account's net sales. That day must have passed,
+        /// and every settlement day in the period must be final.
         sold_to: Date,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
@@ -170,8 +174,7 @@ pub enum ComplianceCommand {
 impl ComplianceCommand {
     /// Returns whether the command takes effect only through a checker's approval.
     ///
-    /// The list follows the section "Control" of the market's rules. A carry-over is included
-    /// because it issues units.
+    /// A carry-over needs a checker because it issues new units.
     #[must_use]
     pub fn needs_checker(&self) -> bool {
         match self {

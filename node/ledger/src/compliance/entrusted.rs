@@ -1,8 +1,8 @@
-//! Entrusted surrender of an allocation that a province withheld from a firm (差异化), for example
-//! because a court froze the firm's account.
+//! Entrusted surrender (差异化): the registry surrenders allowances that a province withheld from a
+//! firm's allocation, for example because a court froze the firm's account.
 //!
-//! The registry surrenders the allowances from the province's account on the province's
-//! instruction. Any surplus goes to the firm, and the firm still owes any shortfall.
+//! On the province's instruction, the registry takes the allowances from the province's account.
+//! Any surplus goes to the firm, and the firm still owes any shortfall.
 
 use super::surrender::require_allowance;
 use super::{

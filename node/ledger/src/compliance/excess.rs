@@ -1,4 +1,5 @@
-//! Returns allowances to their holder if they were surrendered in excess of corrected emissions.
+//! Returns surrendered allowances to their holder when a correction of the verified emissions shows
+//! that too many were surrendered.
 
 use super::{
     QUANTITY, Surrender, SurrenderState, into_control_account, minus, more_of, negative, plus,
@@ -13,8 +14,8 @@ use crate::types::Quantity;
 use crate::validation::text;
 
 impl Ledger {
-    /// Returns part of an approved surrender. The surrender keeps its number and counts with the
-    /// remaining quantity, which can be zero.
+    /// Returns `quantity` allowances of an approved surrender to their holder. The surrender keeps
+    /// its number, and its quantity is reduced, possibly to zero.
     pub(crate) fn return_excess(
         &mut self,
         number: u64,

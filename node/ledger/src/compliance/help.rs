@@ -1,9 +1,10 @@
-//! Surrender with another holder's allowances, for a firm that cannot buy any, for example because
-//! a court froze its money.
+//! Lets another holder (the helper) surrender allowances for a firm that cannot buy any, for
+//! example because a court froze its money.
 //!
-//! The firm asks, the helper provides the allowances, and the firm's province decides as for any
-//! surrender. The firm must ask first, so that nobody can learn or block its obligation without its
-//! consent. The allowances never enter the firm's account, and do not count as a sale.
+//! The firm sends a request, the helper provides the allowances, and the firm's province approves
+//! or declines as for any surrender. The firm must act first, so that no other account can learn
+//! its obligation or use it up without the firm's consent. The allowances never enter the firm's
+//! account, and do not count as a sale.
 
 use super::surrender::require_allowance;
 use super::{
@@ -20,15 +21,16 @@ use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::validation::text;
 
-/// Maximum number of one firm's requests that may await their helpers.
+/// Maximum number of unanswered requests in which one firm asks other holders to surrender on its
+/// behalf.
 pub const HELP_ASKED_LIMIT: usize = 16;
 
 const HELPER: &str = "helper_account_id";
 const SURRENDER: &str = "surrender_id";
 
 impl Ledger {
-    /// Records a request for help. It sets nothing aside, and reveals nothing about the helper's
-    /// holdings.
+    /// Records a firm's request that `helper` surrender allowances on its behalf. This sets no
+    /// allowances aside, and reveals nothing about the helper's holdings.
     pub(super) fn ask_help(
         &mut self,
         account: AccountId,
@@ -75,8 +77,8 @@ impl Ledger {
         Ok(self.surrender_receipt(surrender, account))
     }
 
-    /// Accepts a request for help. The request becomes an application, and the current time counts
-    /// as its time of application.
+    /// Records that `helper` agrees to surrender on a firm's behalf. The firm's request becomes an
+    /// application to surrender, dated now.
     pub(super) fn give_help(
         &mut self,
         helper: AccountId,
@@ -109,7 +111,8 @@ impl Ledger {
         Ok(ComplianceReceipt::Surrender { surrender, holding: after }.into())
     }
 
-    /// Ends a request for help, because the helper declines it or the firm withdraws it.
+    /// Ends a firm's request that another holder surrender on its behalf. Either that holder
+    /// declines the request or the firm withdraws it.
     pub(super) fn decline_help(
         &mut self,
         party: AccountId,
@@ -139,8 +142,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Returns a request that awaits its helper. It is reported as unknown to any account other
-    /// than its two parties.
+    /// Returns a request for help that the helper has not answered yet. If `party` is neither the
+    /// firm nor the helper, the request is reported as unknown.
     fn asked_help(&self, party: AccountId, number: u64) -> Result<Surrender, Rejection> {
         self.require_dated_parameters()?;
         let is_of_party = |found: &&Surrender| {
@@ -158,8 +161,8 @@ impl Ledger {
     }
 }
 
-/// Returns the event for a declined surrender that has a helper, regardless of which party declined
-/// it.
+/// Returns the event for a declined surrender that another holder was to make on a firm's behalf.
+/// The event is the same no matter which party declined.
 pub(super) fn declined(surrender: &Surrender) -> EventKind {
     EventKind::HelpDeclined {
         surrender: surrender.number,

@@ -1,4 +1,5 @@
-//! Invariants of yearly compliance, recomputed from the entries alone.
+//! Checks the invariants of yearly compliance, by recomputing every sum and index from the stored
+//! entries.
 
 use std::collections::BTreeMap;
 
@@ -14,8 +15,10 @@ impl Ledger {
     /// Checks the invariants of yearly compliance:
     ///
     /// - The cached sums agree with the entries.
-    /// - Pending-out holdings equal the pending surrenders, carry-over applications and locks.
-    /// - The provinces' indexes agree with the kinds of their accounts.
+    /// - Each `pending_out` position equals the account's pending surrenders, carry-over
+    ///   applications and locks together.
+    /// - Each province's own account is of the kind "province", and each of its firms is an
+    ///   emitter.
     pub(crate) fn check_compliance(&self) -> Result<(), BrokenInvariant> {
         let compliance = &self.compliance;
         compliance.check_sums()?;
@@ -99,8 +102,10 @@ impl Compliance {
         })
     }
 
-    /// Checks that every tonne of an item is unused, awaits a province, or is in exactly one
-    /// instruction, and that the used tonnes equal those counted for obligations.
+    /// Checks that each offset's quantity is fully accounted for. Every tonne must be unused, part
+    /// of a pending surrender, or part of exactly one instruction to the CCER registry.
+    ///
+    /// Also checks that an offset's `used` quantity equals its approved surrenders.
     fn check_offsets(&self) -> Result<(), BrokenInvariant> {
         let mut parts: BTreeMap<u64, [Quantity; 2]> = BTreeMap::new();
         for instruction in self.instructions.iter() {
@@ -136,7 +141,8 @@ impl Compliance {
         }
         for entry in self.surrenders.iter() {
             let line = years.entry((entry.year, entry.account)).or_default();
-            // An approved surrender may have been returned in full as an excess.
+            // An approved surrender can have a quantity of zero, if all of it was later returned as
+            // excess.
             let least = i64::from(entry.state != SurrenderState::Approved);
             ensure(line.emissions != 0 && entry.quantity.0 >= least, || {
                 format!("surrender {} has no obligation: {entry:?}", entry.number)

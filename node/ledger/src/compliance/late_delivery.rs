@@ -1,15 +1,16 @@
-//! Grace for late deliveries, because a firm cannot surrender a purchase that officers have not yet
-//! delivered.
+//! Extends a firm's surrender deadline when its purchase is delivered late, because it cannot
+//! surrender allowances that it has not received.
 //!
-//! For example, a firm buys 100 t on 31 December, and the day is delivered on 4 January. With 30
-//! days of grace, those 100 t of its obligation are due on 3 February.
+//! For example, a firm buys 100 t on 31 December, and that day's trades are delivered on 4 January.
+//! With 30 days of grace, those 100 t of its obligation are due on 3 February.
 
 use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rules::DELAYS_ARE_EXCUSED;
 use crate::types::{AccountId, Date, DayState};
 
-/// A firm's net purchase of allowances on a day that was delivered after a due date.
+/// A firm's net purchase of allowances on one trading day, whose trades were delivered only after a
+/// surrender deadline.
 pub(super) struct LatePurchase {
     pub(super) tonnes: i64,
     pub(super) traded_on: Date,
@@ -20,8 +21,8 @@ pub(super) struct LatePurchase {
 impl Ledger {
     /// Records that a day's trades, or one of its held trades, have just been delivered.
     ///
-    /// A delivery more than `grace-days` after the day is treated as historical data being
-    /// imported, and gives no grace.
+    /// A delivery more than `grace-days` after the trading day is not recorded and extends no
+    /// deadline. Such a delivery is assumed to be an import of historical trades.
     pub(crate) fn note_delivery(&mut self, date: Date) {
         let today = self.today();
         if self.excuses_delays() && date < today && today <= self.end_of_grace(date) {
@@ -37,8 +38,8 @@ impl Ledger {
         self.rules_version() >= DELAYS_ARE_EXCUSED
     }
 
-    /// Returns whether trades made on or before `due` are undelivered or held. Until they are
-    /// resolved, it is unknown whether a firm was late on that date.
+    /// Returns whether any trades made on or before `due` are still undelivered or held. Until
+    /// those trades are resolved, the ledger cannot tell whether a firm missed that deadline.
     pub(super) fn awaits_delivery(&self, due: Date, today: Date) -> bool {
         self.days.last_key_value().is_some_and(|(date, day)| {
             let is_delivered =
@@ -50,8 +51,8 @@ impl Ledger {
         })
     }
 
-    /// Returns the firm's purchases that were traded on or before one of `dues` and delivered after
-    /// it.
+    /// Returns the firm's purchases that were traded on or before one of the due dates in `dues`,
+    /// but delivered after that date.
     pub(super) fn late_purchases(&self, account: AccountId, dues: &[Date]) -> Vec<LatePurchase> {
         let spans_a_due_date = |(traded_on, delivered_on): &(&Date, &Date)| {
             dues.iter().any(|due| (**traded_on..**delivered_on).contains(due))

@@ -67,7 +67,7 @@ pub use types::{
     SurrenderState, TransferCause,
 };
 
-/// The field named in every rejection of a quantity.
+/// The name of the request field that is reported when a quantity is rejected.
 const QUANTITY: &str = "quantity_tco2e";
 
 /// All compliance entries, and the indexes derived from them.
@@ -90,7 +90,8 @@ pub(crate) struct Compliance {
     /// Index of obligations by year and firm. An obligation exists once the firm's emissions are
     /// recorded.
     years: BTreeMap<(ComplianceYear, AccountId), YearLine>,
-    /// Index of undecided surrender applications, under both the firm and the helper.
+    /// Index of undecided surrender applications by account. If another holder provides the
+    /// allowances, the application is listed under both accounts.
     waiting: BTreeSet<(AccountId, u64)>,
     /// Index of the permanently retired quantities, by instrument.
     retired: BTreeMap<InstrumentCode, Retired>,
@@ -100,7 +101,8 @@ pub(crate) struct Compliance {
     applied_into: BTreeMap<(AccountId, InstrumentCode), Quantity>,
     /// Index of offsets by the CCER registry's reference.
     offsets_by_reference: BTreeMap<String, u64>,
-    /// The first offset under each reference, in the form of `text::comparable`.
+    /// Index of offsets by their normalized reference (see `text::comparable`). If several offsets
+    /// share a normalized reference, the first offset is listed.
     offsets_by_comparable_reference: BTreeMap<String, u64>,
     /// Index of the instructions that await the CCER registry's response.
     open_instructions: BTreeSet<u64>,
@@ -192,8 +194,8 @@ impl Ledger {
         }
     }
 
-    /// Returns an account's holding of an instrument, after checking that at least `quantity` is
-    /// registered.
+    /// Returns an account's holding of an instrument, after checking that its `registered` position
+    /// holds at least `quantity`.
     pub(crate) fn registered(
         &self,
         account: AccountId,
@@ -217,8 +219,8 @@ impl Ledger {
         Ok(holding)
     }
 
-    /// Subtracts retired units from the instrument's total holdings. The entry's own record adds
-    /// them to a control account.
+    /// Subtracts retired units from the total that all accounts hold of an instrument. The matching
+    /// control account is credited separately, when the surrender or other entry is stored.
     fn retire(&mut self, instrument: InstrumentCode, quantity: Quantity) {
         self.change(record::Instrument(instrument), |known| {
             // This cannot underflow, because the account's holding was part of the total.
@@ -251,8 +253,8 @@ impl Compliance {
     }
 }
 
-/// Adds two quantities. In practice neither this nor `minus` overflows, because an instrument's
-/// total fits in one `Quantity`.
+/// Adds two quantities. An overflow cannot happen in practice, because all issued units of an
+/// instrument together fit in a `Quantity`.
 fn plus(quantity: Quantity, more: Quantity) -> Result<Quantity, Rejection> {
     quantity.checked_add(more).ok_or_else(|| overflow(QUANTITY))
 }
@@ -265,7 +267,7 @@ fn negative(quantity: Quantity) -> Quantity {
     Quantity(quantity.0.saturating_neg())
 }
 
-/// Returns a posting that credits a part of an account's holding.
+/// Returns a posting that adds `quantity` to one position of an account's holding.
 pub(crate) fn more_of(
     account: AccountId,
     instrument: InstrumentCode,
@@ -275,7 +277,7 @@ pub(crate) fn more_of(
     Posting::Goods { account, instrument, position, quantity }
 }
 
-/// Returns a posting that debits a part of an account's holding.
+/// Returns a posting that subtracts `quantity` from one position of an account's holding.
 pub(crate) fn less_of(
     account: AccountId,
     instrument: InstrumentCode,

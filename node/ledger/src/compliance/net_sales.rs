@@ -1,4 +1,4 @@
-//! Accounts' sales and purchases on one day.
+//! Each account's net sales and turnover on one day.
 //!
 //! For a day whose trades were evicted to disk, the sums are computed once for all accounts and
 //! cached. Carry-overs and fee charges then do not have to read the trades again.
@@ -10,7 +10,8 @@ use crate::settlement::day::{Day, Slot};
 use crate::settlement::trades::DayTrades;
 use crate::types::AccountId;
 
-/// One day's sums, sorted by account and vintage.
+/// One day's net sales and turnover for each account and vintage, sorted by account and then by
+/// vintage.
 #[derive(Debug)]
 pub(crate) struct NetSales(Box<[Line]>);
 
@@ -34,7 +35,8 @@ impl NetSales {
             {
                 let empty = Line { net: 0, turnover: 0, account, vintage };
                 let line = lines.entry((account, vintage)).or_insert(empty);
-                // This cannot overflow: no sum exceeds the day's total, which was checked.
+                // Cannot overflow: no sum exceeds the day's totals, which were checked when the
+                // trades were accepted.
                 line.net = line.net.saturating_add(sold);
                 line.turnover = line.turnover.saturating_add(trade.amount().unwrap_or_default().0);
             }
@@ -61,7 +63,8 @@ impl Day {
         self.sum_of(account, |line| line.turnover)
     }
 
-    /// Returns whether the next query of a sum has to read the day's trades from disk.
+    /// Returns whether the next call of `net_sold` or `turnover` has to read the day's trades from
+    /// disk.
     pub(crate) fn sums_need_disk_read(&self) -> bool {
         matches!(&self.trades, DayTrades::Away(away) if away.sales.get().is_none())
     }

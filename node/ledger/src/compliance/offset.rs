@@ -1,8 +1,11 @@
-//! Offsets (抵销). An item arrives from the CCER registry, and its firm either surrenders or releases
-//! parts of it.
+//! Offsets (抵销): certified emission reductions (CCER) that a firm uses towards its obligation.
 //!
-//! An unusable item is recorded and released instead of being rejected. Otherwise a delayed message
-//! could revive an item that the CCER registry was already instructed to release.
+//! The CCER registry freezes a firm's reductions and reports them to this ledger as an item. The
+//! firm then surrenders or releases parts of that item.
+//!
+//! An item that cannot be used is not rejected. It is recorded and immediately released. If it were
+//! not recorded, a delayed copy of the report could be accepted after the CCER registry had been
+//! told to release the reductions.
 
 use super::surrender::check_within;
 use super::{
@@ -204,7 +207,8 @@ fn check_item(item: &OffsetItem) -> Result<(), Rejection> {
         (&item.project_type, "project_type"),
     ];
     texts.into_iter().try_for_each(|(line, field)| text::check_line(line, field))?;
-    // Validate the code, because a malformed code could hide that the owner is an emitter.
+    // Validate the project owner's credit code. A malformed code would match no account, and so
+    // could hide that the owner is an emitter.
     uscc::check(&item.owner_uscc)
         .map_err(|refused| Rejection { field: "owner_uscc".to_owned(), ..refused })?;
     positive_quantity(item.quantity, QUANTITY)

@@ -17,8 +17,10 @@ use crate::validation::text;
 const INSTRUCTION: &str = "instruction_id";
 
 impl Ledger {
-    /// Applies a province's decision on a checked offset application: an approval, or a refusal if
-    /// `declined_for` gives a reason.
+    /// Applies a province's decision on an application to surrender an offset. The application is
+    /// declined if `declined_for` gives a reason, and approved otherwise.
+    ///
+    /// The caller has already validated the decision.
     pub(super) fn decide_offset(
         &mut self,
         open: &Surrender,
@@ -44,8 +46,8 @@ impl Ledger {
         self.compliance.offsets.get(surrender.offset()?).cloned()
     }
 
-    /// Issues the next instruction for an offset, and stores the offset with its count of parts
-    /// increased.
+    /// Issues an instruction to the CCER registry for part of an offset. Increments the offset's
+    /// `parts` counter and stores the offset.
     pub(super) fn instruct(
         &mut self,
         offset: &mut Offset,
@@ -83,8 +85,9 @@ impl Ledger {
         instruction
     }
 
-    /// Records the CCER registry's response. Reductions that it has cancelled count as surrendered,
-    /// even if the obligation has changed since the approval.
+    /// Records the CCER registry's response to an instruction. Reductions that it has cancelled
+    /// count as surrendered, even if the firm's obligation has changed since the province approved
+    /// them.
     pub(super) fn answer_instruction(
         &mut self,
         number: u64,
@@ -124,7 +127,7 @@ impl Ledger {
             Some(waiting) => {
                 self.decide(&waiting, SurrenderState::Approved, "");
                 self.change(record::Offset(instruction.offset), |offset| {
-                    // This cannot overflow, because both quantities are parts of the item.
+                    // Cannot overflow: the sum is at most the offset's total quantity.
                     offset.used = offset.used.checked_add(waiting.quantity).unwrap_or_default();
                 });
             }
@@ -135,8 +138,8 @@ impl Ledger {
         Ok(MarketReceipt::Instruction { instruction }.into())
     }
 
-    /// Returns the instructions that await the CCER registry and have numbers greater than `after`,
-    /// in order.
+    /// Iterates over the instructions that the CCER registry has not answered yet, in order,
+    /// starting after number `after`.
     pub fn open_instructions(&self, after: u64) -> impl Iterator<Item = &OffsetInstruction> {
         let open = self.compliance.open_instructions.range(after.saturating_add(1)..);
         open.filter_map(|number| self.compliance.instructions.get(*number))

@@ -6,10 +6,12 @@ use super::{ComplianceYear, ProvinceCode};
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::types::{AccountId, Date, LedgerTime, Quantity};
 
-/// A command about offsets, from the bridge or a firm.
+/// A command about offsets. It comes from a firm, or from the bridge program that connects this
+/// registry to the CCER registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OffsetCommand {
-    /// Reports that the CCER registry has frozen an item.
+    /// Reports that the CCER registry has frozen some of a firm's reductions, so that the firm can
+    /// use them as an offset.
     Receive(Box<OffsetItem>),
     /// Applies to the firm's province to surrender part of an offset.
     Surrender { account: AccountId, year: ComplianceYear, offset: u64, quantity: Quantity },
@@ -24,7 +26,7 @@ pub enum OffsetCommand {
 pub struct OffsetItem {
     /// The CCER registry's reference, which it never reuses.
     pub reference: String,
-    /// The account in this registry, as the firm stated it to the CCER registry.
+    /// The firm's account in this registry, as the firm stated it to the CCER registry.
     pub account: AccountId,
     /// The credit code of the holder at the CCER registry.
     pub uscc: String,
@@ -36,7 +38,8 @@ pub struct OffsetItem {
     pub quantity: Quantity,
 }
 
-/// The reason why an item cannot be used for any year's obligation.
+/// The reason why reductions that the CCER registry reported cannot be used as an offset for any
+/// year.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OffsetRefusal {
     /// No open emitter account matches the item's account number and credit code.
@@ -45,10 +48,10 @@ pub enum OffsetRefusal {
     EmittersProject,
 }
 
-/// A received item, with its usage so far.
+/// Reductions that the CCER registry has frozen for a firm, and how much of them has been used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offset {
-    /// The number, starting at 1.
+    /// A sequential number, starting at 1.
     pub number: u64,
     pub item: OffsetItem,
     pub refusal: Option<OffsetRefusal>,
@@ -76,22 +79,22 @@ pub enum InstructionState {
     Refused,
 }
 
-/// An instruction to the CCER registry, which identifies it by the item's reference and the part
-/// number.
+/// An instruction to the CCER registry to cancel or release frozen reductions. That registry
+/// identifies the instruction by its `reference` and `part`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetInstruction {
-    /// The number, starting at 1.
+    /// A sequential number, starting at 1.
     pub number: u64,
     pub offset: u64,
-    /// The item's reference.
+    /// The CCER registry's reference for the frozen reductions.
     pub reference: String,
-    /// The part number, starting at 1 for each item.
+    /// The instruction's number among the instructions for the same offset, starting at 1.
     pub part: u32,
     pub kind: InstructionKind,
     pub quantity: Quantity,
     pub surrender: Option<u64>,
     pub state: InstructionState,
-    /// The text of the response. Empty while the instruction is open.
+    /// The text of the CCER registry's response. Empty while the instruction is open.
     pub answer: String,
     pub issued_at: LedgerTime,
     pub answered_at: Option<LedgerTime>,
@@ -109,8 +112,8 @@ stored_struct!(OffsetInstruction:
     answered_at);
 
 impl Offset {
-    /// Returns the firm that the offset belongs to. An item that is not bound has no holder, so a
-    /// wrongly named account cannot see it.
+    /// Returns the firm that the offset belongs to. Returns `None` if the stated account number and
+    /// credit code match no emitter, so that a wrongly named account cannot see the offset.
     #[must_use]
     pub fn holder(&self) -> Option<AccountId> {
         Some(self.item.account).filter(|_| self.refusal != Some(OffsetRefusal::NotBound))

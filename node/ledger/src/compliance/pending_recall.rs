@@ -1,7 +1,8 @@
-//! Pending recalls. A recall can take only registered allowances, so officers record the remainder
-//! as a claim on the account.
+//! Pending recalls: allowances that a firm must still give back because it was allocated too many.
 //!
-//! The claim keeps further allowances in `registered` until later recalls have collected it.
+//! A recall can take only the allowances in the `registered` position, so officers record the rest
+//! as a claim on the account. Until later recalls have collected the claim, the account must leave
+//! that quantity in `registered`.
 
 use super::QUANTITY;
 use crate::journal::EventKind;
@@ -53,7 +54,7 @@ impl Ledger {
         Ok(self.record_decision(what, Vec::new()))
     }
 
-    /// Deducts an executed recall from the claim.
+    /// Subtracts the `recalled` quantity from the account's pending recall, if it has one.
     pub(super) fn collect_pending_recall(
         &mut self,
         account: AccountId,

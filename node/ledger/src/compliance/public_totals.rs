@@ -1,7 +1,12 @@
-//! Under `strict`, public totals are those of a daily cut-off, and they change only when enough
-//! firms have changed. The difference between two published totals is then never one firm's figure.
+//! Computes the compliance totals that are published under `strict` controls, without revealing any
+//! single firm's figures.
 //!
-//! The cut-offs follow from the dated entries, so every node publishes the same totals.
+//! Totals are published as of a cut-off at the end of a day. The cut-off advances only when enough
+//! different firms have new entries. The difference between two published totals is therefore never
+//! one firm's figure.
+//!
+//! The cut-offs are derived from the times of the stored entries, so every node publishes the same
+//! totals.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,8 +20,10 @@ use crate::receipt::Holding;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 impl Ledger {
-    /// Returns the end of the last day before `today` by which `minimum-group` different firms had
-    /// changed since the previous cut-off. Entries from that time on are not published yet.
+    /// Returns the time up to which entries are published.
+    ///
+    /// The cut-off advances to the end of a day once at least `minimum-group` different firms have
+    /// had entries since the previous cut-off. Only days before `today` count.
     fn public_cut_off(
         &self,
         changes: impl Iterator<Item = (LedgerTime, AccountId)>,
@@ -45,7 +52,8 @@ impl Ledger {
         approved.filter(|(at, _)| *at < cut_off).map(|(_, it)| it).collect()
     }
 
-    /// Returns the tonnes of an instrument that were surrendered after its cut-off.
+    /// Returns the surrendered tonnes of an instrument that are not yet included in the published
+    /// totals.
     #[must_use]
     pub fn unpublished_surrenders(&self, instrument: InstrumentCode, today: Date) -> Quantity {
         let all = self.compliance.surrenders.iter();
@@ -55,10 +63,11 @@ impl Ledger {
         Quantity(self.compliance.retired(instrument).surrendered.0.saturating_sub(published))
     }
 
-    /// Returns an instrument's totals with the unpublished surrenders still counted as held.
+    /// Returns an instrument's totals for publication. Surrenders that are not yet published still
+    /// count as held by their accounts.
     ///
-    /// The positions are left empty, because each application and each pledge changes them by one
-    /// firm's figure.
+    /// The breakdown by position is left empty, because a single firm's application or pledge would
+    /// be visible in it.
     #[must_use]
     pub fn published_totals(&self, mut totals: InstrumentTotals, today: Date) -> InstrumentTotals {
         let unpublished = self.unpublished_surrenders(totals.code, today).0;
@@ -74,10 +83,11 @@ impl Ledger {
         totals
     }
 
-    /// Returns a year's totals by province, as of each province's cut-off.
+    /// Returns a year's totals for publication, by province. Each province's totals are as of its
+    /// own publication cut-off.
     ///
-    /// Small provinces are not pooled, because a province leaving the pool would change it by the
-    /// figures of only a few firms.
+    /// Provinces with too few firms are omitted, not combined into one group. If a province later
+    /// left such a group, the change in the group's total would reveal the figures of a few firms.
     #[must_use]
     pub fn published_summary(&self, year: ComplianceYear, today: Date) -> ComplianceSummary {
         let mut by_province: BTreeMap<ProvinceCode, (Vec<&Emissions>, Vec<&Surrender>)> =
@@ -109,7 +119,7 @@ impl Ledger {
     ) -> Option<ComplianceGroup> {
         let cut_off =
             self.public_cut_off(entries.iter().map(|it| (it.recorded_at, it.account)), today);
-        // A firm's later entry replaces its earlier entry.
+        // If a firm has several entries of emissions, the latest one wins.
         let published = entries.iter().filter(|it| it.recorded_at < cut_off);
         let mut owed: BTreeMap<_, _> = published.map(|it| (it.account, it.verified.0)).collect();
         let (minimum, verified) = (self.minimum_group(today), sum(owed.values().copied()));

@@ -1,35 +1,38 @@
 //! Decides whether a firm surrendered late, allowing for delays outside its control.
 //!
-//! Three events give a firm `grace-days` more days:
-//! - An increase of its emissions. Only the increase is due later.
-//! - A declined application. It still counts during those days, in which the firm can apply again.
-//! - A purchase that was delivered after the due date. See [`super::late_delivery`].
+//! A firm gets `grace-days` more days in three cases:
+//!
+//! - Its verified emissions are increased. Only the increase is due later.
+//! - Its application is declined. The application still counts during the grace period, so the firm
+//!   has time to apply again.
+//! - Its purchase is delivered after the due date. See [`super::late_delivery`].
 //!
 //! For example, a firm surrenders 500,000 t in time, and its emissions are corrected to 500,001 t
-//! on 10 January. With 30 days of grace, it stays punctual if it applies for 1 t by 9 February.
+//! on 10 January. With 30 days of grace, it is still on time if it applies for 1 t by 9 February.
 
 use super::{EntryFilter, Giver, Obligation, Surrender, SurrenderState};
 use crate::calendar::{beijing_date, beijing_day_end, days_after};
 use crate::ledger::Ledger;
 use crate::types::{Date, LedgerTime};
 
-/// An application as it counts for punctuality.
+/// The facts about a surrender application that decide whether the firm was on time.
 struct Application {
     quantity: i64,
     applied_at: LedgerTime,
-    /// The time at which it was declined, and the last day on which the firm may replace it.
+    /// Set if the application was declined: the time of that decision, and the last day on which
+    /// the firm may apply again.
     declined: Option<(LedgerTime, Date)>,
 }
 
 impl Ledger {
-    /// Returns whether the firm had applied for too little at the end of any due date before
-    /// `today`.
+    /// Returns whether the firm missed any due date before `today`, by not having applied to
+    /// surrender enough when that day ended.
     pub(super) fn was_late(&self, line: &Obligation, deadline: Date, today: Date) -> bool {
         self.was_late_with(line, None, deadline, today)
     }
 
-    /// Returns whether a punctual firm would become late if `reduced` replaced the surrender with
-    /// the same number.
+    /// Returns whether a firm that is on time would become late if one of its surrenders were made
+    /// smaller. `reduced` is that surrender with its new quantity.
     pub(super) fn would_become_late(&self, line: &Obligation, reduced: &Surrender) -> bool {
         let (deadline, today) = (self.surrender_terms(line.year).deadline, self.today());
         !self.was_late(line, deadline, today)
@@ -60,8 +63,8 @@ impl Ledger {
         })
     }
 
-    /// Returns, for each entry of emissions, its due date and the tonnes that no later entry has
-    /// removed.
+    /// Returns a due date and a quantity for each entry of the firm's verified emissions in the
+    /// year. If a later correction lowered the emissions, the lower quantity is used.
     fn dues(&self, line: &Obligation, deadline: Date) -> Vec<(Date, i64)> {
         let filter = EntryFilter { account: Some(line.account), province: None };
         let entries = self.emissions_after(filter, 0, usize::MAX).into_iter().rev();
@@ -69,8 +72,9 @@ impl Ledger {
         let dues = entries.filter(|entry| entry.year == line.year).map(|entry| {
             lowest = lowest.min(entry.verified.0);
             let recorded_on = self.date_of(entry.recorded_at);
-            // Under `basic`, a first entry after the deadline gets no grace, because that is how
-            // earlier arrears are imported.
+            // Under `basic` controls, a firm's first entry of emissions gets no grace period, even
+            // if it is recorded after the deadline. Arrears of earlier years are imported as such
+            // entries.
             let has_grace = entry.corrects.is_some() || self.is_strict_on(recorded_on);
             let due = if has_grace { self.end_of_grace(recorded_on) } else { deadline };
             (due.max(deadline), lowest)
@@ -80,7 +84,8 @@ impl Ledger {
 
     fn applications(&self, line: &Obligation, reduced: Option<&Surrender>) -> Vec<Application> {
         let filter = EntryFilter { account: Some(line.account), province: None };
-        // A helper may have declined without ever setting allowances aside.
+        // Ignore a request for help that was withdrawn or that the helper declined, because no
+        // allowances were ever set aside for it.
         let counts = |it: &&Surrender| {
             (it.account, it.year) == (line.account, line.year)
                 && it.state != SurrenderState::Asked
@@ -91,7 +96,8 @@ impl Ledger {
         let own = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(counts);
         let application = |it: &Surrender| {
             let declined_at = it.decided_at.filter(|_| it.state == SurrenderState::Declined);
-            // The province withheld these allowances, so only the province chose the time.
+            // The province surrendered allowances that it had withheld. The firm had no control
+            // over the timing, so the surrender always counts as on time.
             let is_withheld =
                 matches!(it.giver, Some(Giver::Province { .. })) && self.excuses_delays();
             Application {
@@ -112,8 +118,8 @@ impl Ledger {
     }
 }
 
-/// Returns the tonnes applied for by the end of a day. A declined application counts if its grace
-/// period extends beyond that day.
+/// Returns the tonnes that the firm had applied to surrender by the end of a day. A declined
+/// application still counts if its grace period extends beyond that day.
 fn applied_by(applications: &[Application], date: Date) -> i64 {
     let counts = |it: &&Application| {
         it.applied_at < beijing_day_end(date) && it.declined.is_none_or(|(_, until)| date < until)
@@ -121,10 +127,11 @@ fn applied_by(applications: &[Application], date: Date) -> i64 {
     applications.iter().filter(counts).fold(0, |sum, it| sum.saturating_add(it.quantity))
 }
 
-/// Returns the peak quantity applied for at any one time up to the end of a day.
+/// Returns the largest quantity that the firm's applications added up to at any one moment, up to
+/// the end of a day.
 ///
-/// This caps the quantity that counts on the first due date, so that an application and its
-/// replacement cannot both count.
+/// At most this quantity counts on the first due date. Otherwise a declined application and the
+/// application that replaced it would both count.
 fn most_at_one_time(applications: &[Application], date: Date) -> i64 {
     let end = LedgerTime(beijing_day_end(date).0.saturating_sub(1));
     let at = |moment: LedgerTime, is_before_declines: bool| {

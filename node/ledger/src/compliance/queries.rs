@@ -1,4 +1,4 @@
-//! Queries of yearly compliance.
+//! Queries of allocations, emissions, surrenders, offsets and obligations.
 
 use std::ops::Bound::{Excluded, Included, Unbounded};
 
@@ -30,20 +30,20 @@ impl Ledger {
         emissions_after: emissions -> Emissions;
         /// Returns a page of surrender applications with numbers greater than `after`.
         surrenders_after: surrenders -> Surrender;
-        /// Returns a page of voluntary cancellations with numbers greater than `after`. They have
-        /// no province to filter by.
+        /// Returns a page of voluntary cancellations with numbers greater than `after`. A filter by
+        /// province matches no cancellation.
         cancellations_after: cancellations -> Cancellation;
-        /// Returns a page of carry-overs with numbers greater than `after`. They have no province
-        /// to filter by.
+        /// Returns a page of carry-overs with numbers greater than `after`. A filter by province
+        /// matches no carry-over.
         carry_overs_after: carry_overs -> CarryOver;
-        /// Returns a page of carry-over applications with numbers greater than `after`. They have
-        /// no province to filter by.
+        /// Returns a page of carry-over applications with numbers greater than `after`. A filter by
+        /// province matches no application.
         applications_after: applications -> CarryOverApplication;
-        /// Returns a page of offsets with numbers greater than `after`. They have no province to
-        /// filter by.
+        /// Returns a page of offsets with numbers greater than `after`. A filter by province
+        /// matches no offset.
         offsets_after: offsets -> Offset;
         /// Returns a page of instructions to the CCER registry with numbers greater than `after`.
-        /// They have no account or province to filter by.
+        /// Instructions cannot be filtered by account or province.
         instructions_after: instructions -> OffsetInstruction;
     }
 
@@ -117,8 +117,8 @@ impl Ledger {
         found
     }
 
-    /// Returns up to `limit` undecided surrenders in which the account is the firm or the helper,
-    /// in order.
+    /// Returns up to `limit` undecided surrenders, in order, in which the account either has the
+    /// obligation or provides the allowances.
     #[must_use]
     pub fn surrenders_waiting(&self, account: AccountId, limit: usize) -> Vec<&Surrender> {
         let all = (account, 0)..=(account, u64::MAX);
@@ -126,8 +126,11 @@ impl Ledger {
         numbers.filter_map(|number| self.compliance.surrenders.get(number)).take(limit).collect()
     }
 
-    /// Returns a page of a year's obligations for the accounts after `after`, in order. `province`
-    /// limits it to one province, and `only_short` to obligations with a shortfall.
+    /// Returns a page of a year's obligations, in order of account, starting after the account
+    /// `after`.
+    ///
+    /// If `province` is given, only that province's firms are listed. If `only_short` is set, only
+    /// obligations with a shortfall are listed.
     #[must_use]
     pub fn obligations_after(
         &self,

@@ -13,7 +13,7 @@ stored_enum! {
         Allocated = 1 {
             /// The new entry.
             allocation: Allocation,
-            /// The resulting holding of the receiver, or of the debited account for a recall.
+            /// The account's holding after the allocation or recall.
             holding: Holding,
         }
         /// Emissions were recorded or corrected.
@@ -25,7 +25,8 @@ stored_enum! {
         Surrender = 3 {
             /// The surrender in its new state.
             surrender: Surrender,
-            /// The firm's resulting holding, or the helper's in a response to the helper.
+            /// The firm's holding after the command. If the caller is a holder that surrenders on
+            /// the firm's behalf, this is that holder's holding instead.
             holding: Holding,
         }
         /// Units were cancelled.
@@ -53,11 +54,12 @@ stored_enum! {
             /// The quantity transferred of each instrument.
             moved: Vec<(InstrumentCode, Quantity)>,
         }
-        /// A withheld allocation was surrendered.
+        /// Allowances that a province had withheld from a firm's allocation were surrendered on the
+        /// firm's behalf.
         Entrusted = 7 {
             /// The new entry.
             surrender: Surrender,
-            /// The quantity credited to the firm, because it exceeded the obligation.
+            /// The withheld allowances that exceeded the obligation and were credited to the firm.
             surplus: Quantity,
             /// The quantity that the firm still owes.
             shortfall: Quantity,

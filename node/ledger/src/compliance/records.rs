@@ -46,10 +46,11 @@ stored_struct!(Cancellation:
 stored_struct!(CarryOver:
     number, account, from, to, quantity, sold_from, sold_to, net_sold, document, decided_at);
 
-/// A marker in place of the state byte, which means that a giver follows and then the state.
+/// A marker that is stored in place of a surrender's state byte when the surrender has a `Giver`.
+/// The giver and then the real state follow it.
 ///
-/// No state has this value, so a surrender of the firm's own units has the same bytes in every
-/// version of the rules.
+/// No state is encoded as 0, so a surrender without a giver has the same bytes in every version of
+/// the rules.
 const GIVER_FOLLOWS: u8 = 0;
 
 impl Stored for Surrender {
@@ -96,8 +97,8 @@ impl Stored for Surrender {
     }
 }
 
-/// Implements `Table` for each book. The indexes are updated in the same way for new entries and
-/// for loaded entries.
+/// Implements `Table` for each `Book` of compliance entries. New entries and entries loaded from
+/// disk update the indexes through the same code.
 macro_rules! books {
     ($($record:ident: $book:ident, $count:expr;)+) => {$(
         impl Table<record::$record> for Compliance {
@@ -189,7 +190,8 @@ impl Compliance {
     }
 }
 
-/// Loading needs the account's kind, so this record is loaded after the accounts.
+/// The record of an account's province. It must be loaded after the accounts, because indexing it
+/// needs the account's kind.
 impl Record for record::Province {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         let province = ledger.compliance.provinces.get(&self.0)?;

@@ -1,4 +1,5 @@
-//! A firm's sectors, on which its pre-allocation share and its carry-over base depend.
+//! The industry sectors of a firm. They determine how much it may be pre-allocated and the base
+//! quantity that it may carry over.
 
 use super::Sector;
 use crate::journal::EventKind;
@@ -10,7 +11,7 @@ use crate::types::{AccountId, AccountKind};
 use crate::validation::text;
 
 impl Ledger {
-    /// Returns the recorded sectors in their fixed order. The list is empty if none are recorded.
+    /// Returns a firm's sectors, sorted. The list is empty if no sectors are recorded for the firm.
     #[must_use]
     pub fn sectors_of(&self, account: AccountId) -> &[Sector] {
         self.sectors.get(&account).map_or(&[], Vec::as_slice)

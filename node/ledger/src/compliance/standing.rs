@@ -1,4 +1,5 @@
-//! The status of a firm's obligation for a year, as shown in its notice and its proof certificate.
+//! The status of a firm's obligation for a year, as shown in the firm's compliance notice and
+//! compliance certificate.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct YearStanding {
     pub obligation: Obligation,
-    /// The approved quantities, in order of instrument.
+    /// The approved surrendered quantity of each instrument, sorted by instrument.
     pub surrendered: Vec<(InstrumentCode, Quantity)>,
     /// The part of the approved quantity that was applied for on time. A province's delay does not
     /// count against the firm.
@@ -25,7 +26,8 @@ pub struct YearStanding {
 /// The public status of an obligation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ObligationStatus {
-    /// The deadline has not passed, or timely applications await a decision.
+    /// The obligation is not met yet, but the firm is not late. Either the deadline has not passed,
+    /// or applications that were made in time await a decision.
     Open,
     Met,
     MetLate,
@@ -43,8 +45,10 @@ impl Ledger {
         }
     }
 
-    /// Returns whether the deadline has passed and the firm's timely applications, excluding
-    /// declined ones, fall short. Newer rules add grace periods.
+    /// Returns whether the firm has missed the surrender deadline, by applying for too little
+    /// before it passed. Declined applications do not count.
+    ///
+    /// Since version 12 of the rules, grace periods can extend the deadline.
     pub(super) fn has_missed(&self, line: &Obligation, today: Date) -> bool {
         let terms = self.surrender_terms_on(line.year, today);
         if !terms.is_late {

@@ -57,11 +57,11 @@ impl Ledger {
         Ok(ComplianceReceipt::Surrender { surrender, holding: after }.into())
     }
 
-    /// Returns the part of a surrender that must come from today's purchases, because `registered`
-    /// has too little.
+    /// Returns how much of a surrender must come from the day's purchases (`pending_in`), because
+    /// the `registered` position has too little.
     ///
-    /// It is zero while the day accepts trades. A declined surrender returns to `registered`, from
-    /// where the allowances could be resold on the day of their purchase.
+    /// Purchases cannot be used while the day still accepts trades. Otherwise a declined surrender
+    /// would return them to `registered`, and the firm could resell them on the day it bought them.
     fn needed_from_purchases(
         &self,
         account: AccountId,
@@ -149,7 +149,8 @@ impl Ledger {
         Ok(self.surrender_receipt(surrender, account))
     }
 
-    /// Adds the approved offsets that await the CCER registry to the surrendered `means`.
+    /// Returns the surrendered quantities `means`, plus the offsets that the province has approved
+    /// and the CCER registry has not yet confirmed.
     fn decided_means(
         &self,
         account: AccountId,
@@ -164,8 +165,8 @@ impl Ledger {
         Ok(means)
     }
 
-    /// Checks that the instrument can be surrendered for the year, and that `quantity` fits the
-    /// obligation in addition to all pending applications.
+    /// Checks that the instrument can be surrendered for the year. Also checks that `quantity`,
+    /// together with all approved and pending surrenders, does not exceed the obligation.
     pub(super) fn check_application(
         &self,
         account: AccountId,
@@ -231,7 +232,7 @@ impl Ledger {
         })
     }
 
-    /// Builds the next surrender application, for the firm's own units.
+    /// Builds a pending surrender application with the next number. It uses the firm's own units.
     pub(super) fn new_surrender(
         &self,
         account: AccountId,
@@ -255,15 +256,15 @@ impl Ledger {
         }
     }
 
-    /// Builds a receipt with the current holding of the account `of`, so that the firm and the
-    /// province never see a helper's holding.
+    /// Builds a surrender's receipt, which shows the current holding of the account `of`. The
+    /// caller chooses `of` so that a helper's holding is never shown to the firm or the province.
     pub(super) fn surrender_receipt(&self, surrender: Surrender, of: AccountId) -> Receipt {
         let holding = self.balances_at(of).map(|held| held.holding(surrender.instrument));
         ComplianceReceipt::Surrender { surrender, holding: holding.unwrap_or_default() }.into()
     }
 
-    /// Returns an application that awaits this province, and the holding that it draws on. Another
-    /// province's application is reported as unknown.
+    /// Returns a surrender application that awaits this province's decision, and the holding from
+    /// which its units come. Another province's application is reported as unknown.
     fn pending_surrender(
         &self,
         province: ProvinceCode,
@@ -360,7 +361,8 @@ impl Compliance {
     }
 }
 
-// These sums cannot overflow, because accounts held all of these units.
+// The sums in these two functions cannot overflow, because they count only units that accounts once
+// held.
 fn more(means: &mut SurrenderQuantities, instrument: InstrumentCode, quantity: Quantity) {
     let part = means.part_mut(instrument);
     *part = part.checked_add(quantity).unwrap_or_default();
@@ -383,7 +385,8 @@ pub(super) fn require_allowance(instrument: InstrumentCode) -> Result<(), Reject
     ))
 }
 
-/// Checks that `quantity` plus `before` exceeds neither the obligation nor its maximum CCER share.
+/// Checks that surrendering `quantity` on top of the quantities in `before` exceeds neither the
+/// obligation nor the share of it that CCER may cover.
 pub(super) fn check_within(
     line: &YearLine,
     before: SurrenderQuantities,

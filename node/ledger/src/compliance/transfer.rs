@@ -69,7 +69,8 @@ impl Ledger {
         Ok(ComplianceReceipt::Transferred { from, to, moved }.into())
     }
 
-    /// Returns all registered units of an account, and rejects an account that has none.
+    /// Returns the quantity of each instrument in an account's `registered` position. Rejects an
+    /// account whose `registered` positions are all empty.
     fn all_registered(
         &self,
         account: AccountId,

@@ -93,9 +93,11 @@ pub enum SurrenderState {
     Approved,
     /// Declined. Any units set aside were returned to their holder.
     Declined,
-    /// Awaiting the helper's response. Nothing is set aside yet.
+    /// The firm has asked another holder to provide the allowances, and that holder has not
+    /// responded. Nothing is set aside yet.
     Asked,
-    /// An offset that the province approved, awaiting the CCER registry's response.
+    /// The province has approved the use of an offset, and the CCER registry has not yet confirmed
+    /// that it cancelled the reductions.
     Confirming,
 }
 
@@ -106,7 +108,7 @@ stored_enum! {
     /// The source of a surrender's units, if it is not the firm's own holding.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum Giver ("giver") {
-        /// Another holder that agreed to help.
+        /// Another holder that surrenders its allowances on the firm's behalf.
         Helper = 1 {
             account: AccountId,
         }
@@ -168,11 +170,12 @@ pub struct Emissions {
     /// The firm's province.
     pub province: ProvinceCode,
     pub year: ComplianceYear,
-    /// The verified emissions, which are the obligation. Never negative.
+    /// The verified emissions, which are also the quantity that the firm must surrender. Never
+    /// negative.
     pub verified: Quantity,
     /// Hash of the verification report.
     pub report_sha256: [u8; 32],
-    /// The entry that this one replaces.
+    /// The number of the earlier entry that this entry corrects, if any.
     pub corrects: Option<u64>,
     /// Reference of the decision to correct. Empty for a first entry.
     pub document: String,
@@ -193,8 +196,8 @@ pub struct Surrender {
     /// The quantity, which is positive.
     pub quantity: Quantity,
     pub state: SurrenderState,
-    /// Ledger time of the application. With a helper, this becomes the time at which the helper
-    /// agreed.
+    /// Ledger time of the application. If another holder provides the allowances, this changes to
+    /// the time at which that holder agrees.
     pub applied_at: LedgerTime,
     /// Ledger time of the decision.
     pub decided_at: Option<LedgerTime>,
@@ -254,11 +257,12 @@ pub struct CarryOver {
     pub to: InstrumentCode,
     /// The quantity both retired and issued, which is positive.
     pub quantity: Quantity,
-    /// First day whose trades count.
+    /// First day whose trades count towards `net_sold`.
     pub sold_from: Date,
-    /// Last day whose trades count.
+    /// Last day whose trades count towards `net_sold`.
     pub sold_to: Date,
-    /// The account's net sales of older vintages on those days. May be negative.
+    /// The account's net sales of older vintages from `sold_from` to `sold_to`. It is negative if
+    /// the account bought more than it sold.
     pub net_sold: Quantity,
     /// Reference of the decision.
     pub document: String,
@@ -293,14 +297,14 @@ impl Retired {
 /// an obligation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SurrenderQuantities {
-    /// CEA of all vintages.
+    /// Allowances (CEA) of all vintages.
     pub allowances: Quantity,
-    /// CCER.
+    /// Certified emission reductions (CCER).
     pub reductions: Quantity,
 }
 
 impl SurrenderQuantities {
-    /// Returns the sum of both quantities. Neither exceeds the quantity issued.
+    /// Returns the allowances and the reductions added together.
     #[must_use]
     pub fn total(&self) -> i128 {
         i128::from(self.allowances.0).saturating_add(self.reductions.0.into())
@@ -329,9 +333,9 @@ pub struct Obligation {
     pub emissions: u64,
     /// The quantity that the firm must surrender.
     pub verified: Quantity,
-    /// The quantities that provinces have approved.
+    /// The quantities of approved surrenders.
     pub surrendered: SurrenderQuantities,
-    /// The quantities that await a decision.
+    /// The quantities of surrenders that still await a decision.
     pub pending: SurrenderQuantities,
 }
 

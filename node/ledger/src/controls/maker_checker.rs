@@ -32,7 +32,8 @@ pub const MAKERS_PROPOSALS_BYTES_LIMIT: usize = 64 << 20;
 pub const MAKERS_PROPOSALS_LIMIT: usize = 1_000;
 /// Maximum lifetime of a proposal: 30 days.
 pub const PROPOSAL_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
-/// Maximum number of items of each kind that one entry expires. It bounds the work per entry.
+/// Maximum number of proposals, offers or freezes, each counted separately, that expire in one log
+/// entry. It bounds the time that applying an entry takes.
 const EXPIRED_PER_ENTRY: usize = 1_000;
 
 /// A command that is waiting for a checker's approval.
@@ -57,12 +58,12 @@ pub struct Approval {
     pub proposal: ProposalId,
     /// SHA-256 of the content that the checker has seen.
     pub content_sha256: [u8; 32],
-    /// A copy of the proposal's content, and the command that it decodes to. `None` if the proposal
-    /// is not open.
+    /// A copy of the proposal's content, and the command that it decodes to. The node fills this
+    /// in, and leaves it `None` if the proposal is not open.
     pub content: Option<(Vec<u8>, Box<Command>)>,
 }
 
-/// The last ids that were assigned.
+/// The counter from which proposal ids are assigned. It holds the last id used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Counters {
     pub(crate) proposals: u64,
@@ -215,8 +216,8 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let proposal = self.open_proposal(id)?;
         if proposal.maker != actor {
-            // A firm can try any proposal id, so the rejection must not reveal which other firm is
-            // about to act.
+            // Do not name the maker to another firm. A firm could otherwise try proposal ids to
+            // learn which firms are about to act.
             let is_hidden = self.rules_version() >= ACCOUNT_LIFECYCLE
                 && is_of_another_firm(actor, &proposal.maker);
             let message = if is_hidden {

@@ -31,26 +31,31 @@ pub(crate) use trade_reversal::ReversedTrade;
 /// A command of the financial controls. Each one needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ControlsCommand {
-    /// Executes, with two officers, a command that one officer may not submit alone under `strict`.
+    /// Executes a command that, under `strict` controls, one officer may not submit alone. One
+    /// officer proposes this order and a second officer approves it.
     Order(Box<Command>),
-    /// Posts the opposite of an earlier event.
+    /// Reverses an earlier event by booking the opposite postings.
     Reverse {
         event: u64,
-        /// The postings of that event. The ledger stores no events, so the node that proposes the
-        /// approval compares this with its journal.
+        /// The postings of the event to reverse. The ledger cannot check them, because it does not
+        /// store past events. The node that appends the approval to the log compares them with its
+        /// journal.
         original: Reversible,
         document: String,
     },
-    /// Returns the allowances and the money of a settled trade after a party's objection.
+    /// Reverses a settled trade after one of its parties has objected. The seller gets the
+    /// allowances back, and the buyer gets the money back.
     ReverseTrade { date: Date, number: TradeNumber, document: String },
-    /// Sets the quantity that is still to be recalled from an account. Zero ends the claim.
+    /// Sets the quantity that is still to be recalled from an account. A quantity of zero cancels
+    /// the pending recall.
     SetPendingRecall {
         account: AccountId,
         instrument: InstrumentCode,
         quantity: Quantity,
         document: String,
     },
-    /// Takes a seller's locked proceeds for its overdue debt of allowances.
+    /// Seizes a seller's locked sale proceeds, because the seller has not returned borrowed
+    /// allowances to the reserve in time.
     TakeLockedProceeds {
         account: AccountId,
         bank: BankId,
@@ -59,11 +64,12 @@ pub enum ControlsCommand {
     },
     /// Returns allowances that a firm surrendered beyond its corrected emissions.
     ReturnExcess { surrender: u64, quantity: Quantity, document: String },
-    /// Takes a debtor's security for its overdue debt to the reserve.
+    /// Seizes the allowances that secure an account's overdue debt to the reserve.
     TakeSecurity { account: AccountId, bank: BankId, document: String },
     /// Moves a day's top-up deadline to an earlier time.
     ShortenTopups { date: Date, deadline: LedgerTime, document: String },
-    /// Sets the maximum secured amount of a pledge that states none, as a court has ruled.
+    /// Sets, on a court's ruling, the maximum amount that a pledge secures. It applies only to a
+    /// pledge that was filed without such a maximum.
     SetPledgeCeiling { pledge: PledgeId, ceiling: Fen, document: String },
     /// Replaces the sectors of a firm.
     SetSectors { account: AccountId, sectors: Vec<Sector>, document: String },
@@ -113,7 +119,8 @@ impl Ledger {
         }
     }
 
-    /// Applies the postings of allowances, records the event, and returns a receipt that names it.
+    /// Applies the allowance postings, records the event, and returns a receipt with the event's
+    /// number.
     pub(crate) fn record_decision(&mut self, what: EventKind, postings: Vec<Posting>) -> Receipt {
         let event = self.next_event();
         self.post_and_record(what, postings);

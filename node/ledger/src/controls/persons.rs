@@ -81,8 +81,11 @@ impl Ledger {
         self.persons.get(&key_of(identity)).map(|known| &*known.person)
     }
 
-    /// Rejects a maker and a checker that are the same person, or would be after this command. Two
-    /// different persons therefore always remain to undo a wrong registration.
+    /// Rejects an approval if the maker and the checker are the same person, or if this command
+    /// would register them as the same person.
+    ///
+    /// The second check ensures that two different people always remain who can undo a wrong
+    /// registration.
     pub(crate) fn require_two_persons(
         &self,
         maker: &str,

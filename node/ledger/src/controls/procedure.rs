@@ -1,7 +1,7 @@
-//! Lists the commands that one person may not submit alone under `strict`.
+//! Lists the commands that one person may not submit alone under `strict` controls.
 //!
-//! No match here has a wildcard, so a new command does not compile until it has been classified.
-//! `docs/market/one-person.md` lists the worst possible loss from each command.
+//! The `match` in this file has no wildcard arm, so a new command does not compile until it has
+//! been classified. `docs/market/one-person.md` lists the worst possible loss from each command.
 
 use crate::command::Command;
 use crate::compliance::{CarryOverCommand, ComplianceCommand};
@@ -18,20 +18,22 @@ use crate::types::BankId;
 /// The longest top-up window with which one officer may open a day under `strict`: 24 hours.
 pub const SOLO_TOPUP_WINDOW_LIMIT_MS: i64 = 24 * 3_600 * 1_000;
 
-/// The additional requirement that `strict` places on a command.
+/// The additional requirement that `strict` controls place on a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Procedure {
     Unchanged,
-    /// An officer needs a second officer.
+    /// If a registry officer submits the command, a second officer must approve it.
     SecondOfficer,
-    /// Money arrives from outside. Only the bank may book it, and must give its reference.
+    /// The command books incoming money. Only the receiving bank may submit it, and must give its
+    /// payment reference.
     Receipt(BankId),
     /// Only the bank may report its balance.
     Report(BankId),
 }
 
 impl Ledger {
-    /// Rejects a directly submitted command that needs another person under `strict`.
+    /// Rejects a directly submitted command if `strict` controls require a second officer's
+    /// approval, or require that the bank itself submit it.
     pub(crate) fn check_procedure(&self, actor: &str, command: &Command) -> Result<(), Rejection> {
         #[cfg(feature = "planted")]
         if crate::planted::disables_procedure(command) {
@@ -67,14 +69,15 @@ impl Ledger {
         }
     }
 
-    /// Executes a command that two officers have approved. The receipt names its first event.
+    /// Executes a command that one officer proposed as an order and a second officer approved. The
+    /// receipt has the number of the command's first event.
     pub(super) fn execute_officers_order(
         &mut self,
         entry: &Entry,
         command: &Command,
     ) -> Result<Receipt, Rejection> {
-        // These need a second officer only in some states, and the state may have changed since the
-        // proposal.
+        // Opening a day and declining a pledge need a second officer only in some states. Accept an
+        // order for them in any state, because the state may have changed since it was proposed.
         let depends_on_state = matches!(command, Command::OpenDay { .. })
             || (matches!(command, Command::Pledge(PledgeCommand::Decline { .. }))
                 && self.rules_version() >= TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES);
@@ -157,7 +160,8 @@ impl Ledger {
                 | ComplianceCommand::Cancel { .. }
                 | ComplianceCommand::GiveHelp { .. },
             )
-            // These commands are a counterparty's confirmation, or their amounts follow from rules.
+            // One person may submit these commands. Each either confirms what a counterparty sent,
+            // or moves only amounts that the rules compute.
             | Command::Genesis(_)
             | Command::OpenAccount { .. }
             | Command::MoveHolding { .. }

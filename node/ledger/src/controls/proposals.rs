@@ -17,7 +17,7 @@ pub(crate) struct Proposals {
     by_end: BTreeSet<(LedgerTime, ProposalId)>,
     /// Total size of all proposals' content, in bytes.
     bytes: usize,
-    /// Each maker's share of the open proposals.
+    /// The number and size of each maker's open proposals.
     by_maker: BTreeMap<String, Share>,
 }
 
@@ -50,7 +50,7 @@ impl Proposals {
         self.by_end.first().map(|(ends, _)| *ends)
     }
 
-    /// Returns the lowest `most` ids of the proposals that have expired by `now`, in order.
+    /// Returns the ids of up to `most` proposals that have expired by `now`, lowest id first.
     pub(crate) fn ended_by(&self, now: LedgerTime, most: usize) -> Vec<ProposalId> {
         let ended = self.by_end.iter().take_while(|(ends, _)| *ends <= now);
         let mut ended: Vec<_> = ended.map(|(_, id)| *id).collect();

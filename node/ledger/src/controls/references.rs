@@ -1,4 +1,5 @@
-//! Under `strict`, one document issues or allocates an instrument to an account only once.
+//! Prevents double issuance and double allocation. Under `strict` controls, each document can be
+//! used only once for the same account and instrument.
 
 use sha2::{Digest as _, Sha256};
 
@@ -48,7 +49,7 @@ impl Ledger {
         Err(Rejection::new(Reason::DocumentUsed, "document", message))
     }
 
-    /// Records that the next event is this issuance.
+    /// Records that the next event issues this instrument to this account under this document.
     pub(crate) fn note_issuance(
         &mut self,
         account: AccountId,
@@ -67,7 +68,8 @@ impl Ledger {
         self.put(record::Issuance(key), event);
     }
 
-    /// Frees the document of an issuance that is reversed, unless an earlier issuance still uses it.
+    /// Forgets an issuance that is being reversed, so that its document can be used again. The
+    /// document stays in use if an earlier issuance that was not reversed also cites it.
     pub(super) fn forget_issuance(&mut self, event: u64) {
         let Some((&key, _)) = self.issuances.iter().find(|(_, issued)| **issued == event) else {
             return;

@@ -1,5 +1,5 @@
-//! Two officers uphold an objection by reversing a settled trade. The trade keeps its status, and
-//! the day's clearing, prices and payment instructions do not change.
+//! Reverses a settled trade when two officers uphold an objection to it. The trade keeps its
+//! status, and the day's clearing, prices and payment instructions do not change.
 
 use std::ops::RangeInclusive;
 
@@ -20,7 +20,8 @@ use crate::validation::text;
 
 const TRADE: &str = "trade_number";
 
-/// The figures of a reversed trade. Fees and carry-over limits deduct them from the day's sums.
+/// The parties, quantity and amount of a reversed trade. They are subtracted from the day's sums
+/// when trading fees and carry-over limits are computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ReversedTrade {
     /// The number of the reversal event.
@@ -106,8 +107,8 @@ impl Ledger {
         Ok(found.trade)
     }
 
-    /// Returns the postings that give the allowances back to the seller. They come from the buyer's
-    /// `pending_in`, `trading` and `registered`, in that order.
+    /// Returns the postings that give a trade's allowances back to the seller. The allowances are
+    /// taken from the buyer's `pending_in`, `trading` and `registered` positions, in that order.
     fn returned_allowances(&self, trade: &Trade) -> Result<Vec<Posting>, Rejection> {
         let Trade { buyer, seller, instrument, quantity, .. } = *trade;
         let mut held = self.known_balances(buyer, TRADE)?.holding(instrument);
@@ -135,8 +136,8 @@ impl Ledger {
         later.take_while(move |((date, _), _)| date <= dates.end()).map(|(_, reversed)| reversed)
     }
 
-    /// Returns an account's net sales in the reversed trades of `dates`, in tonnes of the vintages
-    /// earlier than `before`.
+    /// Returns an account's net sales, in tonnes, in the trades of `dates` that were later
+    /// reversed. Only vintages earlier than `before` count.
     pub(crate) fn reversed_net_sales(
         &self,
         account: AccountId,

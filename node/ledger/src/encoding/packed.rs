@@ -1,5 +1,7 @@
-//! Compresses long stored responses. A delivery step's response lists thousands of trades with
-//! evenly spaced numbers and mostly equal outcomes, so delta encoding leaves almost only zeros.
+//! Compresses long stored responses.
+//!
+//! The response to a delivery step lists thousands of trades. Their numbers are evenly spaced and
+//! most have the same outcome, so delta encoding turns nearly all of the bytes into zeros.
 
 use std::borrow::Cow;
 
@@ -12,8 +14,9 @@ const MIN_PACKED_BYTES: usize = 256;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Bytes {
     Whole(Box<[u8]>),
-    /// The first item unchanged, followed by the second-order differences between items. Each zero
-    /// byte is followed by the count of further zero bytes.
+    /// The compressed form. The first `RESULT_BYTES` bytes are unchanged, and the rest have been
+    /// passed through `differences` twice. A run of zeros is stored as one zero and the number of
+    /// further zeros.
     Packed(Box<[u8]>),
 }
 
@@ -60,8 +63,8 @@ impl Bytes {
         Cow::Owned(bytes)
     }
 
-    /// Returns a slice whose first [`RESULT_BYTES`] bytes equal the uncompressed bytes. It is shorter only
-    /// if the whole value is shorter.
+    /// Returns the stored bytes without decompressing them. Only the first [`RESULT_BYTES`] bytes
+    /// are meaningful, because compression leaves those unchanged.
     pub(crate) fn start(&self) -> &[u8] {
         match self {
             Self::Whole(bytes) | Self::Packed(bytes) => bytes,
@@ -69,7 +72,8 @@ impl Bytes {
     }
 }
 
-/// Subtracts from each byte the byte one item earlier. The first item is unchanged.
+/// Delta-encodes the bytes: subtracts from each byte the byte that is `RESULT_BYTES` before it. The
+/// first `RESULT_BYTES` bytes are unchanged.
 fn differences(bytes: &[u8]) -> Vec<u8> {
     let (first, rest) = bytes.split_at(RESULT_BYTES.min(bytes.len()));
     let mut differences = Vec::with_capacity(bytes.len());

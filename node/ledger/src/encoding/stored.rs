@@ -260,8 +260,8 @@ macro_rules! stored_struct {
     };
 }
 
-/// Defines an enum with data and implements `Stored` for it, as the variant's number followed by
-/// its fields in order. Numbers are never reused.
+/// Defines an enum with data and implements `Stored` for it. A value is encoded as its variant's
+/// number, followed by its fields in order. A variant's number must never be reused.
 macro_rules! stored_enum {
     (
         $(#[$enum_doc:meta])+

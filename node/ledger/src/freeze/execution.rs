@@ -15,8 +15,9 @@ use crate::validation::text;
 impl Ledger {
     /// Moves frozen allowances to another account's `registered` position.
     ///
-    /// Allowances that came from `registered` are taken first, in the order in which the freeze
-    /// took them. The remainder stays frozen, and court stays on pledges remain in force.
+    /// Allowances that were frozen out of `registered` are moved first, then those that were frozen
+    /// out of `trading`. The remainder stays frozen, and any pledges that the freeze blocks stay
+    /// blocked.
     pub(super) fn execute_freeze(
         &mut self,
         id: FreezeId,
@@ -71,8 +72,8 @@ impl Freeze {
         Err(Rejection::new(Reason::InsufficientHolding, "freeze_id", message))
     }
 
-    /// Returns the frozen quantities from `registered` and from `trading` that remain after
-    /// `quantity` is taken.
+    /// Returns how much stays frozen after `quantity` is transferred, split into the part that came
+    /// from `registered` and the part that came from `trading`.
     fn less(&self, quantity: Quantity) -> Result<(Quantity, Quantity), Rejection> {
         let from_registered = quantity.min(self.registered);
         let left = |of: Quantity, taken| of.checked_sub(taken).filter(|left| left.0 >= 0);

@@ -16,7 +16,7 @@ use crate::validation::text;
 /// Maximum number of days from today to the last day of a freeze: three years.
 pub const FREEZE_TERM_LIMIT_DAYS: i64 = 1_096;
 
-/// The last days of the freezes that have one.
+/// The expiry dates of freezes. A freeze without an expiry date is not listed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FreezeExpiries {
     by_id: BTreeMap<FreezeId, Date>,

@@ -1,8 +1,11 @@
 //! Court freezes (司法冻结) of a whole account, of allowances, of money, or of a pledge.
 //!
-//! Allowances are taken from the free positions first, and then from offers of collateral. Active
-//! pledges keep their collateral, under a court stay. A court can order the transfer of the assets
-//! under its freeze (扣划), and can queue for assets that other freezes hold.
+//! A freeze of allowances takes them from the `registered` and `trading` positions first, and then
+//! from open pledge offers. Allowances in an active pledge stay pledged, but the pledge is stayed:
+//! it can be neither released nor enforced.
+//!
+//! A court can order the transfer of the assets under its freeze (扣划). It can also queue for assets
+//! that other freezes hold.
 
 mod execution;
 mod expiry;

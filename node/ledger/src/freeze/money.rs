@@ -1,5 +1,5 @@
-//! Freezes of money. A frozen amount is held in the account's `pending_out` at its bank, and a
-//! freeze of the whole account holds its open withdrawals.
+//! Freezes of money. A frozen amount is held in the account's `pending_out` position at its bank.
+//! While a whole account is frozen, its open withdrawals cannot be paid out.
 
 use super::state::FreezeTarget;
 use crate::amount::format_yuan;
@@ -34,7 +34,8 @@ impl Ledger {
         }
     }
 
-    /// Returns the part of `amount` that is available. The freeze must queue for the rest.
+    /// Returns how much of `amount` can be frozen immediately. Rejects the freeze if that is not
+    /// all of it, unless `queues` is set and other freezes hold the rest.
     pub(super) fn freezable_money(
         &self,
         (account, bank): (AccountId, BankId),
@@ -105,8 +106,8 @@ impl Ledger {
         self.freeze_receipt(id, account)
     }
 
-    /// Records an event for the bank of each open withdrawal, if the account has just become frozen
-    /// or unfrozen.
+    /// Notifies banks that an account has just become frozen or unfrozen, by recording one event
+    /// for each of its open withdrawals.
     pub(super) fn notify_banks(&mut self, account: AccountId, was_frozen: bool) {
         if self.rules_version() < BANKS_LEARN_OF_FREEZES || self.is_frozen(account) == was_frozen {
             return;

@@ -10,8 +10,8 @@ use crate::records::record;
 use crate::types::{AccountId, Fen, FreezeId, Quantity};
 
 impl FreezeTarget {
-    /// Returns whether both targets name the same account's holding of one instrument, or its money
-    /// at one bank.
+    /// Returns whether two targets compete for the same asset: the same instrument in the same
+    /// account, or the same account's money at the same bank.
     pub(super) fn has_same_asset(self, other: Self) -> bool {
         match (self, other) {
             (
@@ -26,7 +26,8 @@ impl FreezeTarget {
         }
     }
 
-    /// Converts an amount of the target's asset to a pair of tonnes and fen, one of which is zero.
+    /// Interprets `count` in the target's unit. Returns `(0, count)` for a freeze of money, and
+    /// `(count, 0)` for any other freeze.
     fn split(self, count: i64) -> (Quantity, Fen) {
         match self {
             Self::Money { .. } => (Quantity(0), Fen(count)),
@@ -57,7 +58,8 @@ impl Ledger {
         }
     }
 
-    /// Passes the tonnes or fen that a freeze of `target` has just released to the queued freezes.
+    /// Hands the assets that a freeze has just released to the freezes that are queued for them.
+    /// `released` is in tonnes or fen, depending on `target`.
     pub(super) fn advance_queue(&mut self, target: FreezeTarget, mut released: i64) {
         let queued = self.freeze_queue.iter().filter_map(|(id, missing)| {
             let freeze = self.freeze(*id).filter(|it| it.target.has_same_asset(target))?;

@@ -1,4 +1,4 @@
-//! Imposes and lifts freezes. Like every command about freezes, these need two officers.
+//! Imposes and lifts court freezes. Every command about freezes needs two officers.
 
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
 use crate::cash::{release_money, reserve_money};
@@ -46,7 +46,7 @@ pub enum FreezeCommand {
     Execute {
         /// The freeze that holds the allowances.
         freeze: FreezeId,
-        /// The receiving account, which must not be the holder's.
+        /// The receiving account. It must differ from the account whose allowances are frozen.
         to: AccountId,
         /// The quantity, which must be positive and at most the quantity that the freeze itself
         /// holds.
@@ -66,11 +66,12 @@ struct Plan {
     /// Pledges whose offers of substitute collateral are ended, so that those allowances become
     /// free.
     substitutions: Vec<PledgeId>,
-    /// Pledges to put under a court stay.
+    /// Active pledges that the freeze will stay, so that they can be neither released nor enforced.
     stays: Vec<PledgeId>,
-    /// The tonnes or fen to freeze, once offers have ended.
+    /// The tonnes or fen to freeze, including those that become free when the offers above are
+    /// ended.
     frozen: i64,
-    /// The tonnes or fen to queue for.
+    /// The tonnes or fen for which the freeze will queue, because other freezes hold them.
     queued: i64,
 }
 
@@ -148,8 +149,11 @@ impl Ledger {
         self.freeze_receipt(id, account)
     }
 
-    /// Plans a freeze, and returns its account. Freezes of an account or of a pledge do not exclude
-    /// each other, so they never queue.
+    /// Works out where a new freeze will take its assets from, and returns the affected account
+    /// with that plan.
+    ///
+    /// An account or a pledge can be under several freezes at the same time, so those freezes never
+    /// queue.
     fn plan_freeze(
         &self,
         target: FreezeTarget,
@@ -179,8 +183,12 @@ impl Ledger {
         }
     }
 
-    /// Plans a freeze of allowances. It takes the free positions first, then ends offers in order,
-    /// then stays active pledges, and finally queues for the remainder.
+    /// Plans a freeze of allowances. It uses these sources in order, until it has enough:
+    ///
+    /// 1. The `registered` and `trading` positions.
+    /// 2. Open offers of collateral, which it ends.
+    /// 3. Active pledges, which it stays.
+    /// 4. Allowances under other freezes, for which it queues if `queues` is set.
     fn plan_tonnes(
         &self,
         account: AccountId,
@@ -230,8 +238,8 @@ impl Ledger {
         Ok(plan)
     }
 
-    /// Adds `count` free tonnes or fen of the target's asset to a freeze. Allowances come from
-    /// `registered` first, and then from `trading`.
+    /// Moves `count` tonnes or fen from the account's free balance into a freeze. Allowances come
+    /// from `registered` first, and then from `trading`.
     pub(super) fn hold(&mut self, id: FreezeId, target: FreezeTarget, count: i64) -> Vec<Posting> {
         match target {
             FreezeTarget::Tonnes { account, instrument, .. } => {
@@ -312,7 +320,8 @@ impl Ledger {
         pledges.iter().filter_map(|id| self.pledge(*id)).map(Pledge::to_ref).collect()
     }
 
-    /// Applies changes that have already been checked to a holding, and returns their postings.
+    /// Adds the given quantities to the positions of a holding, and returns the matching postings.
+    /// The caller has already validated the changes.
     pub(super) fn post_positions<const N: usize>(
         &mut self,
         account: AccountId,

@@ -66,7 +66,7 @@ pub struct Freeze {
     pub registered: Quantity,
     /// The frozen tonnes that came from `trading`.
     pub trading: Quantity,
-    /// The pledges that this freeze stays, in order.
+    /// The pledges that this freeze blocks from being released or enforced, in order of id.
     pub stayed: Vec<PledgeId>,
 }
 
@@ -83,7 +83,7 @@ impl Freeze {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Freezes {
     pub(crate) by_id: BTreeMap<FreezeId, Freeze>,
-    /// Index of the number of whole-account freezes on each account.
+    /// For each account that is frozen as a whole, the number of such freezes.
     accounts: BTreeMap<AccountId, u32>,
 }
 

@@ -126,8 +126,8 @@ impl Present {
         read.ok_or_else(|| unknown_account(account).into())
     }
 
-    /// Returns the account's trades on a day. The last day's trades come from the snapshot, because
-    /// only they can change.
+    /// Returns the account's trades on a day. For the last settlement day they come from this
+    /// snapshot, because that day's trades may have changed since it was taken.
     pub(super) fn trades<S: Source>(
         &self,
         source: &S,
@@ -176,8 +176,8 @@ pub fn balances_at<S: Source>(
             None => present.last_event,
         };
         let mut pending = Pending::default();
-        // Allowances that became pending before the event matter only if they became tradable after
-        // it.
+        // If a later day has opened, this day's purchases became tradable then, and all of them are
+        // needed to undo that. Otherwise only the changes after `event` matter.
         let from = if next.is_some() { begin } else { begin.max(event) };
         for number in every(source, Subject::Account(account), from, end)? {
             let postings = own(source.event(number)?.postings, account);

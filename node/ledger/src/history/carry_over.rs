@@ -9,11 +9,12 @@ use crate::compliance::CarryOverStanding;
 use crate::journal::{EventKind, Position, Posting, Subject};
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
-/// Like [`crate::Ledger::carry_over_standing`], but first loads and sums the evicted days one at a
-/// time, so that other users of the ledger do not wait for the disk.
+/// Returns the same result as [`crate::Ledger::carry_over_standing`]. It first loads and sums any
+/// evicted days one at a time, so that the ledger is not locked while the disk is read.
 ///
 /// # Errors
-/// Fails in the same cases as the ledger's method, or if a day cannot be read.
+/// Fails in the same cases as [`crate::Ledger::carry_over_standing`], or if a day cannot be read
+/// from disk.
 pub fn carry_over_standing<S: Source>(
     source: &S,
     account: AccountId,
@@ -34,12 +35,12 @@ pub fn carry_over_standing<S: Source>(
     Ok(source.ledger(|ledger| ledger.carry_over_standing(account, to))?)
 }
 
-/// Returns the account's holdings of all vintages before `to` at the end of the cut-off day in
-/// Beijing, or currently if that day has not ended.
+/// Returns how many allowances of vintages before `to` the account held at the end of the cut-off
+/// day in Beijing. If that day has not ended, returns the current quantity.
 ///
-/// Pledged, frozen and locked allowances count. Allowances that are reserved for an application do
-/// not. A trade that was made by the cut-off and delivered later counts as delivered, because it
-/// also counts as a sale.
+/// Pledged, frozen and locked allowances count. Allowances that are set aside for a surrender or
+/// carry-over application do not. A trade that was made by the cut-off but delivered later counts
+/// as delivered, because it also counts towards net sales.
 ///
 /// # Errors
 /// Fails if the account does not exist or the history cannot be read.
@@ -109,7 +110,8 @@ fn delivered_late<S: Source>(
     event: u64,
 ) -> Result<Vec<Posting>, S::Error> {
     let present = Present::read(source, account)?;
-    // Every earlier day was final before this day opened.
+    // Start with the day that was current at `event`. All earlier days were already final when that
+    // day opened.
     let first = Days::new(source, &present.dates).last_opened_through(event)?.unwrap_or(0);
     let mut postings = Vec::new();
     for date in present.dates.iter().skip(first).take_while(|date| **date <= cut_off) {

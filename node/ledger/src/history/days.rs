@@ -8,11 +8,11 @@ use crate::journal::{Event, EventKind, Position, Posting, Subject};
 use crate::query::views::TradeRecord;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity, TradeNumber, TradeStatus};
 
-/// Number of event numbers fetched per read of the index.
+/// How many event numbers are fetched from the index in one read.
 const INDEX_PAGE_SIZE: usize = 4_096;
 
-/// The settlement days of a ledger, addressed by index. The index `None` is the range before the
-/// first day opened.
+/// The settlement days of a ledger, addressed by index. The index `None` stands for the time before
+/// the first day opened.
 pub(super) struct Days<'a, S> {
     source: &'a S,
     dates: &'a [Date],
@@ -40,7 +40,7 @@ impl<'a, S: Source> Days<'a, S> {
         first.first().copied().ok_or_else(|| self.source.damaged(format!("no event opened {date}")))
     }
 
-    /// Returns the index of the day whose range contains `event`.
+    /// Returns the index of the last settlement day that opened at or before `event`.
     pub(super) fn last_opened_through(&self, event: u64) -> Result<Option<usize>, S::Error> {
         let (mut known, mut beyond) = (0, self.dates.len());
         while known < beyond {
@@ -138,7 +138,8 @@ impl<'a, S: Source> SettlementEventFinder<'a, S> {
         Self { source, date, taken: None, tried: None }
     }
 
-    /// Returns the event that accepted a trade. For an immediate trade, that event also settled it.
+    /// Returns the event that accepted a trade. If the trade was settled immediately, the same
+    /// event also settled it.
     pub(super) fn taken(&mut self, sequence: u64) -> Result<Option<u64>, S::Error> {
         let places = Subject::PlacesTaken(self.date, sequence);
         Self::look(self.source, &mut self.taken, places, sequence)?;

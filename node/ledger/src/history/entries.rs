@@ -1,5 +1,5 @@
-//! An account's statement entries over a period: every event that concerns the account, with the
-//! account's own postings. Pages stay stable while new events are appended.
+//! The entries of an account's statement for a period: every event that concerns the account, with
+//! the account's own postings. A page of entries does not change when new events are appended.
 
 use super::Source;
 use super::balances::Present;
@@ -26,15 +26,15 @@ impl EntryPlace {
     }
 }
 
-/// The subject of an account entry.
+/// The event or trade that an account's entry describes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum About {
     /// An event that is not about a trade.
     Event(EventKind),
     /// One trade, with the status that the event gave it.
     Trade(Date, TradeRecord),
-    /// A trade was replaced or voided. Each version is included only if the account is a party to
-    /// it.
+    /// A trade was replaced or voided. `before` and `after` are each set only if the account is a
+    /// party to that version of the trade.
     Amended {
         date: Date,
         /// The trade before the amendment.
@@ -57,7 +57,7 @@ pub struct AccountEntry {
     pub ledger_time: LedgerTime,
     /// The actor that caused the event.
     pub actor: String,
-    /// The subject of the entry.
+    /// The event or trade that the entry describes.
     pub about: About,
     /// The account's own postings. Empty if no balance changed.
     pub postings: Vec<Posting>,
@@ -81,9 +81,10 @@ struct EntryLocation {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum EntryKind {
-    /// Everything in the event that concerns the account.
+    /// An event that names the account. It yields all of the account's entries in that event.
     Event,
-    /// The trade with this sequence number, and the status that the event gave it.
+    /// The first delivery attempt of one of the account's trades, and the status that it gave the
+    /// trade.
     Trade(TradeStatus),
     Opening,
 }
@@ -137,8 +138,9 @@ struct Walk<'a, S> {
 }
 
 impl<'a, S: Source> Walk<'a, S> {
-    /// Iterates over the entries in one day's range of events that follow `after`. Each entry is
-    /// read lazily.
+    /// Iterates over the account's entries in the events from `begin` to `end`, which belong to one
+    /// settlement day. Entries up to `after` are skipped. Each entry is read only when it is
+    /// needed.
     fn stretch(
         &self,
         at: Option<usize>,
@@ -148,8 +150,8 @@ impl<'a, S: Source> Walk<'a, S> {
     ) -> Result<impl Iterator<Item = Result<AccountEntry, S::Error>> + use<'_, 'a, S>, S::Error>
     {
         let mut found = Vec::new();
-        // Include the event of `after`, because the previous page may have ended in the middle of
-        // its trades.
+        // Start at the event that contains `after`, because the previous page may have ended in the
+        // middle of that event's trades.
         let from = begin.max(after.event.saturating_sub(1));
         for subject in [Subject::Account(self.account), Subject::TradesOf(self.account)] {
             for event in every(self.source, subject, from, end)? {
@@ -237,7 +239,8 @@ impl<'a, S: Source> Walk<'a, S> {
         Ok(entries)
     }
 
-    /// Returns the entries for the account in an event that names it.
+    /// Returns the account's entries for an event that names the account. Each is a trade's
+    /// sequence number (or 0), a description and the account's postings.
     fn about(&self, event: &Event) -> Vec<(u64, About, Vec<Posting>)> {
         let (account, what) = (self.account, &event.what);
         let moved = own(event.postings.clone(), account);

@@ -1,8 +1,10 @@
-//! Historical queries: balances at a past position, an account's entries over a period, and the
+//! Historical queries: balances at a past event, an account's entries over a period, and the
 //! history of one trade.
 //!
-//! Everything is derived from the current state and from the events, which are indexed by subject.
-//! No extra state is stored. An account's trades are not listed in its events. They are derived
+//! These queries need no stored state of their own. They use the current state and the events,
+//! which are indexed by subject.
+//!
+//! The index does not list trades under their accounts. An account's trades are therefore derived
 //! from each day's trades and from the events that settled them.
 
 mod balances;
@@ -24,7 +26,7 @@ pub use entries::{About, AccountEntry, EntryPage, EntryPlace, entries_after};
 pub use moment::{Edge, End, Moment, through};
 pub use trade::{TradeStep, trade_events, trade_steps};
 
-/// Access to a ledger and its events for historical queries. The ledger and the events may advance
+/// Gives historical queries access to a ledger and its events. New log entries may be applied
 /// between two calls.
 pub trait Source {
     /// A read error, or a rejection of the query.
@@ -46,8 +48,12 @@ pub trait Source {
     /// Fails if the index cannot be read.
     fn about(&self, subject: Subject, after: u64, limit: usize) -> Result<Vec<u64>, Self::Error>;
 
-    /// Returns the event whose range of trades starts at the greatest sequence number that does not
-    /// exceed the one in `places`, on the same day.
+    /// Finds the event that accepted, or first tried to deliver, the trade whose day and sequence
+    /// number are in `places`.
+    ///
+    /// Such an event covers a range of trades, and is indexed by the range's first sequence number.
+    /// This returns the day's last range that starts at or before the given number. The caller
+    /// checks that the range extends far enough.
     ///
     /// # Errors
     /// Fails if the index cannot be read.
@@ -57,8 +63,8 @@ pub trait Source {
     fn damaged(&self, what: String) -> Self::Error;
 }
 
-/// Loads an evicted day into the cache before the ledger is accessed, so that other users of the
-/// ledger do not wait for the disk.
+/// Loads a day that was evicted to disk into the cache. Call this before locking the ledger, so
+/// that the lock is not held while the disk is read.
 fn fetch<S: Source>(source: &S, date: Date) -> Result<(), S::Error> {
     match source.ledger(|ledger| ledger.evicted_day(date)) {
         Some(day) => day.fetch().map_err(|corrupt| source.damaged(corrupt.to_string())),

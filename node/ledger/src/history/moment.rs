@@ -32,7 +32,7 @@ pub struct End {
     pub now: LedgerTime,
 }
 
-/// Selects the start or the end of a day.
+/// Selects whether a day stands for its start or for its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Edge {
     /// Before the day's first event.
@@ -41,8 +41,8 @@ pub enum Edge {
     Closing,
 }
 
-/// Returns the number of the last event at or before `moment`, which is at most `end.event`.
-/// Rejections name `field`.
+/// Returns the number of the last event at or before `moment`. The result is at most `end.event`. A
+/// rejection reports `field` as the invalid field.
 ///
 /// # Errors
 /// `POSITION_AHEAD`, `POSITION_BEFORE_RECORDS`, `UNKNOWN_DAY`, or a read error.

@@ -69,7 +69,7 @@ impl Ledger {
             if let Posting::Goods { account, instrument, position, quantity } = *posting {
                 let mut held = self.holding_of(account, instrument);
                 let part = held.position_mut(position);
-                // Cannot overflow: all positions add up to the issued quantity.
+                // Cannot overflow: no position can exceed the instrument's issued quantity.
                 *part = part.checked_add(quantity).unwrap_or_default();
                 self.set_holding(account, instrument, held);
             }
@@ -83,8 +83,11 @@ impl Ledger {
         self.balances_at(account).map(|holder| holder.holding(instrument)).unwrap_or_default()
     }
 
-    /// Returns the balances of an open account, or a rejection that names `field`. Every rule calls
-    /// this, so no rule can book to a closed account.
+    /// Returns the balances of an account that exists and is not closed. Otherwise returns a
+    /// rejection that reports `field` as the invalid field.
+    ///
+    /// Every rule looks up accounts through this function, so nothing can be booked to a closed
+    /// account.
     pub(crate) fn known_balances(
         &self,
         id: AccountId,
@@ -150,7 +153,8 @@ impl Ledger {
             *holder = account;
         }
         if code_changes {
-            // After this, the old credit code does not find the account.
+            // Index the new credit code. The old entry may remain, but it matches nothing, because
+            // lookups compare the account's current code.
             self.by_uscc.insert(id, &self.accounts);
         }
         self.record(changed, Vec::new());
@@ -244,7 +248,7 @@ impl Ledger {
 }
 
 impl Holding {
-    /// Returns the quantity in a free position.
+    /// Returns the quantity in the `registered` or the `trading` position.
     pub(crate) fn free(&self, position: FreePosition) -> Quantity {
         match position {
             FreePosition::Registered => self.registered,
@@ -285,7 +289,7 @@ impl From<FreePosition> for Position {
     }
 }
 
-/// Builds the rejection for a free position that holds too few allowances.
+/// Builds the rejection for a `registered` or `trading` position that holds too few allowances.
 pub(crate) fn insufficient_holding(
     account: AccountId,
     instrument: InstrumentCode,

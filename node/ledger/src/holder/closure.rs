@@ -53,8 +53,10 @@ impl Ledger {
         Err(Rejection::new(Reason::AccountClosed, field, message))
     }
 
-    /// Describes the first obstacle to closing the account, if any. Pledges and open withdrawals
-    /// show up in its holdings and money.
+    /// Returns a message that describes the first obstacle to closing the account, if there is one.
+    ///
+    /// Pledges and open withdrawals need no check of their own, because they leave the account with
+    /// allowances or money.
     pub(crate) fn closure_obstacle(&self, account: AccountId) -> Option<String> {
         let (id, balances) = (account.0, self.balances_at(account)?);
         let mut holdings = balances.holdings();
@@ -100,8 +102,10 @@ impl Ledger {
         None
     }
 
-    /// Describes the first of the obstacles to closure that are expensive to find: another
-    /// account's obligation for which it is liable, or an undelivered trade.
+    /// Returns a message if the account cannot be closed because it is liable for another account's
+    /// open obligation, or has an undelivered trade.
+    ///
+    /// These checks are separate from `closure_obstacle` because they are expensive.
     fn waits_for(&self, account: AccountId) -> Option<String> {
         let id = account.0;
         let mut givers =
@@ -116,7 +120,8 @@ impl Ledger {
         Some(format!("a trade of account {id} on {date} is not delivered yet"))
     }
 
-    /// Under `strict`, describes a debt that exists but has not been booked yet.
+    /// Under `strict` controls, returns a message if the account may owe something that is not
+    /// booked yet: trading fees, or allowances for emissions that are not yet verified.
     fn unbooked_debt(&self, account: AccountId) -> Option<String> {
         if !self.is_strict() {
             return None;
@@ -129,7 +134,7 @@ impl Ledger {
         if self.owes_trading_fees(account) {
             return Some(format!("account {id} has trading fees to pay; charge them first"));
         }
-        // Only a firm that belongs to a province has emissions.
+        // An account without a province is not an emitter, so it has no emissions to verify.
         self.province_of(account)?;
         let this_year = self.today().yyyymmdd() / 10_000;
         let years = (this_year.saturating_sub(1)..=this_year).filter_map(ComplianceYear::from_year);
@@ -137,7 +142,8 @@ impl Ledger {
         Some(format!("the emissions of account {id} in {year} are not verified; record them first"))
     }
 
-    /// Returns both parties of every accepted or held trade, each with the trade's day.
+    /// Iterates over the buyer and the seller of every trade that is not yet delivered or is held,
+    /// each with the trade's day.
     pub(crate) fn waiting_parties(&self) -> impl Iterator<Item = (Date, AccountId)> {
         let unfinished = self.days.values().filter(|day| day.state != DayState::Final);
         unfinished.flat_map(|day| {

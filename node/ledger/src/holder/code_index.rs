@@ -11,8 +11,10 @@ use crate::uscc;
 
 type Code = [u8; uscc::LENGTH];
 
-/// Account numbers by credit code. The codes are read from the accounts, so an entry costs only a
-/// few bytes. The hash table is never iterated, so its order cannot affect the ledger.
+/// A hash table that finds an account's number by its credit code.
+///
+/// It stores only the numbers and reads the codes from the accounts, so an entry costs a few bytes.
+/// The table is never iterated, so its order cannot make the ledger non-deterministic.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CodeIndex {
     numbers: HashTable<u32>,

@@ -42,8 +42,8 @@ impl Ledger {
         Ok(MarketReceipt::Consent { account, bank, until }.into())
     }
 
-    /// Iterates over the consents that were not withdrawn, in order of account and bank, starting
-    /// after the account `after`.
+    /// Iterates over the consents that firms have given to banks and not withdrawn, in order of
+    /// account and bank. It starts after the account `after`.
     pub fn consents_after(
         &self,
         after: AccountId,
@@ -52,11 +52,12 @@ impl Ledger {
         behind.map(|((account, bank), until)| (*account, *bank, *until))
     }
 
-    /// Returns the last day of a bank's consent, and the account's obligations that the bank may
-    /// see.
+    /// Returns the last day of the consent that a firm gave to a bank, and the firm's obligations
+    /// that this consent lets the bank see.
     ///
     /// # Errors
-    /// `NO_CONSENT`, even if the account does not exist or is closed.
+    /// Rejects with `NO_CONSENT` if no consent is in force. An unknown or closed account gets the
+    /// same rejection, so that a bank cannot probe for accounts.
     pub fn consented_obligations(
         &self,
         account: AccountId,

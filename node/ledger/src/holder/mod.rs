@@ -26,7 +26,8 @@ pub use restriction::RESTRICTIONS_LIMIT;
 pub(crate) use state::Holders;
 pub use state::{Authority, Closure, DailyTotals, Holder, Restricted, Restriction};
 
-/// A command about an account. Each one needs a checker.
+/// A command that restricts, limits or closes an account, or that two people order for it. Every
+/// such command needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HolderCommand {
     /// Imposes a restriction on the account (限制使用).
@@ -48,11 +49,12 @@ pub enum HolderCommand {
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Sets the daily totals that may be committed without a checker.
+    /// Sets how many tonnes and how much money one person may commit from the account per day,
+    /// without a checker's approval.
     SetLimits {
         account: AccountId,
-        /// The limits, which must not be negative. With `None`, the parameter `second-person`
-        /// decides.
+        /// The limits, which must not be negative. `None` removes the account's own limits, and the
+        /// parameter `second-person` then decides whether a checker is needed.
         limits: Option<DailyTotals>,
         /// Reference of the firm's request, 1 to 200 bytes.
         document: String,
@@ -64,8 +66,8 @@ pub enum HolderCommand {
         /// Reference of the request, 1 to 200 bytes.
         document: String,
     },
-    /// Executes a limit-controlled operation through maker-checker, so that the account's daily
-    /// limits do not apply.
+    /// Executes an operation such as a withdrawal or a pledge with a checker's approval. The
+    /// account's daily limits, which bind a person acting alone, do not apply.
     Order { account: AccountId, command: Box<Command> },
 }
 

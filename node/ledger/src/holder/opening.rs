@@ -55,7 +55,8 @@ impl Ledger {
         for (code, issued) in checked.issued {
             postings.push(from_issuance(code, issued));
             self.change(record::Instrument(code), |instrument| {
-                // Cannot overflow: `check_sums` has checked both sums.
+                // Cannot overflow: `check_sums` has checked that the new issued total fits, and the
+                // held total is no larger.
                 instrument.issued = instrument.issued.checked_add(issued).unwrap_or_default();
                 instrument.held = instrument.held.checked_add(issued).unwrap_or_default();
             });

@@ -1,7 +1,8 @@
-//! Mergers, divisions and successions.
+//! Mergers, divisions and successions of firms.
 //!
-//! The firm's province decides on mergers and divisions. One of the two accounts is liable for the
-//! firm's outstanding obligations. All three kinds are published.
+//! The firm's province decides on a merger or a division. Either the sending or the receiving
+//! account is named as liable for the firm's outstanding obligations. All three kinds of transfer
+//! are entered in a public register.
 
 use crate::command::Command;
 use crate::compliance::{ComplianceCommand, ComplianceYear, ProvinceCode, TransferCause};
@@ -15,16 +16,19 @@ use crate::types::{AccountId, AccountKind, LedgerTime};
 
 const HEIR: &str = "liable_account_id";
 
-/// The legal details of a transfer, in addition to the assets that move.
+/// The legal details of a merger, division or succession: the province that decided on it, and the
+/// account that takes on the obligations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Succession {
-    /// The province that decided.
+    /// The province that decided on the transfer, if a province had to.
     pub province: Option<ProvinceCode>,
-    /// The account that is liable for the transferor's obligations: the transferor or the receiver.
+    /// The account that is liable for the sender's outstanding obligations. It is either the sender
+    /// or the receiver.
     pub liable: Option<AccountId>,
 }
 
-/// An entry of the public register. The quantities transferred are not published.
+/// A merger, division or succession in the public register. The transferred quantities are not
+/// published.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reorganisation {
     /// The entry's number, starting at 1.
@@ -87,8 +91,8 @@ impl Ledger {
         }
     }
 
-    /// Checks that a command that names a deciding province was proposed by that province. Officers
-    /// may not propose it on the province's behalf.
+    /// Checks that a province itself proposed a command that claims its decision, such as a merger
+    /// or a provincial auction. Registry officers may not propose such a command on its behalf.
     pub(super) fn check_province_proposed(
         &self,
         maker: &str,
@@ -110,8 +114,8 @@ impl Ledger {
         Err(Rejection::new(Reason::WrongDeciders, "proposal_id", message))
     }
 
-    /// Publishes a transfer that has been checked. Call this directly after recording the
-    /// transfer's event.
+    /// Enters a validated merger, division or succession in the public register. Call this directly
+    /// after recording the transfer's event.
     pub(crate) fn publish_reorganisation(
         &mut self,
         cause: TransferCause,
@@ -132,7 +136,8 @@ impl Ledger {
         self.record(what, Vec::new());
     }
 
-    /// Returns the entries of the public register with numbers greater than `after`, in order.
+    /// Iterates over the public register of mergers, divisions and successions, in order, starting
+    /// after number `after`.
     pub fn reorganisations_after(&self, after: u64) -> impl Iterator<Item = &Reorganisation> {
         use std::ops::Bound::{Excluded, Unbounded};
         self.reorganisations.range((Excluded(after), Unbounded)).map(|(_, entry)| entry)

@@ -1,8 +1,10 @@
 //! A firm's representatives and their daily limits.
 //!
-//! An operation that takes or encumbers a firm's allowances or money without a trade is
-//! limit-controlled. One person may perform it within the account's daily limits, and a maker and a
-//! checker may perform it without limit.
+//! An operation is limit-controlled if it removes or ties up a firm's allowances or money without a
+//! trade. Examples are a withdrawal, a pledge and a surrender.
+//!
+//! One person may perform such operations up to the account's daily limits. A maker and a checker
+//! together may perform them without limit.
 
 use super::{DailyTotals, HolderCommand};
 use crate::amount::format_yuan;
@@ -22,8 +24,8 @@ use crate::validation::text;
 
 const ACCOUNT: &str = "account_id";
 
-/// A limit-controlled operation: the account, and the tonnes and money that the command would
-/// commit.
+/// An operation that counts against an account's daily limits, such as a withdrawal or a pledge,
+/// with the tonnes and money that it would commit.
 struct LimitedOperation {
     account: AccountId,
     commits: DailyTotals,
@@ -62,8 +64,8 @@ fn is_surrender(command: &Command) -> bool {
     )
 }
 
-/// Returns whether officers may submit the command on a firm's written request. All other
-/// limit-controlled operations are reserved for the firm.
+/// Returns whether registry officers may submit the command on a firm's written request. Other
+/// operations that commit a firm's assets, such as pledges, can come only from the firm.
 fn is_open_to_officers(command: &Command) -> bool {
     is_cancellation(command)
         || is_surrender(command)
@@ -81,8 +83,8 @@ impl Ledger {
             return self.dispatch(entry, command);
         }
         self.check_requested_outflows(&entry.actor, command)?;
-        // A closed or unknown account is left to the command's own rule, because a checker would
-        // not help.
+        // Skip the limits for a closed or unknown account. The command's own handler gives the
+        // right rejection, whereas asking for a checker would not help.
         let is_open = |deed: &LimitedOperation| self.known_balances(deed.account, ACCOUNT).is_ok();
         let Some(deed) = self.deed(&entry.actor, command).filter(is_open) else {
             return self.dispatch(entry, command);
@@ -103,10 +105,11 @@ impl Ledger {
         Ok(receipt)
     }
 
-    /// Checks the second-person rule of `strict`.
+    /// Under `strict` controls, rejects an operation that commits a firm's assets unless this
+    /// person may perform it alone.
     ///
-    /// One officer may not commit any of a firm's assets. One representative may do so only if the
-    /// firm has set limits, or for a surrender, which the province approves.
+    /// A registry officer never may. A firm's representative may if the firm has set daily limits,
+    /// or if the operation is a surrender, which the province must still approve.
     fn check_strict_second_person(
         &self,
         actor: &str,
@@ -146,7 +149,10 @@ impl Ledger {
         self.dispatch(entry, command)
     }
 
-    /// Checks that the maker and the checker are a pair that may approve this command.
+    /// Checks that this maker and this checker are allowed to propose and approve the command.
+    ///
+    /// An order for an account needs two of the firm's representatives. Two registry officers may
+    /// order only a surrender, a cancellation or a withdrawal.
     pub(crate) fn check_deciders(
         &self,
         maker: &str,
@@ -196,16 +202,16 @@ impl Ledger {
         Ok(Receipt::Account(account))
     }
 
-    /// Returns the daily totals of an account that may be committed without a checker, or `None` if
-    /// there is no limit.
+    /// Returns how much one person may commit from an account per day without a checker, or `None`
+    /// if there is no limit.
     #[must_use]
     pub fn limits_of(&self, account: AccountId) -> Option<DailyTotals> {
         let own = self.holder(account).and_then(|holder| holder.limits);
         own.or_else(|| self.needs_second_person().then(DailyTotals::default))
     }
 
-    /// Returns today's totals including this operation, and rejects the operation if it exceeds a
-    /// limit.
+    /// Returns the totals that the account will have committed today once this operation is
+    /// included. Rejects the operation if a total would exceed its daily limit.
     fn usage_including(&self, deed: &LimitedOperation) -> Result<DailyTotals, Rejection> {
         let LimitedOperation { account, commits, .. } = *deed;
         let before = self.holder(account).map(|it| it.used_on(self.today())).unwrap_or_default();
@@ -230,10 +236,11 @@ impl Ledger {
         Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message))
     }
 
-    /// Returns the limit-controlled operation of a command, if it is one.
+    /// Returns the account and the amounts that a command would commit, or `None` if daily limits
+    /// do not apply to the command.
     ///
-    /// A command about another party's contract returns `None`. Its own rule then rejects it,
-    /// without revealing more.
+    /// It also returns `None` if the command refers to another party's pledge, repo or surrender.
+    /// The command's own handler then rejects it without revealing anything about that contract.
     #[expect(
         clippy::wildcard_enum_match_arm,
         reason = "a command is a deed only if it is named here"
@@ -277,8 +284,9 @@ impl Ledger {
                 money(pledgor(pledge)?, *amount)
             }
             Command::Repo(RepoCommand::Propose { terms, .. }) => {
-                // The interest counts too, because the return leg settles automatically and nothing
-                // limits its price.
+                // The repo's interest counts against the money limit. The return leg settles
+                // automatically and its price is unbounded, so it could otherwise drain the
+                // account.
                 let more = terms.return_price.0.saturating_sub(terms.opening_price.0).max(0);
                 let amount = Fen(more.saturating_mul(terms.quantity.0));
                 let commits = DailyTotals { quantity: terms.quantity, amount };

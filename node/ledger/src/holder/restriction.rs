@@ -82,7 +82,7 @@ impl Ledger {
         self.holder(account).map_or(&[], |holder| &holder.restrictions)
     }
 
-    /// Returns the number of the account's oldest restriction that covers one of the scopes.
+    /// Returns the number of the account's oldest restriction that blocks any of `scopes`.
     pub(crate) fn first_restriction(
         &self,
         account: AccountId,

@@ -6,8 +6,8 @@ use crate::types::AccountId;
 use crate::uscc;
 use crate::validation::text::{self, is_space, narrow};
 
-/// A search text, normalized for comparison with names. Users type different character widths, case
-/// and spacing than a business licence has.
+/// A search text, normalized for comparison with account names. Case, spaces and full-width
+/// characters are ignored, because users rarely type a name exactly as on the business licence.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SearchText(String);
 
@@ -25,7 +25,7 @@ impl SearchText {
     /// Validates and normalizes a search text.
     ///
     /// # Errors
-    /// `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER` of the field `text`.
+    /// Rejects the field `text` with `FIELD_MISSING`, `TOO_LONG` or `BAD_CHARACTER`.
     pub fn parse(typed: &str) -> Result<Self, Rejection> {
         const FIELD: &str = "text";
         text::check_line(typed, FIELD)?;
@@ -51,8 +51,8 @@ fn normalize_into(text: &str, compared: &mut String) {
     compared.clear();
     for letter in text.chars().filter(|letter| !is_space(*letter)).map(narrow) {
         match letter {
-            // Fast path for most names: Chinese characters have no case, and the Unicode tables are
-            // slow.
+            // Fast path for Chinese characters, which make up most names. They have no case, and
+            // `to_lowercase` is slow.
             '\u{3400}'..='\u{9fff}' => compared.push(letter),
             _ if letter.is_ascii() => compared.push(letter.to_ascii_lowercase()),
             _ => compared.extend(letter.to_lowercase()),
@@ -67,10 +67,10 @@ impl Ledger {
         self.by_uscc.get(&text.code()?, &self.accounts)
     }
 
-    /// Returns up to `limit` accounts after `after` whose holder's name contains the text, skipping
-    /// those that `is_shown` rejects.
+    /// Returns up to `limit` accounts whose holder's name contains the text, starting after account
+    /// number `after`. Accounts for which `is_shown` returns false are skipped.
     ///
-    /// It scans at most `look_at` accounts, so that the ledger is not held for long.
+    /// One call scans at most `look_at` accounts, so that the ledger is not locked for long.
     #[must_use]
     pub fn accounts_named(
         &self,

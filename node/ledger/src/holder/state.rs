@@ -1,4 +1,4 @@
-//! The ledger's state of an account's restrictions, daily limits and closure.
+//! The stored restrictions, daily limits and closure of an account.
 
 use std::collections::BTreeMap;
 
@@ -18,9 +18,9 @@ pub enum Authority {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Restricted {
     Trading,
-    /// Transferring or encumbering allowances.
+    /// Blocks transferring allowances, or tying them up in a pledge or a lock.
     Units,
-    /// Outflows of money.
+    /// Blocks outflows of money.
     Cash,
     All,
 }
@@ -37,8 +37,8 @@ pub struct Restriction {
     pub imposed_at: LedgerTime,
 }
 
-/// Daily totals of tonnes and money, used both for limits and for usage. A day is a calendar day in
-/// Beijing.
+/// A quantity of allowances and an amount of money for one calendar day in Beijing. It represents
+/// either an account's daily limits or how much of them has been used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DailyTotals {
     pub quantity: Quantity,
@@ -53,15 +53,16 @@ pub struct Closure {
     pub closed_at: LedgerTime,
 }
 
-/// An account's restrictions, limits and closure. An account that has none of them has no record.
+/// An account's restrictions, daily limits and closure. No record is stored for an account that is
+/// open and has neither restrictions nor limits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Holder {
     /// The active restrictions, in order of number.
     pub restrictions: Vec<Restriction>,
-    /// The daily totals that all representatives together may commit without a checker.
+    /// How much the account's representatives may commit per day, in total, without a checker.
     pub limits: Option<DailyTotals>,
-    /// The totals committed without a checker on the last day that had such an operation. Recorded
-    /// only while the account has limits.
+    /// The last day on which a representative committed assets without a checker, and the totals
+    /// committed on that day. This is tracked only while the account has limits.
     pub used: Option<(Date, DailyTotals)>,
     pub closure: Option<Closure>,
 }
@@ -80,13 +81,14 @@ impl Restricted {
 }
 
 impl Holder {
-    /// Returns the totals committed without a checker on `day`.
+    /// Returns how much the account's representatives committed without a checker on `day`.
     #[must_use]
     pub fn used_on(&self, day: Date) -> DailyTotals {
         self.used.filter(|(date, _)| *date == day).map(|(_, used)| used).unwrap_or_default()
     }
 
-    /// Returns the trade time from which the account's trades are rejected, if any.
+    /// Returns the time from which the account may not trade, if it is closed or restricted from
+    /// trading. Trades made at or after that time are rejected.
     fn barred_from(&self) -> Option<LedgerTime> {
         let of_trading = self.restrictions.iter().filter(|it| it.scope.covers(Restricted::Trading));
         let closed = self.closure.as_ref().map(|_| LedgerTime(i64::MIN));

@@ -1,4 +1,4 @@
-//! Opens persons' inclusive accounts in batches.
+//! Opens personal accounts for carbon inclusion credits (碳普惠), in batches.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Batches in which a platform credits its persons.
+//! Batches in which a carbon inclusion platform credits emission reductions to its users.
 
 use sha2::{Digest as _, Sha256};
 
@@ -10,14 +10,15 @@ use crate::ledger::Ledger;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 
-/// A batch of credits with its control totals, like the manifest of a day's trades.
+/// A batch of credits for a platform's users. It also declares its own line count, total and hash,
+/// which the ledger verifies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreditBatch {
     /// The name of the crediting platform.
     pub platform: String,
     /// The platform's batch number, starting at 1 and without gaps.
     pub number: u64,
-    /// 1 to 8,192 lines. A person may appear in several lines.
+    /// 1 to 8,192 lines. The same user may appear in several lines.
     pub lines: Vec<CreditLine>,
     /// The declared number of lines.
     pub line_count: u32,
@@ -90,7 +91,8 @@ impl Ledger {
 
         for (account, line) in accounts.into_iter().zip(&batch.lines) {
             self.change(record::InclusiveAccount(account), |account| {
-                // This cannot overflow, because a balance is at most the total credited.
+                // Cannot overflow: a balance is at most the platform's total credits, which were
+                // checked above.
                 account.balance = account.balance.checked_add(line.grams).unwrap_or_default();
             });
         }

@@ -1,7 +1,8 @@
-//! Inclusive credits (碳普惠): persons' emission reductions, in grams.
+//! Inclusive credits (碳普惠): the emission reductions of individuals, in grams.
 //!
-//! A platform credits them within its quota, and they can be exchanged for bank vouchers. They
-//! never touch allowances or the market's money.
+//! A platform credits them to its users, up to a quota that the registry grants. Users can exchange
+//! them for bank vouchers. These credits are entirely separate from allowances and from the
+//! market's money.
 
 mod accounts;
 mod credit;
@@ -32,10 +33,11 @@ pub const VOUCHER_LIFE_LIMIT_MS: i64 = 366 * 24 * 3_600 * 1_000;
 /// Maximum length of a platform's name, in bytes.
 pub const PLATFORM_NAME_LIMIT: usize = 64;
 
-/// A command about inclusive credits, from a platform, a bank or the registry.
+/// A command about personal carbon credits (碳普惠), from a platform, a bank or the registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InclusiveCommand {
-    /// Increases a platform's quota. The first grant admits the platform. Needs a checker.
+    /// Increases the total that a platform may credit to its users. The first grant also admits the
+    /// platform. Needs a checker.
     GrantQuota {
         /// The platform's name in its TLS certificate: 1 to 64 characters of `A-Z a-z 0-9 -`.
         platform: String,
@@ -44,18 +46,18 @@ pub enum InclusiveCommand {
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Opens persons' accounts atomically.
+    /// Atomically opens personal accounts for a platform's users.
     OpenAccounts {
-        /// The name of the persons' platform.
+        /// The name of the users' platform.
         platform: String,
-        /// 1 to 8,192 persons, whose accounts are numbered in this order.
+        /// The pseudonyms of 1 to 8,192 users. Their accounts are numbered in this order.
         owners: Vec<OwnerId>,
     },
-    /// Credits persons atomically.
+    /// Atomically credits emission reductions to a platform's users.
     Credit(CreditBatch),
-    /// Exchanges a person's grams for a voucher.
+    /// Exchanges some of a user's credits for a bank voucher.
     IssueVoucher {
-        /// The name of the person's platform.
+        /// The name of the user's platform.
         platform: String,
         owner: OwnerId,
         /// The bank that can redeem the voucher.
@@ -73,7 +75,7 @@ pub enum InclusiveCommand {
     },
 }
 
-/// The result of a command about inclusive credits.
+/// The result of a command about personal carbon credits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InclusiveReceipt {
     /// Accounts were opened with consecutive numbers.

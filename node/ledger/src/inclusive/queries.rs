@@ -1,4 +1,4 @@
-//! Queries of platforms, persons and vouchers.
+//! Queries of platforms, personal accounts and vouchers.
 
 use super::{
     InclusiveAccountId, InclusiveAccountView, OwnerId, PlatformId, PlatformView, Voucher,
@@ -27,7 +27,7 @@ impl VoucherFilter {
 }
 
 impl Ledger {
-    /// Returns the account of a platform's person.
+    /// Returns the personal account of a platform's user.
     ///
     /// # Errors
     /// Rejects with `UNKNOWN_INCLUSIVE_ACCOUNT` if the person has no account.
@@ -56,7 +56,7 @@ impl Ledger {
         })
     }
 
-    /// Returns a page of persons' accounts with numbers greater than `after`.
+    /// Returns a page of personal accounts with numbers greater than `after`.
     #[must_use]
     pub fn inclusive_accounts_after(&self, after: u32, limit: usize) -> Vec<InclusiveAccountView> {
         let Some(first) = after.checked_add(1) else { return Vec::new() };

@@ -1,4 +1,4 @@
-//! Platforms and their quotas.
+//! Carbon inclusion platforms, and the quotas up to which they may credit their users.
 
 use super::state::Platform;
 use super::{Grams, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, positive_grams};
@@ -10,7 +10,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::validation::text;
 
 impl Ledger {
-    /// Increases a platform's quota. An unknown name admits a new platform.
+    /// Increases a platform's quota. If no platform has this name yet, a new platform is admitted.
     pub(super) fn grant_quota(
         &mut self,
         name: &str,
@@ -21,7 +21,8 @@ impl Ledger {
         check_name(name)?;
         positive_grams(grams, FIELD)?;
         text::check_line(document, "document")?;
-        // The sum of all quotas must fit in one number, so that no sum of grams can overflow later.
+        // The sum of all platforms' quotas must fit in an `i64`. Every later sum of grams is
+        // smaller, and so cannot overflow.
         let mut quotas = self.inclusive.platforms.iter().map(|platform| platform.quota);
         let all = quotas.try_fold(grams, Grams::checked_add);
         all.ok_or_else(|| overflow(FIELD))?;
@@ -67,7 +68,7 @@ impl Ledger {
     /// Returns the platform with this name.
     ///
     /// # Errors
-    /// Rejects with `UNKNOWN_PLATFORM` if two officers have not admitted it.
+    /// Rejects with `UNKNOWN_PLATFORM` if no platform with this name has been admitted.
     pub fn known_platform(&self, name: &str) -> Result<PlatformId, Rejection> {
         self.inclusive.platform_named(name).ok_or_else(|| unknown_platform(name))
     }

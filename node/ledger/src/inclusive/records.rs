@@ -1,4 +1,4 @@
-//! The stored form and the invariants of platforms, persons' accounts and vouchers.
+//! The stored form and the invariants of platforms, personal accounts and vouchers.
 
 use super::state::{PersonAccount, Platform};
 use super::{
@@ -17,7 +17,8 @@ stored_struct!(
 );
 
 impl InclusiveReceipt {
-    /// Writes the receipt with one of the tags 60 to 62.
+    /// Encodes the receipt. Its first byte is 60, 61 or 62, the tags that `Receipt` reserves for
+    /// these three variants.
     pub(crate) fn write(&self, writer: &mut Writer) {
         match self {
             Self::Opened { first, count } => {
@@ -47,8 +48,8 @@ impl InclusiveReceipt {
 }
 
 impl Ledger {
-    /// Checks that each platform's credited grams equal its persons' balances plus its vouchers,
-    /// and do not exceed its quota.
+    /// Checks that each platform's total credits equal its users' balances plus the credits
+    /// exchanged for vouchers, and do not exceed its quota.
     pub(crate) fn check_inclusive(&self) -> Result<(), BrokenInvariant> {
         let inclusive = &self.inclusive;
         let broken = |problem: String| Err(BrokenInvariant(problem));

@@ -1,4 +1,4 @@
-//! The ledger's state of inclusive credits. It takes about 40 bytes per account.
+//! The ledger's state of personal carbon credits. It takes about 40 bytes of memory per account.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher as _};
@@ -23,7 +23,7 @@ pub(crate) struct PersonAccount {
 
 const _: () = assert!(size_of::<PersonAccount>() == 32);
 
-/// A platform. Its number is its index plus one.
+/// A carbon inclusion platform. Platform `n` is stored at index `n - 1`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Platform {
     pub(crate) name: String,
@@ -34,7 +34,7 @@ pub(crate) struct Platform {
     pub(crate) last_batch: u64,
 }
 
-/// All platforms, persons' accounts and vouchers, with their indexes.
+/// All platforms, personal accounts and vouchers, with their indexes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Inclusive {
     /// The accounts. Account `n` is at index `n - 1`.
@@ -42,7 +42,7 @@ pub(crate) struct Inclusive {
     pub(crate) platforms: Vec<Platform>,
     /// The vouchers. Voucher `n` is at index `n - 1`.
     pub(crate) vouchers: Segmented<Voucher>,
-    /// Index of account numbers by platform and person.
+    /// Index of account numbers by platform and user's pseudonym.
     by_owner: HashTable<u32>,
     /// Index of open vouchers by expiry time.
     due: BTreeSet<(LedgerTime, VoucherId)>,
@@ -50,12 +50,13 @@ pub(crate) struct Inclusive {
     of_bank: BTreeMap<BankId, Vec<VoucherId>>,
 }
 
-/// Returns the index of the item with this number.
+/// Converts a number that counts from 1 to a list index.
 pub(crate) fn place_of(number: u32) -> Option<usize> {
     usize::try_from(number.checked_sub(1)?).ok()
 }
 
-/// Converts a length to a count, which is also the last number assigned.
+/// Converts a list's length to `u32`. Items are numbered from 1, so this is also the last item's
+/// number.
 fn count_of(length: usize) -> u32 {
     u32::try_from(length).unwrap_or(u32::MAX)
 }
@@ -104,7 +105,7 @@ impl Inclusive {
         })
     }
 
-    /// Returns the account of a platform's person.
+    /// Returns the personal account of a platform's user.
     pub(crate) fn account_of(
         &self,
         platform: PlatformId,
@@ -125,7 +126,7 @@ impl Inclusive {
     }
 }
 
-/// Persons' accounts are added under the next number, and never removed.
+/// Each new personal account gets the next number. Accounts are never removed.
 impl Table<record::InclusiveAccount> for Inclusive {
     type Value = PersonAccount;
     const EXPECTED_BYTES: usize = TYPICAL_RECORD_BYTES / 2;

@@ -1,10 +1,10 @@
-//! Types of inclusive credits.
+//! Types for personal carbon credits (碳普惠).
 
 use crate::encoding::stored::{Stored, stored_numbers};
 use crate::types::{BankId, Fen, LedgerTime};
 
-/// Persons' emission reductions in whole grams of CO2 equivalent. They are never converted to
-/// tonnes or allowances.
+/// An individual's emission reductions, in whole grams of CO2 equivalent. They are never converted
+/// to tonnes or allowances.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Grams(pub i64);
 
@@ -12,13 +12,13 @@ pub struct Grams(pub i64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PlatformId(pub u16);
 
-/// A platform's pseudonym for a person: 16 bytes that are meaningless to others, such as the first
-/// half of a keyed hash.
+/// A platform's pseudonym for one of its users: 16 bytes that only the platform can link to the
+/// person, such as the first half of a keyed hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct OwnerId(pub [u8; 16]);
 
-/// Number of a person's account, assigned in order from 1 across all platforms. It is not an
-/// [`crate::AccountId`].
+/// Number of a personal account, assigned in order from 1 across all platforms. These numbers are
+/// unrelated to [`crate::AccountId`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct InclusiveAccountId(pub u32);
 
@@ -26,7 +26,8 @@ pub struct InclusiveAccountId(pub u32);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VoucherId(pub u32);
 
-/// The status of a voucher. Its grams are never returned, even if it expires.
+/// The status of a voucher. The credits that were exchanged for it are never returned, even if it
+/// expires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum VoucherStatus {
     /// Issued, and redeemable by its bank.
@@ -39,13 +40,13 @@ pub enum VoucherStatus {
 
 stored_numbers!(VoucherStatus, "voucher status": Issued = 1, Redeemed = 2, Expired = 3);
 
-/// A right to a reduction of loan interest at one bank.
+/// A voucher, which entitles its owner to a reduction of loan interest at one bank.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Voucher {
     pub id: VoucherId,
-    /// The account whose grams were exchanged.
+    /// The personal account whose credits were exchanged for the voucher.
     pub account: InclusiveAccountId,
-    /// The platform of that account.
+    /// The platform to which the personal account belongs.
     pub platform: PlatformId,
     /// The bank that can redeem the voucher.
     pub bank: BankId,
@@ -70,11 +71,11 @@ pub struct PlatformView {
     pub quota: Grams,
     /// The total credited so far.
     pub credited: Grams,
-    /// The total that its persons have exchanged for vouchers so far.
+    /// The total that the platform's users have exchanged for vouchers so far.
     pub burned: Grams,
-    /// Number of its persons' accounts.
+    /// Number of personal accounts on the platform.
     pub accounts: u32,
-    /// Number of its last batch.
+    /// Number of the platform's last batch of credits.
     pub last_batch: u64,
 }
 

@@ -1,4 +1,5 @@
-//! Vouchers: grams permanently exchanged for a reduction of loan interest at one bank.
+//! Vouchers: personal carbon credits that are permanently exchanged for a reduction of loan
+//! interest at one bank.
 
 use super::{
     Grams, InclusiveReceipt, OwnerId, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherId, VoucherStatus,

@@ -89,8 +89,8 @@ stored_enum! {
             successor: Option<AccountId>,
             document: String,
         }
-        /// The transfer in the previous event was entered in the public register of
-        /// reorganisations.
+        /// The transfer in the previous event was entered in the public register of mergers,
+        /// divisions and successions.
         Reorganised = 37 {
             reorganisation: u64,
             from: AccountId,
@@ -100,8 +100,8 @@ stored_enum! {
             /// The account that is liable for the obligations of `from`.
             liable: Option<AccountId>,
         }
-        /// The pledgor paid all or part of the pledgee's claim. If nothing remains, a release event
-        /// follows.
+        /// The pledgor paid all or part of the debt that the pledge secures. If the debt is paid in
+        /// full, a `PledgeReleased` event follows.
         ClaimPaid = 72 {
             pledge: PledgeRef,
             amount: Fen,
@@ -118,7 +118,7 @@ stored_enum! {
             /// Reference of the decision.
             document: String,
         }
-        /// Allowances moved between the two free positions of an account.
+        /// Allowances moved between an account's registered position and its trading position.
         HoldingMoved = 3 {}
         /// A settlement bank was admitted.
         BankOpened = 4 {
@@ -130,7 +130,7 @@ stored_enum! {
         /// An instrument was registered.
         InstrumentRegistered = 6 {
             instrument: InstrumentCode,
-            /// Base of the first price limits.
+            /// The price from which the first day's price limits are computed.
             reference_price: Price,
         }
         /// Allowances were issued.
@@ -158,14 +158,14 @@ stored_enum! {
             first_sequence: u64,
             /// Number of trades in the chunk.
             count: u32,
-            /// The hash of the stream so far. A manifest would have this hash if the stream ended
-            /// here.
+            /// The hash of all trades accepted on this day so far. If no more trades follow, the
+            /// manifest must state this hash.
             trades_sha256: [u8; 32],
         }
-        /// The manifest matched the day's stream of trades, which is now closed.
+        /// The exchange's manifest matched the day's trades, and the day accepts no more trades.
         DayClosed = 11 {
             date: Date,
-            /// Number of trades in the stream.
+            /// Number of trades that the exchange sent in chunks.
             trade_count: u64,
             /// Total quantity of the trades.
             quantity: Quantity,
@@ -173,7 +173,7 @@ stored_enum! {
             amount: Fen,
             /// The manifest's hash.
             trades_sha256: [u8; 32],
-            /// The closing prices that this event settles.
+            /// The day's closing price of each instrument, as fixed by this event.
             closes: Vec<(InstrumentCode, Price)>,
         }
         /// The day's net obligations were computed.
@@ -189,7 +189,7 @@ stored_enum! {
         /// The exchange disputed the clearing.
         ClearingDisputed = 14 {
             date: Date,
-            /// The exchange's own hash.
+            /// The hash of the clearing as the exchange computed it.
             clearing_sha256: [u8; 32],
         }
         /// A trade of a disputed day was replaced or voided.
@@ -201,8 +201,8 @@ stored_enum! {
             after: Option<Trade>,
             reason: String,
         }
-        /// Delivery was attempted for a range of the stream's trades. All were delivered, except
-        /// those in `held`.
+        /// Delivery was attempted for a consecutive range of the day's trades. All were delivered,
+        /// except those listed in `held`.
         TradesDelivered = 16 {
             date: Date,
             /// Sequence number of the first trade, counted from 1.
@@ -270,12 +270,12 @@ stored_enum! {
             uscc: String,
             /// The new name.
             name: String,
-            /// The previous credit code. It is included because the event of an imported account
-            /// contains only a hash.
+            /// The previous credit code. It is recorded here because, for an imported account, no
+            /// earlier event states it.
             former_uscc: String,
             /// The previous name.
             former_name: String,
-            /// Reference of the new licence.
+            /// Reference of the holder's new business licence.
             document: String,
         }
         /// A command was proposed and is waiting for a checker.
@@ -316,7 +316,7 @@ stored_enum! {
             quantity: Quantity,
             /// The position from which the collateral was taken.
             from: FreePosition,
-            /// The contract.
+            /// The terms of the pledge contract.
             terms: Box<PledgeTerms>,
             /// The deadline for accepting the offer.
             expires_at: LedgerTime,
@@ -354,23 +354,24 @@ stored_enum! {
             /// Reference of a court's order. Empty if the pledgee released the collateral.
             document: String,
         }
-        /// A margin call was issued, because the settled close is below the warning line.
+        /// A margin call was issued, because the closing price fell below the pledge's warning
+        /// line.
         MarginCalled = 47 {
             pledge: PledgeRef,
             /// The closing price.
             price: Price,
             date: Date,
-            /// The deadline for curing the margin call.
+            /// The time by which the pledgor must add collateral.
             cure_deadline: LedgerTime,
         }
-        /// A margin call was cured by more collateral or by a higher price.
+        /// A margin call ended, because the pledgor added collateral or the price rose.
         MarginCured = 48 {
             pledge: PledgeRef,
             /// The closing price at which the collateral was valued.
             price: Price,
             date: Date,
         }
-        /// The pledgee declared the default.
+        /// The pledgee declared that the pledgor has defaulted.
         PledgeDefaulted = 49 {
             pledge: PledgeRef,
             /// The amount owed.
@@ -381,7 +382,7 @@ stored_enum! {
         /// Enforcement began, so the collateral may be sold.
         PledgeEnforcing = 50 {
             pledge: PledgeRef,
-            /// Reference of the agreement or the judgment.
+            /// Reference of the agreement or court judgment that permits the sale.
             document: String,
         }
         /// Collateral was sold. The next event settles the trade.
@@ -432,7 +433,7 @@ stored_enum! {
             court: String,
             /// Reference of the court's order.
             document: String,
-            /// The pledges that the freeze stays.
+            /// The pledges that the freeze blocks from being released or enforced.
             stayed: Vec<PledgeRef>,
         }
         /// A freeze was lifted.
@@ -442,7 +443,7 @@ stored_enum! {
             account: AccountId,
             /// Reference of the order.
             document: String,
-            /// The pledges that the freeze had stayed.
+            /// The pledges that the freeze had blocked from being released or enforced.
             stayed: Vec<PledgeRef>,
         }
         /// The last day on which an instrument can be used for compliance obligations was set.
@@ -476,7 +477,7 @@ stored_enum! {
         }
         /// Money in suspense was allocated to its owner.
         SuspenseAllocated = 65 {
-            /// Reference of the finding.
+            /// Reference of the document that identifies the money's owner.
             document: String,
         }
         /// Money in suspense was returned to its sender.
@@ -492,9 +493,10 @@ stored_enum! {
         /// The reserve paid a buyer's shortfall, and the trade was delivered.
         ReserveUsed = 68 {
             date: Date,
-            /// The trade. Its own postings are not listed, because they can be derived from it.
+            /// The trade that was delivered. The event omits the trade's own postings, because they
+            /// can be derived from the trade.
             trade: TradeNumber,
-            /// The buyer's total debt to the reserve at this bank afterwards.
+            /// The buyer's total debt to the reserve at this bank, including this payment.
             claim: Fen,
             /// Reference of the decision.
             document: String,
@@ -507,7 +509,7 @@ stored_enum! {
         /// A bank reported its balance.
         BalanceReported = 70 {
             bank: BankId,
-            /// The date to whose end the balance refers.
+            /// The date of the balance. The bank held this amount at the end of that day.
             as_of: Date,
             balance: Fen,
         }
@@ -560,7 +562,7 @@ stored_enum! {
         }
         /// A parameter was set, effective from a given day.
         ParameterSet = 27 {
-            /// The row's number.
+            /// The number of the new row in the ledger's list of parameter settings.
             parameter: u64,
             name: ParameterName,
             /// The instrument to which the value applies. If this and `year` are both `None`, the
@@ -585,20 +587,22 @@ stored_enum! {
             instrument: InstrumentCode,
             quantity: Quantity,
         }
-        /// The helper's allowances were reserved for the surrender.
+        /// Another holder (the helper) agreed to surrender on a firm's behalf, and its allowances
+        /// were set aside.
         HelpGiven = 102 {
             surrender: u64,
             /// The firm that has the obligation.
             account: AccountId,
         }
-        /// The surrender was approved, and the helper's allowances were retired.
+        /// A surrender that another holder made on a firm's behalf was approved, and that holder's
+        /// allowances were retired.
         HelpApproved = 103 {
             surrender: u64,
             /// The firm that had the obligation.
             account: AccountId,
         }
-        /// The firm, its helper or its province declined the surrender. Any reserved allowances
-        /// were returned to the helper.
+        /// A surrender on a firm's behalf was withdrawn by the firm, or declined by the helper or
+        /// the province. Any allowances that were set aside were returned to the helper.
         HelpDeclined = 104 {
             surrender: u64,
             /// The firm that has the obligation.
@@ -606,7 +610,8 @@ stored_enum! {
             helper: AccountId,
             reason: String,
         }
-        /// A firm's withheld allocation was surrendered from its province's account.
+        /// Allowances that a province had withheld from a firm's allocation were surrendered on the
+        /// firm's behalf, from the province's account.
         SurrenderEntrusted = 105 {
             surrender: u64,
             /// The firm that had the obligation.
@@ -616,8 +621,8 @@ stored_enum! {
             instrument: InstrumentCode,
             /// The quantity surrendered.
             quantity: Quantity,
-            /// The number of the true-up allocation that gave the firm the remainder, or 0 if there
-            /// was no remainder.
+            /// The number of the allocation that gave the firm the withheld allowances beyond its
+            /// obligation, or 0 if there were none.
             allocation: u64,
             /// Reference of the province's decision.
             document: String,
@@ -645,11 +650,12 @@ stored_enum! {
         CarriedOver = 97 {
             /// The carry-over's number.
             carry_over: u64,
-            /// First day whose trades count.
+            /// First day whose trades count towards `net_sold`.
             sold_from: Date,
-            /// Last day whose trades count.
+            /// Last day whose trades count towards `net_sold`.
             sold_to: Date,
-            /// Sales minus purchases of older vintages on those days.
+            /// The account's sales minus its purchases of older vintages, from `sold_from` to
+            /// `sold_to`.
             net_sold: Quantity,
             /// Reference of the decision.
             document: String,
@@ -685,7 +691,7 @@ stored_enum! {
 
         /// A platform's quota for crediting its users was increased.
         InclusiveQuotaGranted = 120 {
-            /// The platform. Its first quota admits it to the registry.
+            /// The platform. If this is its first quota, the event also admits it to the registry.
             platform: PlatformId,
             /// The platform's name in TLS certificates.
             name: String,
@@ -701,7 +707,7 @@ stored_enum! {
             /// Number of the first account. The other accounts are numbered consecutively.
             first: InclusiveAccountId,
             count: u32,
-            /// SHA-256 over the persons' ids, 16 bytes each.
+            /// SHA-256 over the users' pseudonyms, 16 bytes each.
             owners_sha256: [u8; 32],
         }
         /// A batch of credits was booked to users' accounts.
@@ -746,12 +752,12 @@ stored_enum! {
         /// A seller offered a repo.
         RepoProposed = 130 {
             repo: RepoId,
-            /// The contract.
+            /// The terms of the repo contract.
             terms: RepoTerms,
             /// The time from which the buyer cannot accept.
             expires_at: LedgerTime,
         }
-        /// The buyer accepted, and the opening leg was delivered.
+        /// The buyer accepted a repo offer, and the opening leg was delivered.
         RepoOpened = 131 {
             repo: RepoId,
             seller: AccountId,
@@ -764,13 +770,14 @@ stored_enum! {
             buyer: AccountId,
             reason: String,
         }
-        /// The return leg was delivered.
+        /// A repo's return leg was delivered.
         RepoReturned = 133 {
             repo: RepoId,
             seller: AccountId,
             buyer: AccountId,
         }
-        /// The return leg fell due and could not be delivered. The grace period is running.
+        /// A repo's return leg fell due and could not be delivered. It can still settle during the
+        /// grace period.
         RepoReturnMissed = 134 {
             repo: RepoId,
             seller: AccountId,
@@ -778,7 +785,8 @@ stored_enum! {
             /// The shortage that prevented delivery.
             reason: RepoShortage,
         }
-        /// The grace period ended, and the return leg could not be delivered.
+        /// A repo failed, because its return leg could not be delivered by the end of the grace
+        /// period.
         RepoFailed = 135 {
             repo: RepoId,
             seller: AccountId,
@@ -786,19 +794,20 @@ stored_enum! {
             /// The shortage that prevented delivery.
             reason: RepoShortage,
         }
-        /// The buyer did not respond to the offer in time.
+        /// A repo offer expired, because the buyer did not respond in time.
         RepoExpired = 136 {
             repo: RepoId,
             seller: AccountId,
             buyer: AccountId,
         }
-        /// The registry's own money was moved into the reserve, for the cover in the following
-        /// events.
+        /// The registry moved its own money into the reserve, so that the reserve can pay for the
+        /// trade in the following events.
         ReserveToppedUp = 73 {
             date: Date,
             trade: TradeNumber,
         }
-        /// A seller's shortfall was covered by adding allowances to its trading position.
+        /// The reserve lent a seller the allowances that it needed to deliver a trade. They were
+        /// added to the seller's trading position.
         TonnesCovered = 74 {
             date: Date,
             trade: TradeNumber,
@@ -816,7 +825,7 @@ stored_enum! {
         PaidOut = 76 {
             document: String,
         }
-        /// An account paid the fees for its trades up to and including a day.
+        /// An account paid the trading fees for all days up to and including `through`.
         TradingFeesCharged = 77 {
             account: AccountId,
             through: Date,
@@ -827,7 +836,8 @@ stored_enum! {
             auction: u32,
             notice: Box<AuctionNotice>,
         }
-        /// The base of an instrument's price limits was set after a gap in trading.
+        /// The previous close, from which an instrument's price limits are computed, was set by
+        /// officers after a break in trading.
         PreviousCloseSet = 79 {
             date: Date,
             instrument: InstrumentCode,
@@ -875,8 +885,8 @@ stored_enum! {
             bank: BankId,
             until: Option<Date>,
         }
-        /// The CCER registry froze an item for use as an offset. If the item was refused, the next
-        /// event releases it.
+        /// The CCER registry reported reductions that it has frozen for use as an offset. If
+        /// `refusal` is set, they cannot be used, and the next event releases them.
         OffsetReceived = 106 {
             offset: u64,
             item: Box<OffsetItem>,
@@ -976,17 +986,17 @@ stored_enum! {
             state: PledgeState,
             instrument: InstrumentCode,
             quantity: Quantity,
-            /// Number of court freezes that stay the pledge.
+            /// Number of court freezes that block the pledge from being released or enforced.
             stays: u32,
             filing_reference: String,
-            /// The log index at which the pledge became active, or 0 if it has not.
+            /// The log index at which the pledge became active, or 0 if it never became active.
             activated_log_index: u64,
             pledgor_uscc: String,
             pledgor_name: String,
             pledgee_name: String,
         }
-        /// A log checkpoint that includes a new policy's event was signed under the previous
-        /// policy.
+        /// The previous signing policy endorsed a new one: its keys signed a log checkpoint that
+        /// includes the new policy's event.
         PolicyHandedOver = 152 {
             policy_event: u64,
             checkpoint: String,
@@ -1054,7 +1064,8 @@ stored_enum! {
         /// The actor signed the request that caused the following events.
         RequestSigned = 160 {
             operation: u32,
-            /// The signed request. Empty for a chunk of trades.
+            /// The bytes of the signed request. This is empty for a chunk of trades, which is
+            /// stored only in the Raft log.
             request: Vec<u8>,
             request_sha256: [u8; 32],
             key: [u8; 32],
@@ -1073,7 +1084,8 @@ stored_enum! {
             account: AccountId,
             document: String,
         }
-        /// The allowances of a trade that the reserve paid for are locked as security.
+        /// The reserve paid for a buyer's trade, and the purchased allowances were locked as
+        /// security for that debt.
         CoverSecured = 172 {
             date: Date,
             trade: TradeNumber,
@@ -1081,12 +1093,13 @@ stored_enum! {
             bank: BankId,
             repay_by: Date,
         }
-        /// A debt to the reserve is repaid, and its security is unlocked.
+        /// A debt to the reserve was repaid, and the allowances that secured it were unlocked.
         SecurityReleased = 173 {
             account: AccountId,
             bank: BankId,
         }
-        /// The reserve's account took the security for an overdue debt.
+        /// The allowances that secured an overdue debt were seized and moved to the reserve's
+        /// account.
         SecurityTaken = 174 {
             account: AccountId,
             bank: BankId,
@@ -1098,7 +1111,7 @@ stored_enum! {
         TopupsShortened = 175 {
             date: Date,
             deadline: LedgerTime,
-            /// The parties of the held trades, in order.
+            /// The buyers and sellers of the day's held trades, in order of account.
             parties: Vec<AccountId>,
             document: String,
         }
@@ -1106,10 +1119,12 @@ stored_enum! {
         PledgeCeilingSet = 176 {
             pledge: PledgeRef,
             ceiling: Fen,
-            /// The court's ruling. It is empty if the offer stated the amount.
+            /// Reference of the court's ruling. It is empty if the pledge offer itself stated the
+            /// amount.
             document: String,
         }
-        /// The average prices of a final day's delivered listed trades, for margin calls.
+        /// The prices for margin calls were set when a day became final. Each is the average price
+        /// of an instrument's delivered listed trades on that day.
         MarginPricesSet = 177 {
             date: Date,
             prices: Vec<(InstrumentCode, Price)>,
@@ -1131,7 +1146,8 @@ stored_enum! {
             freeze: FreezeId,
             account: AccountId,
             expires_on: Date,
-            /// The court's renewal. It is empty if the order of the freeze stated the day.
+            /// Reference of the court's order to renew the freeze. It is empty if the original
+            /// order stated the expiry date.
             document: String,
         }
         /// A freeze was queued after other freezes on the same allowances or money.
@@ -1141,7 +1157,7 @@ stored_enum! {
             quantity: Quantity,
             amount: Fen,
         }
-        /// A queued freeze took allowances or money that another freeze has released.
+        /// A queued freeze took hold of allowances or money that another freeze had just released.
         FreezeAdvanced = 182 {
             freeze: FreezeId,
             account: AccountId,
@@ -1150,7 +1166,7 @@ stored_enum! {
         FreezeExpired = 183 {
             freeze: FreezeId,
             account: AccountId,
-            /// The pledges that the freeze had stayed.
+            /// The pledges that the freeze had blocked from being released or enforced.
             stayed: Vec<PledgeRef>,
         }
         /// Frozen money left the market, as a court ordered.
@@ -1179,7 +1195,8 @@ stored_enum! {
             trade: TradeNumber,
             document: String,
         }
-        /// The proceeds of allowances that the reserve lent are locked as security.
+        /// The reserve lent allowances to a seller, and the seller's proceeds from them were locked
+        /// as security.
         ProceedsLocked = 188 {
             date: Date,
             trade: TradeNumber,
@@ -1194,7 +1211,8 @@ stored_enum! {
             bank: BankId,
             instrument: InstrumentCode,
         }
-        /// The reserve took locked proceeds for an overdue debt of allowances.
+        /// The reserve seized a seller's locked proceeds, because the seller had not returned
+        /// borrowed allowances in time.
         LockedProceedsTaken = 190 {
             account: AccountId,
             bank: BankId,
@@ -1203,7 +1221,8 @@ stored_enum! {
             owed: Quantity,
             document: String,
         }
-        /// The quantity that remains to be recalled from an account was set. Zero ends the claim.
+        /// The quantity that is still to be recalled from an account was set. A quantity of zero
+        /// cancels the pending recall.
         PendingRecallSet = 191 {
             account: AccountId,
             instrument: InstrumentCode,

@@ -1,13 +1,15 @@
-//! Index subjects for the events about individual trades. Without them, the history of an account
-//! or a trade would have to scan whole days.
+//! Indexes events by the individual trades that they affect. Without this index, reading the
+//! history of one account or trade would have to scan whole days.
 
 use super::{EventKind, Subject};
 use crate::ledger::Ledger;
 use crate::types::{Date, Trade, TradeNumber};
 
 impl Ledger {
-    /// Returns the trade-related subjects of an event, in addition to [`super::Event::subjects`]. A
-    /// range of trades that were accepted or delivered together is one subject.
+    /// Returns the index keys for the trades that an event affects. They are used in addition to
+    /// [`super::Event::subjects`].
+    ///
+    /// Trades that were accepted or delivered together share one key.
     pub(super) fn trade_subjects(&self, what: &EventKind) -> Vec<Subject> {
         let mut subjects = Vec::new();
         if let EventKind::TradesAccepted { date, first_sequence, .. }

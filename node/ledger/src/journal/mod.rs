@@ -50,18 +50,20 @@ pub struct SealedEvent {
 }
 
 impl Ledger {
-    /// Returns the Merkle tree over all sealed events.
+    /// Returns the Merkle tree over all events up to the last call of `seal_events`.
     #[must_use]
     pub fn journal(&self) -> &Tree {
         &self.journal.tree
     }
 
-    /// Takes the events sealed since the last call.
+    /// Removes and returns the events that were added to the Merkle tree since the last call. The
+    /// caller must store them.
     pub fn take_events(&mut self) -> Vec<SealedEvent> {
         std::mem::take(&mut self.journal.sealed)
     }
 
-    /// Sets the actor, log index and salt for the events of the entry's command.
+    /// Sets the actor, log index and salt that the following events will carry, from the log entry
+    /// that is being applied.
     pub(crate) fn attribute_events(&mut self, entry: &Entry) {
         self.attribute_events_to(&entry.actor, entry.log_index, &entry.salt);
     }
@@ -123,7 +125,7 @@ impl Ledger {
         );
     }
 
-    /// Appends the entry's events to the tree.
+    /// Encodes the events of the current log entry and appends them to the Merkle tree.
     pub(crate) fn seal_events(&mut self) {
         for mut event in std::mem::take(&mut self.journal.open) {
             if let EventKind::TradesSettled { date, first_sequence, count, trades_sha256 } =
@@ -153,7 +155,7 @@ impl Ledger {
     }
 }
 
-/// The record is absent until the first event.
+/// The stored record of the Merkle tree. No record exists until the first event.
 impl Record for record::Journal {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         let tree = ledger.journal();

@@ -24,8 +24,8 @@ pub enum Position {
 stored_numbers!(Position, "position":
     Registered = 1, Trading = 2, PendingIn = 3, Pledged = 4, Frozen = 5, PendingOut = 6);
 
-/// An instrument's control account: the source of issued allowances, or the destination of retired
-/// allowances.
+/// A control account of an instrument. Issued allowances are posted from such an account, and
+/// retired allowances are posted to one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum GoodsControl {
     /// The source of issued allowances. An issuance is posted here as a negative quantity.
@@ -54,8 +54,8 @@ pub enum CashPosition {
 
 stored_numbers!(CashPosition, "cash position": Available = 1, PendingOut = 2);
 
-/// A control account at a bank: a source or destination of money, or money that belongs to no
-/// account.
+/// A control account at a bank. It counts money that entered or left the bank, or holds money that
+/// belongs to no account holder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CashControl {
     /// The source of money from outside the market. A deposit is posted here as a negative amount.

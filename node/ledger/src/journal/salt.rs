@@ -1,5 +1,7 @@
-//! Event salts. A salt prevents guessing an event's content from its leaf hash, because only
-//! readers who may see the event know the salt.
+//! Salts for events. Without a salt, a reader could guess an event's content and confirm the guess
+//! against its hash in the Merkle tree.
+//!
+//! The salt is part of the event, so only readers who may see the event know it.
 
 use sha2::{Digest as _, Sha256};
 
@@ -10,8 +12,8 @@ pub(crate) const SALT_BYTES: usize = 16;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Salt {
     bytes: [u8; 32],
-    /// The inner and outer HMAC states after absorbing the key. They are computed for the entry's
-    /// first event.
+    /// The inner and outer HMAC states after absorbing the key. They are computed when the entry's
+    /// first event needs a salt, and reused for its other events.
     keyed: Option<(Sha256, Sha256)>,
 }
 
@@ -46,7 +48,7 @@ fn keyed(key: &[u8; 32]) -> (Sha256, Sha256) {
 mod tests {
     use super::*;
 
-    /// Computed with Python: `hmac.new(key, number, "sha256")`.
+    /// The expected values were computed with Python: `hmac.new(key, number, "sha256")`.
     #[test]
     fn an_event_gets_what_other_programs_compute() {
         let hex = |bytes: &[u8]| crate::collections::digest::Hex(bytes).to_string();

@@ -13,7 +13,7 @@ use crate::types::{AccountId, BankId, Date, InstrumentCode, PledgeId, TradeNumbe
 pub enum Subject {
     /// One account.
     Account(AccountId),
-    /// Accounts that were imported together: the first account and their count.
+    /// Accounts that were imported together: the first account's number, and how many there are.
     Accounts(AccountId, u32),
     /// One instrument.
     Instrument(InstrumentCode),
@@ -222,7 +222,8 @@ impl EventKind {
             Self::TonnesReturned { account, .. }
             | Self::TradingFeesCharged { account, .. }
             | Self::OffsetApplied { account, .. } => vec![Subject::Account(account)],
-            // Not indexed under its day, because a day's first event must be its opening.
+            // An auction notice is not indexed under its day. It can precede the day's opening, and
+            // queries rely on the opening being the first event indexed under a day.
             Self::AuctionAnnounced { ref notice, .. } => {
                 vec![Subject::Account(notice.applicant), Subject::Instrument(notice.instrument)]
             }
@@ -250,7 +251,8 @@ impl EventKind {
                 parties.iter().copied().map(Subject::Account).chain([Subject::Day(date)]).collect()
             }
             Self::MarginPricesSet { date, .. } => vec![Subject::Day(date)],
-            // An account holder must not learn which party requested a proof certificate.
+            // These events are not indexed under any account. An account holder could otherwise see
+            // which party requested a proof certificate about it.
             Self::PledgeCertified { .. }
             | Self::ComplianceCertified { .. }
             | Self::CancellationCertified { .. }

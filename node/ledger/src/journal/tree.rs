@@ -1,5 +1,5 @@
-//! The Merkle tree over all events (RFC 6962). Its root commits to the events and their order. Only
-//! its right edge is stored.
+//! The Merkle tree over all events (RFC 6962). Its root hash depends on every event and on their
+//! order. The ledger stores only the hashes along the tree's right edge, which is enough to append.
 
 use sha2::{Digest as _, Sha256};
 
