@@ -182,19 +182,19 @@ async fn what_befalls_one_node_is_drilled_on_a_named_cluster() -> anyhow::Result
         saw(&reports, steps)
     };
     let behind =
-        ["says CLOCK_BEHIND", "made to lead", "it handed over", "does not say CLOCK_BEHIND"];
+        ["raises the alarm CLOCK_BEHIND", "was made the leader", "gave up the leadership", "has cleared the alarm CLOCK_BEHIND"];
     drill("clock-behind", &behind).await?;
-    let ending = ["says CERTIFICATE_ENDS", "does not say CERTIFICATE_ENDS"];
+    let ending = ["raises the alarm CERTIFICATE_ENDS", "has cleared the alarm CERTIFICATE_ENDS"];
     drill("certificate-renewal", &ending).await?;
     match text.split_once("disk-full = ") {
         Some((_, why)) => eprintln!("skipped: {}", why.lines().next().unwrap_or_default()),
         None => {
             let full = [
-                "is filled",
-                "says MEMBER_UNREACHABLE",
-                "has room again",
-                "is back by itself",
-                "does not say any more MEMBER_UNREACHABLE",
+                "filling the disk",
+                "raises the alarm MEMBER_UNREACHABLE",
+                "freeing the disk",
+                "has restarted automatically",
+                "has cleared the alarm MEMBER_UNREACHABLE",
             ];
             drill("disk-full", &full).await?;
         }
@@ -209,16 +209,16 @@ async fn what_befalls_one_node_is_drilled_on_a_named_cluster() -> anyhow::Result
     let path = kept.0.join("earlier.toml").display().to_string();
     fs::write(&path, earlier.join("\n"))?;
     let asked = ["clock-behind", "--target", &path, "--confirm", "staging"];
-    refused(&asked, &reports, "[commands] of the target file lacks `set_clock`").await?;
+    refused(&asked, &reports, "[commands] section of the target file must define `set_clock`").await?;
 
     let back =
-        ["is fenced", "says MEMBER_FENCED", "cluster seat", "does not say any more MEMBER_FENCED"];
+        ["is fenced", "raises the alarm MEMBER_FENCED", "cluster seat", "has cleared the alarm MEMBER_FENCED"];
     drill("disk-put-back", &back).await?;
     let authority = |name: &str| kept.0.join("pki").join(name).display().to_string();
     let verified = passed(&["verify", "--peer-ca", &authority("peer-ca.pem")], &reports).await?;
     assert_eq!(verified["signed_reports"], verified["reports"]);
     let other = authority("client-ca.pem");
-    refused(&["verify", "--peer-ca", &other], &reports, "it is none of the authority").await
+    refused(&["verify", "--peer-ca", &other], &reports, "does not verify against the CA").await
 }
 
 #[tokio::test]
@@ -244,7 +244,7 @@ async fn all_drills_leave_out_what_a_target_is_not_for() -> anyhow::Result<()> {
     fs::write(&path, format!("{head}\n[left_out]\n{others}\n[[nodes]]{nodes}"))?;
     let asked = ["all", "--runs", "1", "--target", &path, "--confirm", "local"];
     let page = passed(&asked, &reports).await?;
-    assert_eq!(page["verdict"], "the drill passed; 10 left out");
+    assert_eq!(page["verdict"], "the drill passed; 10 skipped");
     let summary: Value = serde_json::from_slice(&fs::read(reports.join("report.json"))?)?;
     assert_eq!(summary["drills"].as_array().map(Vec::len), Some(1));
     assert_eq!(summary["left_out"], page["left_out"]);
@@ -275,7 +275,7 @@ async fn a_named_cluster_is_drilled_only_after_its_name_was_given() -> anyhow::R
     let stale = stale.display().to_string();
     let drill = ["leader-kill", "--target", &stale, "--confirm", "local"];
     refused(&drill, &reports, "TARGET_DIFFERS").await?;
-    refused(&drill, &reports, "its layout is witnessed, the file says dual-city").await?;
+    refused(&drill, &reports, "layout is witnessed, but the target file says dual-city").await?;
 
     // A command that fails ends the drill, and the report says so.
     let broken = folder.join("broken.toml");
@@ -285,7 +285,7 @@ async fn a_named_cluster_is_drilled_only_after_its_name_was_given() -> anyhow::R
     refused(&drill, &reports, "exit status: 3").await?;
     let whole = report(&reports)?;
     assert_eq!(whole["passed"], false);
-    assert!(whole["failures"].to_string().contains("the target's command"), "{whole}");
+    assert!(whole["failures"].to_string().contains("the target file's command"), "{whole}");
     passed(&["verify"], &reports).await?;
     drop(kept);
     Ok(())

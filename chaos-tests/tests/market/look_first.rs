@@ -115,9 +115,9 @@ async fn the_stream(desk: &Desk<'_>, trades: &[Trade], right: &Path) -> anyhow::
     other[3].quantity_tco2e += 1;
     let other = desk.write("other.csv", &other)?;
     let refused = desk.with_file("submit", &other, &["--chunk-trades", "10"]).await?;
-    refused.refused(3, &["CHUNK_CONFLICT", "line 5 of", "the day has taken another file"]);
+    refused.refused(3, &["CHUNK_CONFLICT", "line 5 of", "has accepted a different file"]);
     let recut = desk.with_file("submit", right, &["--chunk-trades", "15"]).await?;
-    recut.refused(3, &["CHUNK_CONFLICT", "cut into other chunks"]);
+    recut.refused(3, &["CHUNK_CONFLICT", "in different chunks"]);
     let early = desk.with_file("manifest", right, &[]).await?;
     early.refused(3, &["MANIFEST_MISMATCH", "only the first 20 of the file's 60", "line 22 of"]);
     early.refused(3, &["nothing was sent: trade_count is 60 in the file and 20 in the registry"]);
@@ -127,7 +127,7 @@ async fn the_stream(desk: &Desk<'_>, trades: &[Trade], right: &Path) -> anyhow::
     reordered.swap(7, 8);
     let reordered = desk.write("reordered.csv", &reordered)?;
     let refused = desk.with_file("manifest", &reordered, &[]).await?;
-    refused.refused(3, &["MANIFEST_MISMATCH", "another order", "line 9 of", "--any-order"]);
+    refused.refused(3, &["MANIFEST_MISMATCH", "a different order", "line 9 of", "--any-order"]);
     assert_eq!(desk.state().await?, "OPEN");
     let closed = desk.with_file("manifest", &reordered, &["--any-order"]).await?.done();
     assert_eq!(closed["state"], "CLOSED");

@@ -95,7 +95,7 @@ async fn a_node_without_the_log_takes_nobody_s_vote() -> anyhow::Result<()> {
     let arguments = ["cluster", "seat", "--node-id", "14", "--replaces", "12"];
     let arguments = [&arguments[..], &["--request-id", request_id]].concat();
     let told = cluster.registryctl("operator-1", arguments.clone()).await?;
-    assert!(told.contains("node 14 votes"), "{told}");
+    assert!(told.contains("node 14 is now a voter"), "{told}");
     // It is so when the command ends.
     let topology = cluster.leader().await?.topology.unwrap_or_default();
     assert_eq!(voters(&topology)[0], [11, 13, 14]);
@@ -110,7 +110,7 @@ async fn a_node_that_was_away_when_it_was_replaced_learns_it_and_can_be_wiped() 
     let mut cluster = start("replaced-while-away", &[(14, "sh-4", "shanghai")]).await?;
     cluster.kill(12)?;
     let shown = cluster.registryctl("operator-1", ["cluster", "record"]).await?;
-    assert!(shown.contains("no answer from sh-2"), "it has its seat, and is dead: {shown}");
+    assert!(shown.contains("no response from sh-2"), "it has its seat, and is dead: {shown}");
     cluster.restart(14).await?;
     cluster.admit(14, "shanghai").await?;
     seat(&cluster, "14", "12").await?;
@@ -190,7 +190,7 @@ async fn a_node_has_moved_once_it_answers_where_it_was_moved_to() -> anyhow::Res
     // The others reach it, clients do not: it still serves them at its old port.
     let missing = move_to(&cluster, moved, (&peer, &new), "10").await.expect_err("not there");
     let told = missing.to_string();
-    assert!(told.contains("the new addresses are recorded, but node 12 does not answer"), "{told}");
+    assert!(told.contains("the new addresses are recorded, but node 12 does not respond"), "{told}");
     cluster.stop(moved).await?;
     let path = cluster.plan().config_paths().find(|path| path.ends_with("sh-2.toml"));
     let path = path.expect("its file").to_owned();
@@ -198,6 +198,6 @@ async fn a_node_has_moved_once_it_answers_where_it_was_moved_to() -> anyhow::Res
     std::fs::write(&path, text.replace(&format!("\"{old}\""), &format!("\"{new}\"")))?;
     cluster.launch_with(moved, &[])?;
     let told = move_to(&cluster, moved, (&peer, &new), "60").await?;
-    assert!(told.contains(&format!("node 12 follows, and clients reach it at {new}")), "{told}");
+    assert!(told.contains(&format!("node 12 is replicating the log, and clients can reach it at {new}")), "{told}");
     Ok(())
 }

@@ -23,7 +23,8 @@ async fn the_leader_moves_to_the_other_city_and_back_and_no_request_fails() -> a
             some_more(&probes).await?;
             let told =
                 cluster.registryctl("operator-1", ["failover", "switchover", "--to", to]).await?;
-            assert!(told.contains(&format!("leads in {to}")), "{told}");
+            let moved = told.lines().find(|line| line.contains("the leader is now node "));
+            assert!(moved.is_some_and(|line| line.contains(&format!(" in {to}"))), "{told}");
             assert_eq!(cluster.leader().await?.city, to);
             let logs = stop(probes).await?;
             nobody_noticed(&cluster, &logs).await?;

@@ -68,8 +68,8 @@ async fn a_pledge_is_certified_and_believed_without_any_node() -> anyhow::Result
     for (file, told) in [
         ("one-city.txt", "wuhan"),
         ("forged.txt", "do not rely on"),
-        ("other.txt", "is no certificate"),
-        ("a.txt --max-age 0s", "longer ago"),
+        ("other.txt", "is not a proof certificate"),
+        ("a.txt --max-age 0s", "older than --max-age"),
     ] {
         let line = format!("verify {file} --policy policy.txt");
         eventually(file, DEADLINE, || async {
@@ -142,7 +142,7 @@ async fn new_keys_are_proven_under_the_old_and_certificates_are_renewed() -> any
     let first = scene.policies().await?[0]["event"].to_string();
     scene.ok(BANK, &format!("journal proof --event {first} --out back.txt")).await?;
     let back = "verify back.txt --policy policy.txt --out old-policy.txt";
-    scene.fails(ANYBODY, back, (7, "an earlier one than yours")).await?;
+    scene.fails(ANYBODY, back, (7, "older than your policy file")).await?;
     assert_eq!(scene.read("policy.txt")?, scene.read("second.txt")?);
     scene.fails(ANYBODY, "verify old.txt --policy policy.txt", (7, "shanghai")).await?;
     scene.ok("firm-2", "certificate renew old.txt --out new.txt").await?;

@@ -69,7 +69,7 @@ async fn a_monitor_follows_both_cities_and_shouts_at_a_second_history() -> anyho
     let put = |file: &str, text: &str| fs::write(scene.path(file), text);
 
     put("wuhan/checkpoint", &earlier[1])?;
-    scene.fails(ANYBODY, &format!("{MONITOR} kept"), (7, "has gone back")).await?;
+    scene.fails(ANYBODY, &format!("{MONITOR} kept"), (7, "has shrunk")).await?;
     put("wuhan/checkpoint", &earlier[3])?;
 
     // Damage is told, and is no evidence against anybody.
@@ -77,7 +77,7 @@ async fn a_monitor_follows_both_cities_and_shouts_at_a_second_history() -> anyho
     for tile in files_below(&scene.path("wuhan/tile/1"))? {
         fs::write(&tile, vec![7; fs::read(&tile)?.len()])?;
     }
-    scene.fails(ANYBODY, &format!("{MONITOR} kept"), (7, "tiles are not those")).await?;
+    scene.fails(ANYBODY, &format!("{MONITOR} kept"), (7, "do not match the signed checkpoint")).await?;
     assert!(!scene.path("kept.evidence").exists());
     scratch::copy(&scene.path("tiles"), &scene.path("wuhan/tile"))?;
 
@@ -107,7 +107,7 @@ async fn a_monitor_follows_both_cities_and_shouts_at_a_second_history() -> anyho
     put("shanghai/checkpoint", &other)?;
     scene.fails(ANYBODY, &format!("{MONITOR} kept"), (7, "TWO HISTORIES")).await?;
     assert_eq!(scene.read("kept.evidence")?, format!("{other}\n{}", earlier[3]));
-    scene.fails(OFFICER, "journal publish --out shanghai", (7, "do not go on from")).await?;
+    scene.fails(OFFICER, "journal publish --out shanghai", (7, "is not a continuation of")).await?;
     // Taking it back does not undo it.
     put("shanghai/checkpoint", &earlier[2])?;
     scene.fails(ANYBODY, &format!("{MONITOR} kept"), (7, "TWO HISTORIES")).await
@@ -134,7 +134,7 @@ async fn a_publisher_that_is_overtaken_at_a_witness_tries_again_and_says_so() ->
     };
     let publish = "journal publish --out public --witnesses wider.txt";
     tokio::select! {
-        done = scene.fails(OFFICER, publish, (4, "signed a later checkpoint")) => done?,
+        done = scene.fails(OFFICER, publish, (4, "signed a newer checkpoint")) => done?,
         done = answer => done?,
     }
     assert_eq!(asked.len(), 3);
@@ -202,8 +202,8 @@ async fn a_busy_witness_is_retried_and_an_absent_witness_is_an_outage() -> anyho
     let witnessed = scene.read("kept")?;
 
     scene.deposits(1).await?;
-    scene.fails(OFFICER, PUBLISH, (4, "without the witness outside")).await?;
-    scene.fails(ANYBODY, WATCH, (4, "waiting for an external witness")).await?;
+    scene.fails(OFFICER, PUBLISH, (4, "without the cosignature of the witness outside")).await?;
+    scene.fails(ANYBODY, WATCH, (4, "needs the cosignature of an external witness")).await?;
     assert_eq!(scene.read("kept")?, witnessed);
 
     // Missing signatures of nodes are not excused, and neither is a second history.

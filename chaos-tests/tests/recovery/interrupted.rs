@@ -76,13 +76,13 @@ async fn a_recovery_is_finished_with_those_who_are_there_and_takes_the_others_in
     let report = cluster.plan().work_dir().join("recovery.json").display().to_string();
     let told = recover(&cluster, "shanghai", &["--report", &report]).await;
     let told = cluster.with_logs(told)?;
-    assert!(told.contains(&format!("without {} until", dies.node_name)), "{told}");
+    assert!(told.contains(&format!("; {} did not respond", dies.node_name)), "{told}");
     let told: serde_json::Value = serde_json::from_str(&told)?;
     assert_eq!((&told["rpo_entries"], &told["recovery_epoch"]), (&0.into(), &1.into()), "{told}");
     let ca = cluster.plan().pki_dir().join("peer-ca.pem").display().to_string();
     let verify = ["failover", "verify-report", &report, "--peer-ca", &ca];
     let verified = cluster.registryctl("operator-1", verify).await?;
-    assert!(verified.contains(&format!("every survivor but {}", dies.node_name)), "{verified}");
+    assert!(verified.contains(&format!("every survivor except {}", dies.node_name)), "{verified}");
 
     // The dead one comes back, waits, and the same command takes it in.
     cluster.restart(dies.node_id).await?;

@@ -290,7 +290,7 @@ async fn a_city_that_lives_or_a_city_without_the_right_is_refused() -> anyhow::R
         assert_eq!(status.recovery_epoch, 0, "a refusal changed something");
     }
     let told = recover(&cluster, "wuhan", &["--override", &sealed]).await?;
-    assert!(told.contains("two ledgers would go"), "the risk is said plainly: {told}");
+    assert!(told.contains("there would be two ledgers"), "the risk is said plainly: {told}");
     // The override was for the epoch that is over.
     let again = recover(&cluster, "wuhan", &["--override", &sealed]).await;
     assert!(again.expect_err("used").to_string().contains("out of the quorum already"));
@@ -307,8 +307,8 @@ async fn one_survivor_goes_on_only_when_the_possible_loss_is_accepted() -> anyho
     let refused = recover(&cluster, "shanghai", &[]).await.expect_err("one of three").to_string();
     assert!(refused.contains("1 of 3 voters survived, 2 must"), "{refused}");
     let told = recover(&cluster, "shanghai", &["--accept-loss"]).await?;
-    assert!(told.contains("wh-2, wh-3 together can go on and acknowledge"), "{told}");
-    assert!(told.contains("may be on wh-2, wh-3 only"), "{told}");
+    assert!(told.contains("wh-2, wh-3 together can continue to acknowledge"), "{told}");
+    assert!(told.contains("may exist only on wh-2, wh-3"), "{told}");
     let told: serde_json::Value = serde_json::from_str(&told)?;
     assert_eq!(told["rpo_entries"], "unknown", "{told}");
     // Those that took no part are of the epoch before, and are not listened to.

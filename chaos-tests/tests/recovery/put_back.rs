@@ -109,7 +109,7 @@ async fn a_node_whose_disk_was_put_back_is_fenced_and_another_takes_its_place() 
     });
     cluster.with_logs(named.await)?;
     let told = cluster.registryctl("operator-1", ["cluster", "status"]).await?;
-    assert!(told.contains("serving; without wh-3, which lost acknowledged entries"), "{told}");
+    assert!(told.contains("serving; wh-3 has lost acknowledged log entries"), "{told}");
     assert!(told.contains("fenced"), "{told}");
     // Nor after another start, when nobody had to tell it.
     cluster.kill(23)?;
@@ -202,11 +202,11 @@ async fn a_city_that_was_put_back_as_a_whole_proves_nothing() -> anyhow::Result<
     }
     let with_archive = ["--archive", &*archive];
     let refused = recover(&cluster, "shanghai", &with_archive).await.expect_err("it has more");
-    assert!(refused.to_string().contains("the archive reaches to log entry"), "{refused}");
+    assert!(refused.to_string().contains("the archive ends at log entry"), "{refused}");
     let told = recover(&cluster, "shanghai", &[]).await;
     let told: Value = serde_json::from_str(&cluster.with_logs(told)?)?;
     assert_eq!(told["rpo_entries"], "unknown", "{told}");
     let risks = told["risks"].to_string();
-    assert!(risks.contains("nobody can tell whether the disk of wh-1, wh-2, wh-3"), "{risks}");
+    assert!(risks.contains("the disks of wh-1, wh-2, wh-3 may have been rolled back"), "{risks}");
     Ok(())
 }

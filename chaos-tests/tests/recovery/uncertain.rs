@@ -157,7 +157,7 @@ async fn a_city_that_is_out_goes_on_alone_only_when_all_is_accepted() -> anyhow:
     }
     let told = recover(&cluster, "shanghai", &["--override", &sealed, "--accept-loss"]).await;
     let told = cluster.with_logs(told)?;
-    assert!(told.contains("may be in shanghai only"), "{told}");
+    assert!(told.contains("may exist only in shanghai"), "{told}");
     let leader = cluster.leader().await?;
     assert_eq!((leader.recovery_epoch, leader.city.as_str()), (1, "wuhan"));
     cluster.registryctl("auditor-1", ["audit"]).await?;

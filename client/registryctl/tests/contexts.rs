@@ -75,7 +75,7 @@ fn the_first_context_is_current_and_no_other_takes_its_place_by_itself() {
 
     let removed = home.done("context remove test");
     let told = removed["verdict"].as_str().unwrap_or_default();
-    assert!(told.contains("none is current"), "{told}");
+    assert!(told.contains("there is no current context"), "{told}");
     assert_eq!(home.refused("whoami").0, Some(2));
 }
 

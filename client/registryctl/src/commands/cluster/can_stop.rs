@@ -254,7 +254,7 @@ mod tests {
     fn one_node_can_be_stopped_by_name_or_number() {
         for asked in ["sh-2", "12"] {
             let (page, alarm) = answer(&[], &[asked]);
-            assert_eq!(page["verdict"], "yes: sh-2 can be stopped, and the others go on");
+            assert_eq!(page["verdict"], "yes: sh-2 can be stopped, and the cluster keeps serving");
             assert_eq!((&page["can_stop"], alarm), (&Value::Bool(true), None));
             assert_eq!(
                 (&page["voters"][0]["left"], &page["voters"][1]["left"]),
@@ -270,7 +270,7 @@ mod tests {
     #[test]
     fn a_no_says_what_to_do_first() {
         let rows: [(&[u64], &[&str], &str); 4] = [
-            (&[], &["sh-1", "sh-2"], "stop one after the other"),
+            (&[], &["sh-1", "sh-2"], "stop one node at a time"),
             (&[13], &["sh-2"], "are behind: sh-3. Bring them back first"),
             (&[], &["sh-1", "sh-2", "sh-3"], "`failover leave --city shanghai`"),
             (&[22, 23], &["sh-1"], "are behind: wh-2, wh-3. Bring"),

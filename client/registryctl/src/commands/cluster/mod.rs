@@ -569,7 +569,7 @@ mod tests {
         assert_eq!(json["silent_voters"], "sh-2");
         let answers: Vec<&Value> = (0..3).map(|at| &json["nodes"][at]["answers"]).collect();
         assert_eq!(answers, [&Value::from(true), &Value::from(false), &Value::Null]);
-        assert!(json["verdict"].as_str().is_some_and(|told| told.contains("no answer here")));
+        assert!(json["verdict"].as_str().is_some_and(|told| told.contains("no response from sh-2")));
         let all = record_page(&topology, &BTreeSet::from([1, 2]), None).json();
         assert!(all.get("verdict").is_none(), "{all}");
     }

@@ -317,13 +317,13 @@ mod tests {
 
     #[test]
     fn a_node_has_moved_once_clients_and_the_leader_reach_it() {
-        assert!(told(9, [NEW, NEW], Some(4)).is_ok_and(|told| told.contains("node 4 follows")));
+        assert!(told(9, [NEW, NEW], Some(4)).is_ok_and(|told| told.contains("node 4 is replicating")));
         let unheard = told(9, [NEW, NEW], None).expect_err("silent");
-        assert!(unheard.contains("does not answer at 10.1.0.15:7100"), "{unheard}");
+        assert!(unheard.contains("does not respond at 10.1.0.15:7100"), "{unheard}");
         let another = told(9, [NEW, NEW], Some(5)).expect_err("another node");
-        assert!(another.starts_with("node 5 is at"), "{another}");
+        assert!(another.starts_with("a different node, node 5, responds at"), "{another}");
         let behind = told(8, [NEW, NEW], Some(4)).expect_err("the leader does not reach it");
-        assert!(behind.contains("sh-1, which leads, does not reach node 4 yet"), "{behind}");
+        assert!(behind.contains("the leader sh-1 cannot reach node 4 yet"), "{behind}");
         // A leader of an older release reports no address.
         assert_eq!(told(8, ["", NEW], Some(4)), Err(behind));
     }
@@ -333,16 +333,16 @@ mod tests {
         let out = told(8, [OLD, NEW], Some(4)).expect_err("the leader does not reach it");
         assert!(out.contains("it dials 10.1.0.14:7200") && out.contains("`[[members]]`"), "{out}");
         let some = told(9, [NEW, OLD], Some(4)).expect("it follows");
-        assert!(some.contains("sh-2 dial it at another address"), "{some}");
+        assert!(some.contains("of sh-2 still has an address other than"), "{some}");
     }
 
     #[test]
     fn a_seat_in_a_city_that_is_out_is_no_vote_yet() {
         let mut topology =
             Topology { in_force: vec![VoterSet { node_ids: vec![14, 21] }], ..Default::default() };
-        assert_eq!(seated(14, &topology), "node 14 votes");
+        assert_eq!(seated(14, &topology), "node 14 is now a voter");
         topology.in_force[0].node_ids = vec![21];
         topology.one_city = Some(OneCity { city_out: "shanghai".to_owned(), ..Default::default() });
-        assert_eq!(seated(14, &topology), "node 14 votes once shanghai is back");
+        assert_eq!(seated(14, &topology), "node 14 will become a voter when shanghai rejoins the quorum");
     }
 }

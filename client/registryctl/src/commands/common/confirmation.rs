@@ -86,7 +86,7 @@ mod tests {
     fn a_name_cannot_hide_what_is_asked() {
         let told = answered("5\n").1;
         assert!(!told.contains('\r') && !told.contains('\u{1b}'), "{told:?}");
-        assert!(told.contains("3 gives up 5 t") && told.contains("Type 5 to go on"), "{told:?}");
+        assert!(told.contains("3 gives up 5 t") && told.contains("Type 5 to continue"), "{told:?}");
     }
 
     #[test]

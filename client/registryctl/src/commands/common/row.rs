@@ -151,7 +151,7 @@ mod tests {
             assert!(first.starts_with(&expected), "{first}");
             let second = told("chunk.trades[1].price_yuan", "4");
             let expected = format!(
-                "line {} of day.csv, trade number 106; the trades above line {} are taken",
+                "line {} of day.csv, trade number 106; the trades above line {} are accepted",
                 line_of(106),
                 line_of(105)
             );

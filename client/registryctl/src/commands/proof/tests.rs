@@ -56,18 +56,18 @@ fn lines_may_be_broken_at_any_width_that_leaves_the_hashes_whole() {
 fn what_is_wrong_is_said_in_one_sentence() {
     let without_last = CERTIFICATE.trim_end().rsplit_once('\n').expect("lines").0;
     for (text, why) in [
-        ("", "it is no certificate"),
-        ("<!doctype html>", "it is no certificate"),
+        ("", "is not a proof certificate"),
+        ("<!doctype html>", "is not a proof certificate"),
         (
             &CERTIFICATE.replace("index 5", "index 4"),
-            "its event is not in the tree that was signed",
+            "event is not in the tree that was signed",
         ),
-        (&CERTIFICATE.replace("\n7\n", "\n8\n"), "the signature of ets.example/demo does not fit"),
-        (&CERTIFICATE.replace("demo\n7", "other\n7"), "it is of the log ets.example/other"),
+        (&CERTIFICATE.replace("\n7\n", "\n8\n"), "the signature of ets.example/demo does not match"),
+        (&CERTIFICATE.replace("demo\n7", "other\n7"), "belongs to the log ets.example/other"),
         (without_last, "wuhan has 1 of the 2 signatures needed"),
-        (&format!("{CERTIFICATE}The pledge is worth 1,000,000 t.\n"), "from line 17 on is no part"),
-        (&format!("Dear colleague,\r\n\r\n{CERTIFICATE}"), "before line 3 is no part"),
-        (&CERTIFICATE.repeat(2), "from line 17 on is no part"),
+        (&format!("{CERTIFICATE}The pledge is worth 1,000,000 t.\n"), "from line 17 on is not part"),
+        (&format!("Dear colleague,\r\n\r\n{CERTIFICATE}"), "before line 3 is not part"),
+        (&CERTIFICATE.repeat(2), "from line 17 on is not part"),
     ] {
         let refused = proven(text.as_bytes()).expect_err(why);
         assert!(refused.contains(why), "{refused}");

@@ -136,7 +136,7 @@ mod tests {
         };
         let told = page(&report).json();
         let verdict = told["verdict"].as_str().unwrap_or_default();
-        assert!(verdict.contains("not final") && verdict.contains("topped up: 1."), "{told}");
+        assert!(verdict.contains("not final") && verdict.contains("top-up: 1."), "{told}");
         report.day.state = DayState::Final.into();
         assert_eq!(page(&report).json()["verdict"], "day 2021-12-16 is final");
     }

@@ -330,12 +330,12 @@ mod tests {
         for file in ["../other.json", "/etc/hostname.json", "a/b.json", "chain.jsonl", ".json", ""]
         {
             let told = naming(&within, file);
-            assert!(told.contains("no report of this folder"), "{file}: {told}");
+            assert!(told.contains("not a report in this folder"), "{file}: {told}");
         }
         std::os::unix::fs::symlink("../other.json", within.join("link.json")).expect("a link");
-        assert!(naming(&within, "link.json").contains("no plain file"));
+        assert!(naming(&within, "link.json").contains("not a regular file"));
         fs::create_dir(within.join("folder.json")).expect("a folder");
-        assert!(naming(&within, "folder.json").contains("no plain file"));
+        assert!(naming(&within, "folder.json").contains("not a regular file"));
         let long = fs::File::create(within.join("long.json")).expect("a file");
         long.set_len(MAX_REPORT_BYTES + 1).expect("a sparse file");
         assert!(naming(&within, "long.json").contains("longer than 64 MiB"));
@@ -344,7 +344,7 @@ mod tests {
         fs::remove_file(within.join(CHAIN)).expect("removed");
         std::os::unix::fs::symlink("/dev/zero", within.join(CHAIN)).expect("a link");
         let error = verify(&within, None, None).err().expect("a device");
-        assert!(format!("{error:#}").contains("no plain file"), "{error:#}");
+        assert!(format!("{error:#}").contains("not a regular file"), "{error:#}");
     }
     #[test]
     fn a_chain_that_the_first_release_began_is_verified_and_goes_on() {

@@ -144,20 +144,21 @@ mod tests {
         });
         assert_eq!(
             replaced,
-            "node 11 (sh-1) is no voter, but retired; sh-4 votes and is not in it"
+            "node 11 (sh-1) is not a voter: its status is retired; \
+             the voter sh-4 is missing from the target file"
         );
         let renamed = found(|record, _| record.nodes[1].node_name = "wh-9".to_owned());
-        assert!(renamed.contains("node 21 is wh-9 in wuhan, the file says wh-1"), "{renamed}");
+        assert!(renamed.contains("node 21 is wh-9 in wuhan, but the target file says wh-1"), "{renamed}");
         let gone = found(|record, _| drop(record.nodes.pop()));
         assert_eq!(gone, "the cluster has no node 21 (wh-1)");
         let layout = found(|record, _| record.layout = "witnessed".to_owned());
-        assert_eq!(layout, "its layout is witnessed, the file says dual-city");
+        assert_eq!(layout, "the cluster's layout is witnessed, but the target file says dual-city");
         let out = found(|record, _| {
             record.one_city = Some(OneCity { city_out: "wuhan".to_owned(), ..Default::default() });
         });
         assert_eq!(out, "wuhan is out of the quorum");
         let elsewhere = found(|_, answering| *answering = 11);
-        assert!(elsewhere.contains("node 11 answers at 127.0.0.1:3"), "{elsewhere}");
+        assert!(elsewhere.contains("node 11 responds at 127.0.0.1:3"), "{elsewhere}");
     }
 
     #[test]
@@ -172,7 +173,8 @@ mod tests {
             spare: true,
         };
         let told = of_node(&spare, &record()).expect("it votes");
-        assert_eq!(told, "the spare node 21 (wh-1) is a voter already");
+        assert_eq!(told, "node 21 (wh-1) is a spare node in the target file, but already has the status voter \
+             in the cluster");
         assert_eq!(of_node(&Node { id: 24, ..spare }, &record()), None);
     }
 }

@@ -341,13 +341,13 @@ mod tests {
         assert_eq!(passed.line().rto_ms_p99, Some(9_000));
         type Spoil = fn(&mut Session);
         let spoilt: [(&str, Spoil); 7] = [
-            ("p50 was 2500 ms, 2000", |of| of.measured[0].rto_own_ms = 2_500),
-            ("p99 was 4001 ms, 4000", |of| of.measured[2].rto_own_ms = 4_001),
+            ("p50 was 2500 ms, above the limit of 2000", |of| of.measured[0].rto_own_ms = 2_500),
+            ("p99 was 4001 ms, above the limit of 4000", |of| of.measured[2].rto_own_ms = 4_001),
             ("1 acknowledged writes are lost", |of| of.probes[0].lost.push("x".to_owned())),
             ("2 requests failed", |of| of.probes[0].failed = 2),
-            ("granted on both sides", |of| of.contest.granted_twice = 1),
-            ("asked for on both sides", |of| of.contest.by_several = 0),
-            ("sh-1 and wh-1 hold different", |of| of.digests[1].state_sha256 = "bb".to_owned()),
+            ("accepted by both cities", |of| of.contest.granted_twice = 1),
+            ("sent no request to both cities", |of| of.contest.by_several = 0),
+            ("sh-1 and wh-1 have different", |of| of.digests[1].state_sha256 = "bb".to_owned()),
         ];
         for (expected, spoil) in spoilt {
             let mut of = session(&[1_000, 2_000, 3_000]);

@@ -231,16 +231,16 @@ mod tests {
         };
         assert!(changed("/rto_ms_p99", 1.into()).contains("signed a report with the hash"));
         let later = changed("/signature/signed_at", "2030-01-01T00:00:00Z".into());
-        assert!(later.contains("signed something else"), "{later}");
-        assert!(changed("/signature/document", "00".into()).contains("no signed document"));
-        assert!(changed("/signature", json!({})).contains("its signature"));
+        assert!(later.contains("differ from the statement that sh-1 signed"), "{later}");
+        assert!(changed("/signature/document", "00".into()).contains("not a valid signed document"));
+        assert!(changed("/signature", json!({})).contains("parsing the report's signature"));
     }
 
     #[test]
     fn a_node_signs_no_other_state_than_its_own() {
         let (_folder, report) = signed("staging", &hex(&[0xbb; 32]));
         let told = refused(&report, None);
-        assert!(told.contains("held another state than the report says"), "{told}");
+        assert!(told.contains("differs from the state that the report shows"), "{told}");
     }
 
     #[test]
@@ -249,7 +249,7 @@ mod tests {
         let other = authority(&other.path().join("pki"));
         let (folder, report) = signed("staging", &hex(&STATE));
         let told = refused(&report, Some(&other));
-        assert!(told.contains("it is none of the authority"), "{told}");
+        assert!(told.contains("does not verify against the CA"), "{told}");
         assert!(check(&local, Some(&authority(&folder.path().join("pki")))).expect("its own"));
         assert!(!check(&json!({ "target": "staging" }), Some(&other)).expect("not signed"));
     }

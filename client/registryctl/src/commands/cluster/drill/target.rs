@@ -312,8 +312,8 @@ pub(super) mod tests {
     fn a_file_that_lacks_something_is_refused() {
         for (from, to, expected) in [
             ("name = \"both\"", "", "missing field `name`"),
-            ("{ account_id = 3, bank_id = 104 },", "", "3 are needed, 2 are named"),
-            ("city = \"wuhan\"", "city = \"shanghai\"", "they stand in one place"),
+            ("{ account_id = 3, bank_id = 104 },", "", "need 3 accounts, but the file lists 2"),
+            ("city = \"wuhan\"", "city = \"shanghai\"", "all nodes are in one city"),
             ("heal = ", "cure = ", "cure"),
             ("dual-city", "../../etc", "it must be dual-city or witnessed, not \"../../etc\""),
         ] {
@@ -339,10 +339,10 @@ pub(super) mod tests {
             assert_eq!(cannot(drill), "", "{drill:?}");
         }
         for (drill, lacks) in [
-            (Drill::ClockBehind, "lacks `set_clock`"),
-            (Drill::CertificateRenewal, "lacks `renew_certificates`"),
-            (Drill::DiskFull, "lacks `fill_disk` and `free_disk`"),
-            (Drill::DiskPutBack, "lacks `copy_disk` and `put_back_disk`"),
+            (Drill::ClockBehind, "must define `set_clock`"),
+            (Drill::CertificateRenewal, "must define `renew_certificates`"),
+            (Drill::DiskFull, "must define `fill_disk` and `free_disk`"),
+            (Drill::DiskPutBack, "must define `copy_disk` and `put_back_disk`"),
             (Drill::Restore, "no cluster into which a backup could be restored"),
         ] {
             assert!(cannot(drill).contains(lacks), "{drill:?}: {}", cannot(drill));

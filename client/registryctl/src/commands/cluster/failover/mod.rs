@@ -164,10 +164,10 @@ mod tests {
 
     #[test]
     fn a_preference_does_not_say_that_the_leader_has_moved() {
-        assert_eq!(preferred("wuhan", Some("wuhan")), "the leader stands in wuhan, as preferred");
+        assert_eq!(preferred("wuhan", Some("wuhan")), "the leader is in wuhan, as preferred");
         let not_yet = preferred("wuhan", Some("shanghai"));
-        assert!(not_yet.contains("stands in shanghai: it moves once"), "{not_yet}");
-        assert!(preferred("wuhan", None).contains("nowhere at the moment"));
+        assert!(not_yet.contains("is in shanghai: it moves once"), "{not_yet}");
+        assert!(preferred("wuhan", None).contains("not yet elected"));
         assert!(preferred("", None).contains("any city"));
     }
 }

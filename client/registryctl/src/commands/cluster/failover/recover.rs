@@ -150,7 +150,7 @@ impl Recover {
                 after.city, self.lost
             ),
             false => format!(
-                "recovered: {} continues without {}; {} did not take part: start each such node \
+                "recovered: {} continues without {}; {} did not respond: start each such node \
                  and run this command again; until `failover return`, writes are stored in one \
                  city only",
                 after.city,

@@ -236,7 +236,7 @@ mod tests {
     fn another_order_is_named_where_it_begins_and_can_be_gone_on_with() {
         let taken = [1, 3, 2].map(|number| (number, TradeStatus::Accepted));
         let explained = told(&[1, 2, 3], &taken);
-        assert!(explained.told.contains("here trade 2, in the day trade 3"), "{}", explained.told);
+        assert!(explained.told.contains("trade 2 where the registry has trade 3"), "{}", explained.told);
         assert_eq!(explained.place.as_deref(), Some("line 3 of day.csv, trade number 2"));
         assert!(explained.advice.contains("--any-order"), "{}", explained.advice);
     }
@@ -255,6 +255,6 @@ mod tests {
         let explained = told(&[1, 2], &day);
         assert!(explained.advice.contains("leave out"), "{}", explained.advice);
         let amended = told(&[1, 2], &[(1, TradeStatus::Accepted), (2, TradeStatus::Voided)]);
-        assert!(amended.told.contains("trade 2 was taken out of the day"), "{}", amended.told);
+        assert!(amended.told.contains("trade 2 was voided"), "{}", amended.told);
     }
 }

@@ -313,13 +313,14 @@ mod tests {
         let trades = [held(1, 1_200, "GOODS_SHORT"), held(2, 100, "GOODS_SHORT")];
         let told = holders().shortages(&trades);
         let goods = told[0].sentences().join("\n");
-        let expected = "account 17 lacks 1,200 t of CEA-2021 in trading; it has 3,000 t in \
-                        registered, 500 t pledged\nregistryctl account move --account 17 \
+        let expected = "account 17 is short of 1,200 t of CEA-2021 in its trading position; \
+                        it has 3,000 t in its registered position, and 500 t pledged\n\
+                        registryctl account move --account 17 \
                         --instrument CEA-2021 --from registered --quantity 1200";
         assert_eq!(goods, expected);
         let cash = told[1].sentences();
-        assert_eq!(cash[0], "account 18 lacks 2,000.00 yuan at bank 102");
-        assert_eq!(cash[1], "it has 9,000.00 yuan at bank 103");
+        assert_eq!(cash[0], "account 18 is short of 2,000.00 yuan at bank 102");
+        assert_eq!(cash[1], "the account also has 9,000.00 yuan at bank 103");
         assert!(cash[2].contains("once bank 102 reports the money"), "{cash:?}");
         assert!(cash[3].ends_with("--amount 2000.00 --bank-reference REFERENCE"), "{cash:?}");
         let json = told[1].clone().into_json();
