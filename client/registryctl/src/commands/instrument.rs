@@ -39,8 +39,9 @@ pub(crate) enum InstrumentCommand {
     Reverse(correction::Reverse),
     /// Set the last day on which an instrument can be surrendered (registry).
     ///
-    /// A pledge cannot run beyond that day. After it, the instrument cannot be carried over, and
-    /// can be surrendered only for arrears.
+    /// A pledge of the instrument cannot run beyond that day. After that day, the instrument cannot
+    /// be carried over, and can be surrendered only for obligations whose deadline has passed
+    /// (arrears).
     UsableUntil(UsableUntil),
     /// Propose the trading totals from before this registry's first day (registry).
     ///
@@ -56,7 +57,7 @@ pub(crate) enum InstrumentCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Register {
-    /// CEA- followed by the vintage year, such as CEA-2021, or CCER.
+    /// Name of the instrument: CCER, or CEA- followed by the vintage year, such as CEA-2021.
     #[arg(long, value_parser = instrument)]
     instrument: String,
     /// Previous close from which the first trading day's price limits are computed, in yuan per

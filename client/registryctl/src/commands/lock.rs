@@ -33,7 +33,7 @@ pub(crate) enum LockCommand {
     Offer(Offer),
     /// Withdraw an offer that is not accepted yet (firm, registry).
     Withdraw(LockRef),
-    /// Accept an offer, and gain sole control of the lock (clearing house).
+    /// Accept a lock offer; only you can then release it (clearing house).
     Accept(LockRef),
     /// Release locked allowances to their holder (clearing house).
     Release(Part),
@@ -89,7 +89,8 @@ pub(crate) struct Take {
     /// account.
     #[arg(long)]
     to: Option<u64>,
-    /// Reference of the delivery or the default, kept for auditors.
+    /// Reference of the delivery, or of the holder's default, that justifies the transfer. It is
+    /// kept for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -164,7 +165,7 @@ impl Take {
         let (house_account_id, lock_id) = (which.caller(global).await?, which.lock);
         if confirmation::is_asked(global) {
             let (tonnes, to) = (grouped(quantity), self.to.unwrap_or(house_account_id));
-            let effect = format!("the holder of lock {lock_id} loses {tonnes} t to account {to}");
+            let effect = format!("{tonnes} t are taken from lock {lock_id} and transferred to account {to}");
             confirmation::ask(&[effect], &quantity.to_string())?;
         }
         let request = TakeLockRequest {

@@ -1,4 +1,5 @@
-//! `repo`: a title transfer with a dated return leg.
+//! The `repo` commands. In a repo, a firm sells allowances now (the opening leg) and buys them back
+//! on a fixed date (the return leg).
 
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
@@ -24,16 +25,18 @@ pub(crate) enum RepoCommand {
     ///
     /// Nothing is transferred until the buyer accepts with `repo accept`.
     Propose(Propose),
-    /// Accept an offer; the opening leg settles immediately (the buying firm).
+    /// Accept an offer, and buy the allowances immediately (the buying firm).
     ///
-    /// The return leg settles automatically on the return date, if both sides have enough
-    /// allowances and money.
+    /// On the return date, the seller automatically buys them back (the return leg), if you still
+    /// have the allowances and the seller has the money.
     Accept(Accept),
     /// Decline or withdraw an offer that is not accepted yet (either firm).
     Decline(Decline),
-    /// Retry the return leg once it is due (either firm, exchange, registry).
+    /// Retry a repo's buy-back once it is due (either firm, exchange, registry).
     Return(Return),
-    /// List repos (registry, exchange, auditor, a firm its own).
+    /// List repos (registry, exchange, auditor, firm).
+    ///
+    /// A firm sees only its own repos.
     List(List),
 }
 
@@ -45,10 +48,12 @@ pub(crate) struct Propose {
     /// Number of the account that buys now and sells back later.
     #[arg(long)]
     buyer: AccountArg,
-    /// Bank at which the seller is paid, and pays for the return leg, such as 102.
+    /// Code of the seller's bank, such as 102. The seller is paid there, and later pays there for
+    /// the buy-back.
     #[arg(long)]
     seller_bank: u32,
-    /// Bank at which the buyer pays, and is paid for the return leg, such as 103.
+    /// Code of the buyer's bank, such as 103. The buyer pays there, and is later paid there for the
+    /// buy-back.
     #[arg(long)]
     buyer_bank: u32,
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
@@ -118,13 +123,13 @@ pub(crate) struct Return {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only repos of this account; a firm must name its own.
+    /// Only repos of this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
     /// Only repos in this state.
     #[arg(long, value_enum)]
     state: Option<State>,
-    /// For the next page: the number printed at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Repos per page, 1 to 1000.
@@ -140,7 +145,8 @@ enum State {
     Open,
     /// Both legs have settled.
     Returned,
-    /// The return leg did not settle within the grace period; nothing is returned.
+    /// The return leg did not settle within the grace period. The buyer keeps the allowances, and
+    /// the seller keeps the money.
     Failed,
     /// One side has declined the offer.
     Declined,

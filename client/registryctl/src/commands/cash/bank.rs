@@ -1,4 +1,5 @@
-//! `bank` and `cash`: settlement banks and the money held at them.
+//! The `bank` and `cash` commands, which manage settlement banks and the money that accounts hold
+//! at them.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -27,20 +28,22 @@ pub(crate) enum BankCommand {
     Open(Open),
     /// List settlement banks with their codes (registry, auditor, exchange, bank, firm).
     ///
-    /// The registry and auditors also see each bank's expected balance. A bank sees only its own
-    /// expected balance.
+    /// The registry and auditors also see each bank's expected balance, which is the money that the
+    /// bank should hold according to the registry's books. A bank sees only its own expected
+    /// balance.
     List,
     /// Book the incoming payments of bank statements (bank, registry).
     ///
     /// A statement is a table (CSV or xlsx) or an ISO 20022 message (camt.053 or camt.054, version
     /// 02 or 08). All files are checked before anything is booked.
     ///
-    /// A payment that names one registry account becomes a deposit. Other payments go to suspense.
-    /// Each payment is booked once under the bank's reference, so you can repeat an import.
+    /// A payment that names exactly one registry account becomes a deposit. Other payments go to
+    /// suspense, where they wait until their owner is identified. Each payment is booked only once
+    /// under the bank's reference, so you can safely repeat an import.
     ///
     /// Reversals, unexplained debits and payments without a reference are listed for review and are
-    /// not booked. The exit code is then 3. If the bank itself imports, the closing balance is also
-    /// reported.
+    /// not booked. The exit code is then 3. If the bank itself runs the import, the command also
+    /// reports the closing balance to the registry.
     Import(Import),
 }
 
@@ -61,7 +64,8 @@ pub(crate) struct Open {
 pub(crate) enum CashCommand {
     /// Book money that a bank has received for an account (registry, bank).
     ///
-    /// An officer books it under basic controls, and the bank itself under strict controls.
+    /// Under `basic` controls, a registry officer books deposits. Under `strict` controls, the bank
+    /// itself books them.
     ///
     /// The account can use the money immediately. Always give --bank-reference, which prevents the
     /// same payment from being booked twice.
@@ -75,7 +79,7 @@ pub(crate) enum CashCommand {
     ConfirmWithdrawal(WithdrawalRef),
     /// Reject a withdrawal and return the money to the account (bank).
     RejectWithdrawal(Reject),
-    /// List withdrawals that await the bank (registry, auditor, bank, firm).
+    /// List withdrawals that are not paid yet (registry, auditor, bank, firm).
     Withdrawals(Withdrawals),
     /// Charge an account a fee (registry).
     Fee(Fee),
@@ -84,8 +88,9 @@ pub(crate) enum CashCommand {
     /// The parameter trading-fee sets the rate. An account is charged for every day that it has not
     /// paid for. No day is charged twice.
     ///
-    /// With --traded-since, only delivered trades count. Accounts that cannot pay are listed in
-    /// `unpaid`, and the exit code is 3. You can safely run the command again.
+    /// With --traded-since, the command charges every account that has a delivered trade since that
+    /// date. Accounts that cannot pay are listed in `unpaid`, and the exit code is 3. You can
+    /// safely run the command again.
     ChargeTradingFees(TradingFees),
     /// Propose to pay fees or reserve money out of the market (registry).
     ///
@@ -102,8 +107,8 @@ pub(crate) enum CashCommand {
     Reverse(correction::Reverse),
     /// Return allowances that the reserve delivered for a seller (registry, firm).
     ///
-    /// The allowances come from the registered position. `query overview` shows how much an account
-    /// owes.
+    /// The allowances are taken from the seller's registered position. `query overview` shows how
+    /// many tonnes an account owes the reserve.
     ReturnTonnes(ReturnTonnes),
     /// Book, allocate or return money whose owner is unknown (registry).
     #[command(subcommand)]
@@ -121,8 +126,8 @@ pub(crate) enum CashCommand {
     Reconciliation(Reconciliation),
     /// Save a bank's payments of a delivered day to a file (registry, auditor, bank).
     ///
-    /// While `held trades` is not 0, more trades may be delivered and the file is not final. Export
-    /// it again later.
+    /// If the output shows that `held trades` is not 0, those trades may still be delivered and
+    /// change the payments. Export the file again later.
     ///
     /// A CSV file has one `payment_yuan` row for each account, negative if the account pays. It
     /// then has one row each for `date`, `bank_id`, `received_yuan`, `paid_yuan`, `net_yuan`,
@@ -142,8 +147,8 @@ pub(crate) struct Deposit {
     /// Yuan with at most two decimals, such as 1200.50.
     #[arg(long, allow_hyphen_values = true)]
     amount: String,
-    /// Reference of the payment in the bank's statement. Each reference can be booked only once, by
-    /// any user.
+    /// Reference of the payment in the bank's statement. The registry accepts each reference only
+    /// once, even from different users.
     #[arg(long, visible_alias = "reference")]
     bank_reference: Option<String>,
 }

@@ -86,7 +86,7 @@ pub(crate) struct Withdrawals {
     /// Only this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// For the next page: the number at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Withdrawals per page, 1 to 1000.
@@ -202,8 +202,8 @@ pub(crate) struct Fund {
 /// The bank reference of an incoming payment.
 #[derive(Debug, Args)]
 struct NewPayment {
-    /// Reference of the payment in the bank's statement. Each reference can be booked only once, by
-    /// any user.
+    /// Reference of the payment in the bank's statement. The registry accepts each reference only
+    /// once, even from different users.
     #[arg(long)]
     bank_reference: Option<String>,
 }
@@ -246,8 +246,10 @@ pub(crate) enum ReserveCommand {
     Use(Cover),
     /// Propose to take the security for an overdue debt (registry).
     ///
-    /// Allowances worth the debt at the last close move to the reserve's account, and the rest is
-    /// unlocked. With --instrument, the reserve takes a seller's locked proceeds instead.
+    /// When the reserve pays for a buyer, the buyer's allowances are locked as security. This
+    /// command moves enough of them to the reserve's account to cover the debt, valued at the last
+    /// closing price, and unlocks the rest. With --instrument, the debt is in allowances, and the
+    /// reserve takes the seller's locked sale proceeds instead.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -326,8 +328,8 @@ impl AccountMoney {
 }
 
 impl BankMoney {
-    /// Rewrites a rejection of the amount to quote it as typed, in yuan. Nodes report amounts in
-    /// fen.
+    /// Rewrites a rejection of a non-positive amount so that it quotes `--amount` as the user typed
+    /// it, in yuan. Nodes report amounts in fen.
     fn told(&self, error: registry_client::ClientError) -> registry_client::ClientError {
         in_yuan(error, "--amount", &self.amount)
     }
@@ -356,8 +358,8 @@ impl Reject {
     }
 }
 
-/// Shows the withdrawal after this step. `status` is one of the withdrawal states in
-/// `docs/market/overview.md`.
+/// Builds the output for a withdrawal that was just requested, confirmed or rejected. `status` is
+/// the withdrawal's new state, as listed in `docs/market/overview.md`.
 fn withdrawal_page(reply: &WithdrawalReply, status: &'static str) -> Page {
     let balance = reply.balance.clone().unwrap_or_default();
     let withdrawal = reply.withdrawal.clone().unwrap_or_default();
@@ -580,8 +582,8 @@ impl Report {
         Ok(match parse_signed_fen(&reply.difference_yuan) {
             Ok(0) => page,
             _ => page.with_headline(format!(
-                "recorded, but the balance differs from the expected balance by {} yuan: see \
-                 `cash reconciliation` for details",
+                "the reported balance was recorded, but it differs from the expected balance by \
+                 {} yuan: see `cash reconciliation` for details",
                 reply.difference_yuan
             )),
         })

@@ -43,12 +43,12 @@ pub(crate) struct Instructions {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum FileFormat {
-    /// For programs: rows of record, account_id and value.
+    /// For programs: CSV with the columns record, account_id and value.
     Csv,
-    /// For programs: one object.
+    /// For programs: one JSON object.
     Json,
-    /// For people: a workbook with credit code, name, direction and amount; the totals on a
-    /// sheet of their own.
+    /// For people: a workbook with credit code, name, direction and amount. The totals are on a
+    /// separate sheet.
     Xlsx,
     /// For people: CSV with credit code, name, direction and amount, and without totals.
     People,
@@ -69,8 +69,8 @@ impl Instructions {
             None => Ok(FileFormat::Csv),
             Some(format) if !is_workbook && format != FileFormat::Xlsx => Ok(format),
             Some(_) => Err(Usage(
-                "--format and --out do not match: a workbook must end in .xlsx, and other \
-                 formats must not"
+                "--format and --out do not match: the file name must end in .xlsx if, and only \
+                 if, the format is xlsx"
                     .to_owned(),
             )),
         }
@@ -112,7 +112,8 @@ impl Instructions {
         Ok(match found.totals.held_trades {
             0 => page,
             held => page.with_headline(format!(
-                "not final yet: held trades of the day, which may still deliver: {held}"
+                "these payments are not final yet, because held trades may still be delivered \
+                 (held trades: {held})"
             )),
         })
     }

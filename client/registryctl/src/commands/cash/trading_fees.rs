@@ -21,7 +21,7 @@ const PER_ACCOUNT_REJECTIONS: [&str; 3] = ["INSUFFICIENT_CASH", "ACCOUNT_FROZEN"
 
 #[derive(Debug, Args)]
 pub(crate) struct TradingFees {
-    /// Last day whose trades are charged, YYYY-MM-DD; it must be final.
+    /// Last day whose trades are charged, YYYY-MM-DD. That settlement day must be final.
     #[arg(long, value_name = "DATE")]
     through: Day,
     /// Account that pays.
@@ -93,7 +93,8 @@ impl TradingFees {
                 text: format!("accounts that could not pay: {left}"),
                 exit_code: exit::REJECTED,
                 hint:
-                    "charge them again once they can, or at another bank with --account and --bank"
+                    "run the command again when these accounts can pay, or charge an account at \
+                     another bank with --account and --bank"
                         .to_owned(),
             }),
         })

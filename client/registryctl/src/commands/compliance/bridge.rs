@@ -17,9 +17,10 @@ use crate::output::{self, Page, Record};
 pub(crate) enum BridgeCommand {
     /// Relay frozen CCER and instructions between the two registries until stopped.
     ///
-    /// The bridge fetches frozen CCER from the CCER registry and sends this registry's instructions
-    /// back. It stores no state, so it can be stopped at any time, and two bridges can run
-    /// concurrently.
+    /// The bridge fetches the offsets (CCER) that firms have frozen in the CCER registry, and
+    /// records them in this registry. It also sends this registry's instructions about those
+    /// offsets back. The bridge stores no state, so you can stop it at any time, and two bridges
+    /// can run concurrently.
     Run(Run),
 }
 
@@ -43,11 +44,11 @@ pub(crate) struct Run {
     /// Timeout for one call to the CCER registry, in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 10_000, value_parser = milliseconds())]
     other_timeout_ms: u64,
-    /// Milliseconds between two rounds.
+    /// Pause between two rounds of polling and relaying, in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 5_000, value_parser = milliseconds())]
     pause_ms: u64,
-    /// Exit after one round. The exit code is 4 if a call got no response, or else 3 if a call was
-    /// rejected.
+    /// Exit after one round. Exit code 4: a call got no response. Exit code 3: all calls got a
+    /// response, but at least one was rejected.
     #[arg(long)]
     once: bool,
 }
@@ -111,10 +112,10 @@ fn unfinished(report: BridgeReport) -> Option<Alarm> {
         _ => exit::UNAVAILABLE,
     };
     Some(Alarm {
-        text: "some calls of this round did not succeed".to_owned(),
+        text: "some of the bridge's calls were rejected or got no response".to_owned(),
         exit_code,
-        hint: "run the command again, which never repeats an operation; `registryctl runbook \
-             bridge-waits` explains each note"
+        hint: "run the command again, which does not repeat completed operations; `registryctl \
+             runbook bridge-waits` explains each note above"
             .to_owned(),
     })
 }

@@ -1,5 +1,5 @@
-//! A surrender with another holder's allowances: the firm requests help, and the helper gives or
-//! declines it.
+//! Commands for surrendering with another holder's allowances. A firm asks that holder (the
+//! helper), who provides the allowances or declines.
 
 use anyhow::Result;
 use clap::Args;
@@ -46,7 +46,8 @@ pub(crate) struct GiveHelp {
 
 #[derive(Debug, Args)]
 pub(crate) struct DeclineHelp {
-    /// Account that declines: the helper's, or the requesting firm's.
+    /// Your own account: the helper's to decline the request, or the requesting firm's to withdraw
+    /// it.
     #[arg(long)]
     account: AccountArg,
     /// Number of the request, as `compliance surrenders` shows it.
@@ -122,8 +123,8 @@ impl DeclineHelp {
             .map_err(later::call_of(global, later::HOLDERS))?;
         let account = reply.surrender.as_ref().map_or(0, |declined| declined.account_id);
         Ok(surrender_page(&reply).with_headline(format!(
-            "declined: no allowances have moved; account {account} must surrender its shortfall \
-             itself, or ask for help again"
+            "the request for help is declined, and no allowances have moved; account {account} \
+             must surrender its shortfall itself, or ask for help again"
         )))
     }
 }

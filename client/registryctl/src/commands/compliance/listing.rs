@@ -27,7 +27,7 @@ pub(crate) struct Obligation {
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// Code of your own province, such as 42. Only a province needs it.
+    /// Code of your own province, such as 42. Only provincial authorities must give it.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
 }
@@ -43,7 +43,7 @@ pub(crate) struct Shortfall {
     /// Also list the firms that have surrendered in full.
     #[arg(long)]
     all: bool,
-    /// For the next page: the number at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Firms per page, 1 to 1000.
@@ -59,7 +59,7 @@ pub(crate) struct EntryList {
     /// Only this province. A province must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
-    /// For the next page: the number at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.
@@ -72,7 +72,7 @@ pub(crate) struct CarryOversList {
     /// Only this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// For the next page: the number at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.
@@ -85,7 +85,7 @@ pub(crate) struct CancellationsList {
     /// Only this account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// For the next page: the number at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.

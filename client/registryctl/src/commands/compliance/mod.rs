@@ -41,7 +41,7 @@ use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::views::{account, compliance, stamp};
 
-/// Yearly compliance.
+/// The commands of the yearly compliance cycle, from allocation to surrender.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ComplianceCommand {
     /// Assign an account to a province (registry).
@@ -67,8 +67,8 @@ pub(crate) enum ComplianceCommand {
     CorrectEmissions(CorrectEmissions),
     /// Propose to record allowances that are still to be recalled (registry).
     ///
-    /// Until `compliance recall` has collected them, the firm cannot move allowances to trading,
-    /// pledge them or give them away.
+    /// Until `compliance recall` has collected those allowances, the firm cannot move any
+    /// allowances to its trading position, pledge them or give them away.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -91,8 +91,10 @@ pub(crate) enum ComplianceCommand {
     Decline(Decline),
     /// Propose to surrender a firm's withheld allocation (registry, province).
     ///
-    /// The full --quantity leaves the province's account. The part that the firm owes is
-    /// surrendered, and the rest goes to the firm. This also works if the firm's account is frozen.
+    /// Use this when the province has not yet handed a firm its allocation, and surrenders it on
+    /// the firm's behalf. The full --quantity leaves the province's account. The part that the firm
+    /// owes is surrendered, and the rest goes to the firm. This also works if the firm's account is
+    /// frozen.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -102,17 +104,18 @@ pub(crate) enum ComplianceCommand {
     /// This also works if the firm's account is frozen. The helper responds with `compliance
     /// give-help` or `compliance decline-help`. The firm's province then decides on the surrender.
     AskHelp(AskHelp),
-    /// Provide your allowances for the surrender of a firm that asked (firm).
+    /// Agree to surrender your allowances on another firm's behalf (firm).
     ///
-    /// The allowances are set aside immediately. They are returned only if the firm's province
-    /// declines the surrender.
+    /// That firm must first have asked you with `compliance ask-help`. Your allowances are set
+    /// aside immediately. They are returned only if that firm's province declines the surrender.
     GiveHelp(GiveHelp),
-    /// Decline a request for help, or withdraw your own request (registry, firm).
+    /// Decline or withdraw a request for help with a surrender (registry, firm).
     DeclineHelp(DeclineHelp),
     /// Propose to carry allowances over to a later vintage (registry).
     ///
-    /// An account may carry over a base quantity plus a share of its net sales in the given period,
-    /// but no more than its registered position. `parameter list` shows the base and the share.
+    /// An account may carry over a base quantity plus a share of its net sales between --sold-from
+    /// and --sold-to, but no more than its registered position. `parameter list` shows the base
+    /// quantity and the share.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -129,7 +132,7 @@ pub(crate) enum ComplianceCommand {
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
     Transfer(Transfer),
-    /// Show a province's holdings for allocation (registry, auditor, province).
+    /// Show the allowances that a province can allocate (registry, auditor, province).
     Province(Province),
     /// Show a firm's obligation for a year (registry, auditor, province, firm).
     Obligation(Obligation),
@@ -295,10 +298,10 @@ pub(crate) struct CarryOver {
     /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
-    /// First day whose trades count, YYYY-MM-DD.
+    /// First day of the period in which net sales are counted, YYYY-MM-DD.
     #[arg(long)]
     sold_from: Day,
-    /// Last day whose trades count, YYYY-MM-DD.
+    /// Last day of the period in which net sales are counted, YYYY-MM-DD.
     #[arg(long)]
     sold_to: Day,
     /// Reference of the decision, kept for auditors.
@@ -447,7 +450,7 @@ impl Hashed {
         if let Some(hash) = self.sha256 {
             return Ok(hash.0.to_vec());
         }
-        let path = self.file.as_ref().context("no document")?;
+        let path = self.file.as_ref().context("no document was given: use --file or --sha256")?;
         let content =
             std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
         Ok(Sha256::digest(content).to_vec())

@@ -1,4 +1,5 @@
-//! `offset`: certified reductions (CCER) that the CCER registry has frozen for a firm's surrender.
+//! The `offset` commands. An offset is a quantity of certified emission reductions (CCER) that the
+//! CCER registry has frozen so that a firm can surrender it here.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -118,7 +119,8 @@ impl Release {
         let reply = global.firm()?.release_offset(request).await;
         let reply = reply.map_err(later::call_of(global, later::HOLDERS))?;
         let told =
-            "given back: the CCER are available again once the CCER registry has released them";
+            "release requested: the firm can use these CCER again once the CCER registry has \
+             unfrozen them";
         Ok(Page::default()
             .with_headline(told.to_owned())
             .one(offset::instruction(&reply.instruction.unwrap_or_default()))
@@ -126,10 +128,11 @@ impl Release {
     }
 }
 
-/// Checks that the offset exists before it is used in an application.
+/// Checks that an offset exists before a surrender application names it.
 ///
-/// A node of an older release would ignore the offset in an application, and use the CCER in the
-/// account's holdings instead. If the offset exists, no such node remains in the cluster.
+/// A node of an older release would ignore the application's offset, and surrender the CCER in the
+/// account's holdings instead. An offset can exist only after all nodes are upgraded, so this check
+/// rules that out.
 pub(in crate::commands) async fn require(
     global: &Global,
     account_id: u64,

@@ -1,5 +1,5 @@
-//! Surrenders: a firm applies and its province decides, or the province entrusts the surrender to
-//! the registry.
+//! Commands for surrendering allowances. Normally a firm applies and its province decides. A
+//! province can also have the registry surrender a firm's withheld allocation.
 
 use anyhow::Result;
 use clap::Args;
@@ -33,7 +33,8 @@ pub(crate) struct Apply {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument, required_unless_present = "offset")]
     instrument: Option<String>,
-    /// Surrender the CCER of this offset, as `offset list` shows it, instead of using the holdings.
+    /// Number of an offset, as `offset list` shows it. Its CCER are surrendered instead of the
+    /// account's holdings.
     #[arg(long)]
     offset: Option<u64>,
     /// Quantity in whole tonnes of CO2 equivalent.

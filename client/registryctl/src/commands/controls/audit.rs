@@ -27,7 +27,8 @@ pub(crate) struct Audit {
     /// also detect a file that was altered together with its hash.
     #[arg(long)]
     file: Option<PathBuf>,
-    /// Checkpoint from an earlier `journal show` or audit. The journal must be consistent with it.
+    /// Checkpoint from an earlier `journal show` or audit. The audit checks that the events up to
+    /// that checkpoint are unchanged.
     ///
     /// Without a checkpoint, an audit cannot detect that all events after some day were replaced by
     /// other events that also balance. With a checkpoint, any later audit detects this
@@ -37,10 +38,10 @@ pub(crate) struct Audit {
     /// File that stores the audited books, so that the next audit reads only newer events.
     ///
     /// Every audit still compares the registry's complete state. Protect the file as you protect a
-    /// checkpoint: anyone who can write to it can make later audits start from false books. A
-    /// --checkpoint must be later than the stored state, or must already have been compared with
-    /// it. A file from another version may be rejected. In that case, move the file away and run
-    /// one full audit.
+    /// checkpoint: anyone who can write to it can make later audits start from false books. If you
+    /// also give --checkpoint, it must be newer than the books in this file, or an earlier audit
+    /// with this file must have checked it. A file that another release of registryctl wrote may be
+    /// rejected. In that case, move the file away and run one full audit.
     #[arg(long, value_name = "FILE", conflicts_with = "file")]
     state: Option<PathBuf>,
 }
@@ -187,7 +188,8 @@ fn with_copy_fields(
     let record = record.with("copy_log_index", log_index).with("copy_last_log_index", last);
     let left_out = (last > log_index).then(|| {
         format!(
-            "log entries {} to {last} of the copy are not applied and were not audited",
+            "the copy of the data folder has not applied log entries {} to {last}, so they were \
+             not audited",
             log_index + 1
         )
     });

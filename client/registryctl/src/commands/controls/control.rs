@@ -1,4 +1,5 @@
-//! `control`: commands under maker-checker.
+//! The `control` commands, which list, approve, decline and withdraw proposals. One person (the
+//! maker) submits a proposal, and another (the checker) decides on it.
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -37,10 +38,10 @@ pub(crate) enum ControlCommand {
     /// List the proposals that await approval, oldest first.
     ///
     /// Registry officers, operators and auditors see the proposals that they may decide or review.
-    /// A province and the exchange see their own proposals. A firm sees the orders for its account.
+    /// A province and the exchange see their own proposals. A firm sees the proposals that its
+    /// representatives made for its account.
     ///
-    /// A proposal expires if it is not approved in time. The default is one day, unless the maker
-    /// chose another period.
+    /// A proposal expires after one day, unless its maker chose another period.
     List(List),
     /// Show a proposal's full content and its hash.
     Show(ProposalRef),
@@ -65,7 +66,7 @@ pub(crate) enum ControlCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// For the next page: the number at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Proposals per page, 1 to 100.
@@ -103,10 +104,12 @@ pub(crate) struct Decline {
     reason: String,
 }
 
-/// Options of batch commands that act as both maker and checker, except in a dry run.
+/// Options for batch commands that both propose and approve, using the identities of two officers.
+/// A dry run needs no second identity.
 #[derive(Debug, Args)]
 pub(crate) struct Checker {
-    /// Identity of the second officer, who approves: DIR/USER like --identity, but another person.
+    /// Identity of the second officer, who approves the proposals: DIR/USER, as for --identity. It
+    /// must belong to another person.
     #[arg(long, env = "REGISTRY_CHECKER_IDENTITY", required_unless_present = "dry_run")]
     checker_identity: Option<PathBuf>,
     /// Only show how the file is parsed; nothing is sent.
@@ -128,7 +131,8 @@ impl Checker {
             && (&maker.role, &maker.name) == (&checker.role, &checker.name)
         {
             bail!(Usage(format!(
-                "--checker-identity is also {}/{}: the second officer must be another person",
+                "--checker-identity and --identity are both {}/{}: the second officer must be \
+                 another person",
                 checker.role, checker.name
             )));
         }
@@ -142,7 +146,7 @@ pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
     propose_unless_open(global, command, &OpenProposals::default()).await
 }
 
-/// Proposes a command under a request id other than the command line's.
+/// Proposes a command with the given `request_id` instead of the value of `--request-id`.
 pub(in crate::commands) async fn propose_as(
     global: &Global,
     command: Command,
@@ -151,8 +155,10 @@ pub(in crate::commands) async fn propose_as(
     propose_and_show(global, command, &OpenProposals::default(), request_id).await
 }
 
-/// The caller's proposals that wait for approval, by the SHA-256 of their content. A command that
-/// is run again after an interruption finds its earlier proposals here.
+/// The caller's open proposals, keyed by the SHA-256 of their content.
+///
+/// A command that is run again after an interruption uses this map to avoid proposing the same
+/// content twice.
 #[derive(Default)]
 pub(in crate::commands) struct OpenProposals(HashMap<Vec<u8>, ProposeReply>);
 
@@ -179,8 +185,8 @@ impl OpenProposals {
     }
 }
 
-/// Proposes a command unless it is among the open proposals. Returns a page with the details that
-/// the checker needs.
+/// Proposes a command unless the caller already has an open proposal with the same content. Returns
+/// a page with the details that the checker needs.
 pub(in crate::commands) async fn propose_unless_open(
     global: &Global,
     command: Command,
@@ -213,15 +219,15 @@ async fn propose_and_show(
     Ok(with_effects_of(page, global, &command).await.stamp(stamp(reply.stamp)))
 }
 
-/// Proposes each of the commands into which a large job was split, and appends the proposals to
-/// `page`.
+/// Submits one proposal for each command in `orders`, and lists the proposals on `page`. It is used
+/// for jobs that are too large for one proposal.
 pub(in crate::commands) async fn propose_each(
     global: &Global,
     page: Page,
     orders: Vec<Command>,
 ) -> Result<Page> {
-    const RESUME: &str = "run the same command again: it keeps the proposals that are already \
-                          waiting (`control list`) and makes the remaining ones";
+    const RESUME: &str = "run the same command again: it submits only the proposals that are not yet waiting in \
+         `control list`";
     if orders.len() > 1 && global.request_id.is_some() {
         bail!(Usage(
             "--request-id cannot be used here: this command creates several proposals".to_owned()
@@ -364,8 +370,8 @@ impl Approve {
             )));
         }
         let found = match find(global, self.proposal).await {
-            // An earlier attempt with this request id may have approved it. The node then returns
-            // the stored response.
+            // The proposal may be closed because an earlier attempt with this request id approved
+            // it. Send the approval again, so that the node returns its stored response.
             Err(error) if global.request_id.is_some() && is_not_open(&error) => {
                 return self.repeat(global, &seen, error).await;
             }
@@ -374,13 +380,15 @@ impl Approve {
         let content_sha256 = Sha256::digest(&found.content);
         if !hex(&content_sha256).starts_with(&seen) {
             bail!(Usage(format!(
-                "the content of proposal {} has a different hash, {}: review it again",
+                "--sha256 does not match proposal {}, whose hash is {}: review it again with \
+                 `control show`",
                 self.proposal,
                 hex(&content_sha256)
             )));
         }
         let request_id = global.request_id.clone().map_or_else(new_request_id, Ok)?;
-        // An approved proposal can no longer be read, so a repetition needs the whole hash.
+        // A retry needs the full hash, because an approved proposal can no longer be read to
+        // complete a shortened hash.
         let sha256 = hex(&content_sha256);
         interrupt::set_resume_advice(format!(
             "repeat the command with --request-id {request_id} and --sha256 {sha256}"

@@ -60,7 +60,7 @@ pub(crate) struct ClaimRecall {
     /// Instrument to recall, such as CEA-2025.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Tonnes that are still to be recalled; 0 ends the claim.
+    /// Tonnes that are still to be recalled. 0 cancels the pending recall.
     #[arg(long, value_parser = value_parser!(i64).range(0..))]
     quantity: i64,
     #[command(flatten)]
@@ -69,7 +69,7 @@ pub(crate) struct ClaimRecall {
 
 #[derive(Debug, Args)]
 pub(crate) struct ReturnExcess {
-    /// Number of the approved surrender whose allowances go back.
+    /// Number of the approved surrender from which allowances are returned.
     #[arg(long)]
     surrender: u64,
     /// Tonnes to return, at most the excess that `compliance obligation` shows.
@@ -87,7 +87,8 @@ pub(crate) struct TakeSecurity {
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long)]
     bank: u32,
-    /// Take the locked proceeds for a debt of this instrument, such as CEA-2025.
+    /// Instrument that the account owes the reserve, such as CEA-2025. The reserve takes the
+    /// account's locked sale proceeds for that debt.
     #[arg(long, value_parser = instrument)]
     instrument: Option<String>,
     #[command(flatten)]
@@ -99,7 +100,7 @@ pub(crate) struct ShortenTopups {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// Minutes from now until the window ends, at least 30.
+    /// Minutes from now until the top-up window ends, at least 30.
     #[arg(long, value_parser = value_parser!(i64).range(30..=10_080))]
     minutes: i64,
     #[command(flatten)]
@@ -145,8 +146,8 @@ pub(crate) struct Person {
     /// Identifier of the person, such as a staff number.
     #[arg(long)]
     person: String,
-    /// All of the person's identities as `whoami` shows them, separated by commas. Without this
-    /// flag, the person is removed.
+    /// All of the person's identities as `whoami` shows them, separated by commas. Omit this flag
+    /// to delete the person's record.
     #[arg(long, value_delimiter = ',', value_parser = item::<String>)]
     identities: Vec<String>,
     #[command(flatten)]
@@ -176,7 +177,8 @@ impl Reverse {
     }
 }
 
-/// A reversal with the event's figures and without a document.
+/// Builds the reversal of a deposit, fee or issuance event. The caller fills in `document`. Returns
+/// `None` for any other event.
 fn reversal_of(event: &Event) -> Option<Reversal> {
     let kind = match event.what.as_ref()? {
         What::Deposited(_) => ReversalKind::Deposit,

@@ -1,4 +1,5 @@
-//! `exceptions`: the daily report of the items that a controller must review.
+//! The `exceptions` command, which reports a day's unusual operations for internal-control staff to
+//! review.
 
 use std::path::{Path, PathBuf};
 
@@ -20,16 +21,19 @@ use crate::views::{exceptions, stamp};
 
 const CACHED_STATES_LIMIT: usize = 8;
 
-/// The states of this process's latest reports, the newest last. A console computes the report
-/// repeatedly, and so reads the events of earlier days only once. The lock also keeps several
-/// browser tabs from reading the journal concurrently.
+/// The intermediate states of this process's most recent reports, oldest first.
+///
+/// The web console computes the report repeatedly, and the cache saves it from reading the events
+/// of earlier days again. The lock also prevents several browser tabs from reading the journal
+/// concurrently.
 static CACHED_STATES: Mutex<Vec<ReportState>> = Mutex::const_new(Vec::new());
 
-/// List a day's exceptions for a controller to review (registry, auditor).
+/// List a day's unusual operations for internal review (registry, auditor).
 ///
-/// The report lists unconfirmed deposits, differences to bank balances, draws on the reserve,
-/// reversals, overrides, parameter changes, trades and repos far from the close, and everything
-/// that one person did alone. It is computed from the journal, independently of the ledger.
+/// The report lists unconfirmed deposits, differences between the books and bank balances, payments
+/// from the reserve, reversals, overrides, parameter changes, trades and repos priced far from the
+/// close, and everything that one person did alone. It is computed from the journal, independently
+/// of the ledger.
 ///
 /// The exit code is 0 whether or not the report lists anything. Use `audit` to check that the rules
 /// were followed.
@@ -41,9 +45,11 @@ pub(crate) struct Exceptions {
     /// Write the exceptions to this CSV file instead of showing them.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: Option<PathBuf>,
-    /// File that stores the facts of earlier days, so that the next report skips their events.
+    /// File that stores the report's data about earlier days, so that the next report need not read
+    /// their events again.
     ///
-    /// Protect it like the state of an audit. Anybody who can write to it can hide exceptions.
+    /// Protect it like the file of `audit --state`. Anybody who can write to it can hide
+    /// exceptions.
     #[arg(long, value_name = "FILE")]
     state: Option<PathBuf>,
 }
@@ -83,7 +89,8 @@ async fn with_state_file(global: &Global, date: Date, path: &Path) -> Result<(Re
         true => ReportState::read(files::open(path)?).map_err(|error| unusable(error, path))?,
         false => ReportState::default(),
     };
-    // A report of an earlier day must not move the file back.
+    // Save the new state only if the report continued from the saved state. A report of an earlier
+    // day must not overwrite a newer state.
     let is_resumed = saved.precedes(date);
     let (report, state, position) = compute(global, date, saved).await?;
     if is_resumed {
@@ -101,7 +108,8 @@ async fn with_cached_state(global: &Global, date: Date) -> Result<(Report, Stamp
     let usable = cached.iter().filter(|state| state.precedes(date));
     let start = usable.max_by_key(|state| state.event_count()).cloned().unwrap_or_default();
     let (report, state, position) = match compute(global, date, start).await {
-        // The registry was restored from a backup since the state was cached.
+        // The journal does not match the cached state, so the registry was restored from a backup.
+        // Discard the cache and start from the first event.
         Err(error) if matches!(error.downcast_ref(), Some(AuditError::OtherRoot { .. })) => {
             cached.clear();
             compute(global, date, ReportState::default()).await?

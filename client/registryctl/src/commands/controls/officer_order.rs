@@ -22,8 +22,9 @@ pub(in crate::commands) async fn propose_if_needed<T>(
     if !result.as_ref().is_err_and(needs_second_officer) {
         return Ok(None);
     }
-    // The rejection is remembered under the caller's request id, so the proposal needs another id.
-    // It is derived from the caller's id, so that repeating the command finds the same proposal.
+    // The ledger has stored the rejection under the caller's request id, so the proposal needs
+    // another id. Derive that id from the caller's id, so that repeating the command finds the same
+    // proposal.
     let derived = |id: &String| hex(&Sha256::digest(format!("{id}:order")));
     let request_id = global.request_id.as_ref().map(derived).unwrap_or_default();
     let order = Command::OfficerOrder(OfficerOrder { order: Some(without_request_id(order)) });

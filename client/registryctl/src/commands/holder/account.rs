@@ -47,8 +47,8 @@ pub(crate) enum AccountCommand {
     Change(Change),
     /// Propose to restrict the use of an account (registry, exchange).
     ///
-    /// A restriction (限制使用) does not affect incoming allowances and money, surrenders or earlier
-    /// trades.
+    /// A restricted account (限制使用) can still receive allowances and money, surrender allowances,
+    /// and settle trades that it made earlier.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -60,9 +60,9 @@ pub(crate) enum AccountCommand {
     Lift(life::Lift),
     /// Propose an account's daily limits for operations by one person (registry).
     ///
-    /// All representatives who act alone share the limits. A surrender, cancellation, help with a
-    /// surrender, pledge, repo, withdrawal or payment that exceeds the limits needs --propose and a
-    /// second person's approval.
+    /// The operations of all representatives who act alone count towards the same limits. A
+    /// surrender, cancellation, help with a surrender, pledge, repo, withdrawal or payment that
+    /// exceeds the limits needs --propose and a second person's approval.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -76,7 +76,7 @@ pub(crate) enum AccountCommand {
     Close(life::Close),
     /// Propose to record an emitter's sectors (registry).
     ///
-    /// The pre-allocation share and the carry-over base depend on the sectors.
+    /// The sectors determine the firm's pre-allocation limit and its base quantity for carry-overs.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -126,8 +126,8 @@ enum Kind {
     Institution,
     /// Province that allocates allowances to its firms.
     Province,
-    /// Individual, if `parameter list` shows that individuals are admitted; --uscc is then a number
-    /// that the registry assigns.
+    /// Individual, allowed only if the parameter `persons` is on. For --uscc, give the number that
+    /// the registry assigns.
     Person,
 }
 
@@ -161,7 +161,7 @@ pub(crate) struct Get {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// For the next page: the number at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Accounts per page, 1 to 1000.
@@ -177,7 +177,7 @@ pub(crate) struct Move {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Position to move the allowances from. They go to the other position.
+    /// Position to move the allowances from. They move to the other of the two positions.
     #[arg(long, value_enum)]
     from: From,
     /// Quantity in whole tonnes of CO2 equivalent.

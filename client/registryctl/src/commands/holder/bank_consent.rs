@@ -24,7 +24,7 @@ pub(crate) enum ConsentCommand {
     Give(Give),
     /// End a consent immediately (firm).
     End(Parties),
-    /// List consents that were not ended (registry, auditor, firm, bank).
+    /// List consents that the firm has not ended (registry, auditor, firm, bank).
     List(List),
     /// Show the yearly figures that a firm allows your bank to see (bank).
     Show(Show),
@@ -80,7 +80,7 @@ impl ConsentCommand {
             }
             Self::Give(give) => give.parties.set(global, &give.until).await,
             Self::End(parties) => {
-                let told = "ended: the bank no longer sees the firm's emissions";
+                let told = "the consent has ended: the bank can no longer see the firm's emissions";
                 Ok(parties.set(global, "").await?.with_headline(told.to_owned()))
             }
             Self::List(list) => list.run(global).await,

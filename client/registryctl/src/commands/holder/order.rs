@@ -1,5 +1,8 @@
-//! `--propose`: submits a firm's limit-controlled operation as an order that a second person
-//! approves.
+//! The `--propose` flag, which submits a firm's operation for a second person's approval instead of
+//! executing it.
+//!
+//! It applies to the operations that count towards an account's daily limits, such as surrenders,
+//! pledges and withdrawals.
 
 use anyhow::{Result, bail};
 use clap::Args;
@@ -17,17 +20,18 @@ use crate::views::order::is_open_to_officers;
 /// The flag that selects maker-checker approval instead of acting alone.
 #[derive(Debug, Args)]
 pub(crate) struct SecondPerson {
-    /// Submit this as an order for a second person to approve. The account's limits then do not
-    /// apply.
+    /// Submit this operation for a second person to approve. It then does not count towards the
+    /// account's daily limits.
     ///
-    /// Another representative of the firm finds the order with `control list`. If a registry
+    /// Another representative of the firm finds the proposal with `control list`. If a registry
     /// officer proposes a surrender, cancellation or withdrawal, another officer approves it.
     #[arg(long)]
     pub(in crate::commands) propose: bool,
 }
 
 impl SecondPerson {
-    /// Returns the request id. An order has no id of its own, because the proposal carries it.
+    /// Returns the id for the operation's request. With `--propose` it is empty, because the
+    /// enclosing proposal has the request id.
     pub(in crate::commands) fn request_id(&self, global: &Global) -> String {
         if self.propose { String::new() } else { global.write_id() }
     }
@@ -39,7 +43,8 @@ pub(in crate::commands) async fn propose(
     account_id: u64,
     order: Order,
 ) -> Result<Page> {
-    // The node would accept the proposal, but nobody could ever approve it.
+    // A registry officer may propose only some kinds of order for a firm. Reject the other kinds
+    // here, because the node would accept the proposal but nobody could approve it.
     let is_officer = global.holder()?.is_some_and(|holder| holder.role == "registry");
     if is_officer && !is_open_to_officers(&order) {
         bail!(only_of_a_firm());
@@ -48,7 +53,8 @@ pub(in crate::commands) async fn propose(
     Box::pin(control::propose(global, Command::FirmOrder(order))).await
 }
 
-/// Proposes an order for the caller's own account, for operations that name only a pledge.
+/// Proposes an order for the account in the caller's TLS certificate. It is used by commands that
+/// take a pledge number but no account.
 pub(in crate::commands) async fn propose_own(global: &Global, order: Order) -> Result<Page> {
     let account_id = global.holder()?.as_ref().and_then(own_account).ok_or_else(only_of_a_firm)?;
     propose(global, account_id, order).await

@@ -1,4 +1,4 @@
-//! Reads a file of persons and their emission reductions.
+//! Reads a file that lists individuals and their emission reductions in grams.
 
 use std::collections::HashMap;
 use std::io::Read;
@@ -28,7 +28,7 @@ pub(super) fn read(input: impl Read) -> Result<Table<ReductionRow>, Fault> {
 
 fn saved(row: &Row<'_>) -> Result<ReductionRow, Fault> {
     let owner = owner(row.text("owner_id")).map_err(|_| {
-        row.refuse("owner_id", "write the person's 32 hexadecimal digits, as the platform has them")
+        row.refuse("owner_id", "write the platform's id for this person, which has 32 hexadecimal digits")
     })?;
     let grams = row.text("quantity_grams").parse().ok().filter(|grams| *grams >= 0);
     let grams = grams.ok_or_else(|| {
@@ -87,7 +87,8 @@ mod tests {
         }
     }
 
-    /// The name prevents the same file from being credited twice.
+    /// The same rows must give the same name in every file layout, because that name prevents them
+    /// from being credited twice.
     #[test]
     fn a_file_has_one_name_in_every_form() {
         let rows = format!("{ID},1250\n{ID},0\n");

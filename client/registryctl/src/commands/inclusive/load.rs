@@ -1,4 +1,4 @@
-//! `inclusive load` and `inclusive credit`: open accounts for the persons in a file, and credit
+//! `inclusive load` and `inclusive credit`: open accounts for the individuals in a file, and credit
 //! their emission reductions.
 
 use std::cell::Cell;
@@ -24,7 +24,7 @@ use crate::views::inclusive;
 
 #[derive(Debug, Args)]
 pub(crate) struct Load {
-    /// File of the persons: CSV or xlsx.
+    /// File that lists the individuals: CSV or xlsx.
     ///
     /// Columns: owner_id (the platform's id for the person, 32 hexadecimal digits), quantity_grams.
     #[arg(value_name = "FILE")]
@@ -42,7 +42,8 @@ pub(crate) struct Load {
     /// error message. Default: the next batch.
     #[arg(long)]
     first_batch: Option<u64>,
-    /// Skip the persons above this line. A rejected load names the line from which to resume.
+    /// Skip all lines above this line. After a rejection, the error message says which line to
+    /// give.
     #[arg(long, value_name = "LINE", default_value_t = 1, hide_default_value = true)]
     from_line: u64,
     /// Only show how the file is parsed, without sending anything.
@@ -98,19 +99,21 @@ impl Load {
             Ok(after) => record.and(inclusive::platform(&after)),
             Err(error) => {
                 notes::tell(&format!(
-                    "everybody is credited, but the platform's totals cannot be read: {error}"
+                    "all lines are credited, but the platform's totals cannot be read: {error}"
                 ));
                 record
             }
         }))
     }
 
-    /// Finds the batch number with which an unfinished earlier run of this load began, if any.
+    /// Finds the first batch number of an earlier, unfinished run of this load, if there was one.
     ///
-    /// Call it only when the request id of the load's first batch is known to be used. Nothing can
-    /// then be credited here: the original batch number gets the remembered response, and every
-    /// other number is refused. For example, if 7 is the platform's last batch and the file has 4
-    /// batches, an unfinished run began with 7, 6 or 5.
+    /// It resends the load's first batch with each possible number. For example, if the platform's
+    /// last batch is 7 and the file has 4 batches, an unfinished run began with 7, 6 or 5.
+    ///
+    /// Call it only when the first batch's request id is known to be used already. The probes then
+    /// cannot credit anything: the original number gets the stored response, and every other number
+    /// is rejected.
     async fn find_first_batch(
         &self,
         platform: &PlatformClient,
@@ -176,7 +179,8 @@ impl Load {
             lines.iter().map(|line| (line.owner, line.grams)).collect();
         let flags = self.flags(run, Some(first));
         let again = match step {
-            // The accounts are already open, and a corrected file may list different persons.
+            // Advise `inclusive credit` instead of another `inclusive load`: the accounts are
+            // already open, and a corrected file may list different people.
             Step::CreditOpened => format!("submit the file to `inclusive credit` with {flags}"),
             Step::Open | Step::Credit => format!("submit the file again with {flags}"),
         };
@@ -191,10 +195,10 @@ impl Load {
         let stopped = |error: ClientError| {
             if error.reason() == Some(REUSED) {
                 return Error::new(error).context(Advice(format!(
-                    "load {run} was credited already, wholly or in part: check its progress \
-                     (`inclusive platforms` shows the last batch); to finish an interrupted \
-                     load, give the --first-batch that it named; use another --run only for \
-                     lines that should be credited a second time"
+                    "the load named {run} was already credited, wholly or in part: check its \
+                     progress (`inclusive platforms` shows the last batch); to finish an \
+                     interrupted load, give the --first-batch from its error message; use \
+                     another --run only for lines that should be credited a second time"
                 )));
             }
             self.stopped(file, lines, done.get(), step).explain(error, again)

@@ -1,4 +1,5 @@
-//! `inclusive`: personal emission reductions (in grams), and their exchange for vouchers.
+//! The `inclusive` commands (碳普惠). Platforms credit individuals with emission reductions in grams,
+//! and individuals exchange those credits for bank vouchers.
 
 mod file;
 mod load;
@@ -25,12 +26,13 @@ use crate::views::{inclusive, stamp};
 pub(crate) enum InclusiveCommand {
     /// Propose to increase a platform's quota of credits (registry).
     ///
-    /// The first quota admits the platform.
+    /// The quota is the total number of grams that the platform may credit to individuals. A
+    /// platform is registered when it gets its first quota.
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
     Quota(Quota),
-    /// Open accounts for the persons in a file, and credit them (platform).
+    /// Open accounts for the individuals in a file, and credit them (platform).
     ///
     /// An existing account that has never been credited, for example after an interrupted load, is
     /// reused. A line with 0 grams only opens an account.
@@ -39,12 +41,12 @@ pub(crate) enum InclusiveCommand {
     Load(Load),
     /// Credit grams to existing personal accounts, from a file (platform).
     ///
-    /// A person may appear in several lines. Open accounts for new persons first, with `inclusive
+    /// A person may appear in several lines. Open accounts for new users first, with `inclusive
     /// load` and 0 grams.
     Credit(Load),
     /// Show a person's account (registry, auditor, platform).
     Get(Person),
-    /// List the accounts of all platforms' persons (registry, auditor).
+    /// List the personal accounts on all platforms (registry, auditor).
     Accounts(Accounts),
     /// List platforms with their quotas and last batch (registry, auditor, platform).
     Platforms(Platforms),
@@ -85,7 +87,7 @@ pub(crate) struct Person {
 
 #[derive(Debug, Args)]
 pub(crate) struct Accounts {
-    /// For the next page: the number printed at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u32,
     /// Accounts per page, 1 to 8192.
@@ -95,7 +97,7 @@ pub(crate) struct Accounts {
 
 #[derive(Debug, Args)]
 pub(crate) struct Platforms {
-    /// Only this platform; a platform must name itself.
+    /// Only this platform. A platform must give its own name.
     #[arg(long, default_value = "", hide_default_value = true)]
     platform: String,
 }
@@ -127,16 +129,16 @@ pub(crate) struct Redeem {
 
 #[derive(Debug, Args)]
 pub(crate) struct Vouchers {
-    /// Only vouchers of this bank; a bank must name itself.
+    /// Only vouchers of this bank. A bank must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
-    /// Only vouchers of this platform; a platform must name itself.
+    /// Only vouchers of this platform. A platform must give its own name.
     #[arg(long, default_value = "", hide_default_value = true)]
     platform: String,
     /// Only vouchers with this status.
     #[arg(long, value_enum)]
     status: Option<Status>,
-    /// For the next page: the number printed at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u32,
     /// Vouchers per page, 1 to 1000.

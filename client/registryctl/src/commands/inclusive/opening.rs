@@ -1,8 +1,9 @@
-//! Opens accounts for all persons in a file, even if some of them already have an account.
+//! Opens accounts for everybody in a file, even if some of them already have an account.
 //!
-//! The registry rejects a request that includes a person with an account. After an interrupted
-//! load, that is not an error: the account exists and has not been credited. A person who has been
-//! credited may have been credited from this same file, so a load never credits them again.
+//! The registry rejects a request that includes a person who has an account. If that account was
+//! never credited, it is probably left from an interrupted load, so the load reuses it. If it was
+//! credited, that may have been from this same file, so the load stops instead of crediting it
+//! again.
 
 use std::cell::Cell;
 use std::collections::HashSet;
@@ -42,8 +43,7 @@ pub(super) struct Opening<'a> {
 }
 
 impl Opening<'_> {
-    /// Opens the accounts. `on_progress` receives the number of leading lines whose persons have an
-    /// account.
+    /// Opens an account for each line. `on_progress` receives the number of lines processed so far.
     pub(super) async fn run(
         &self,
         lines: &[ReductionRow],
@@ -61,14 +61,16 @@ impl Opening<'_> {
             Err(error) => return Err(error),
         }
         let before = self.client.platform(self.platform).await?;
-        // An accepted batch is never credited again. The batches after it are the remainder of the
-        // same load, whose persons were already checked in the earlier run.
+        // If `--first-batch` names a batch that was already accepted, this run resumes an earlier
+        // load. That load has already checked that nobody was credited before, and the ledger never
+        // credits an accepted batch again, so the check is skipped.
         let goes_on = self.first_batch.is_some_and(|first| first <= before.last_batch_number);
         let mut burned = Burned::default();
         let (mut done, mut accounts) = (done.get(), done.get());
         let number = done / INCLUSIVE_LINES_PER_REQUEST + 1;
         for (number, part) in (number..).zip(lines[done..].chunks(INCLUSIVE_LINES_PER_REQUEST)) {
-            // Several requests were in flight when one was rejected. Repeating them is idempotent.
+            // Several requests were in flight when one of them was rejected, so this request may
+            // already have been applied. Sending it again with the same request id is safe.
             let owners: Vec<OwnerId> = part.iter().map(|saved| saved.owner).collect();
             accounts += match self.open(&number.to_string(), &owners).await {
                 Err(error) if error.reason() == Some(EXISTS) => {
@@ -82,7 +84,8 @@ impl Opening<'_> {
         Ok(Opened { accounts, next_batch: Some(before.last_batch_number + 1) })
     }
 
-    /// Opens accounts for the persons in `part` that have none, and returns their number.
+    /// Opens an account for each person in `part` who has no account yet. Returns the number of
+    /// accounts opened.
     async fn open_rest(
         &self,
         part: &[ReductionRow],
@@ -92,7 +95,8 @@ impl Opening<'_> {
         loop {
             let accounts = self.accounts(part).await?;
             if !goes_on && accounts.iter().flatten().any(|account| account.balance_grams == 0) {
-                // Read the vouchers after the balances, so that every earlier exchange is seen.
+                // A zero balance may mean that credits were exchanged for a voucher. Read the
+                // vouchers after the balances, so that no such exchange is missed.
                 burned.read_on(self.client, self.platform).await?;
             }
             let was_credited = |account: &InclusiveAccount| {
@@ -103,8 +107,8 @@ impl Opening<'_> {
             if lacking.is_empty() {
                 return Ok(0);
             }
-            // Derive a new request id from the persons, because the part's id returns the
-            // rejection.
+            // This part's original request id would only return the stored rejection, so derive a
+            // new id from the owner ids.
             let name = hex(&Sha256::digest(lacking.concat())[..8]);
             match self.open(&name, &lacking).await {
                 // Another load has opened some of the accounts. Retry with the remaining ones.
@@ -114,7 +118,8 @@ impl Opening<'_> {
         }
     }
 
-    /// Sends one request, with a request id in the same format as `open_all` uses.
+    /// Sends one request to open accounts. Its request id has the same format as those of
+    /// `open_all`.
     async fn open(&self, name: &str, owners: &[OwnerId]) -> Result<usize, ClientError> {
         let request = OpenInclusiveAccountsRequest {
             request_id: format!("inclusive:{}:open:{name}", self.run),
@@ -177,8 +182,8 @@ impl Burned {
     }
 }
 
-/// Returns the persons without an account. Fails at the first person whom this file would credit
-/// although they were credited before.
+/// Returns the ids of the people who have no account. Returns an error if a line would credit a
+/// person who was credited before.
 fn lacking(
     part: &[ReductionRow],
     accounts: &[Option<InclusiveAccount>],
@@ -190,7 +195,7 @@ fn lacking(
             None => lacking.push(saved.owner),
             Some(account) if saved.grams > 0 && was_credited(account) => {
                 let number = account.inclusive_account_id;
-                let message = format!("the person has account {number} and was credited before");
+                let message = format!("this person already has account {number}, which has been credited before");
                 return Err(exists(format!("owner_ids[{at}]"), message));
             }
             Some(_) => {}

@@ -20,7 +20,7 @@ pub(super) enum Step {
     Credit,
 }
 
-/// A load whose next request failed.
+/// The progress of a load at the moment when one of its requests failed.
 pub(super) struct Stopped<'a> {
     pub(super) file: &'a str,
     /// The value of `--from-line`. The lines above it were skipped, and must be skipped on a retry.
@@ -33,14 +33,15 @@ pub(super) struct Stopped<'a> {
 }
 
 impl Stopped<'_> {
-    /// Adds context to the error: the rejected line, and the advice `again` if the load can be
-    /// resumed under the same name.
+    /// Adds to the error the rejected line of the file, and advice on how to continue.
     ///
-    /// That includes a rejection that never reached the log, because an earlier attempt under the
-    /// same name may have been applied.
+    /// The advice `again` is added if the load can be resumed with the same `--run`. That includes
+    /// a rejection that never reached the Raft log, because an earlier attempt with the same
+    /// `--run` may have been applied.
     pub(super) fn explain(&self, error: ClientError, again: String) -> Error {
         match &error {
-            // This says nothing about these lines. They may have been credited under any name.
+            // A reused request id does not show whether these lines were credited, so add no advice
+            // here.
             ClientError::Rejected(rejected) if rejected.reason == REUSED => error.into(),
             ClientError::Rejected(rejected) => {
                 let place = self.place(&rejected.field);
@@ -50,8 +51,8 @@ impl Stopped<'_> {
                 match self.step {
                     Step::Open if was_credited => error
                         .context(Advice(
-                            "check with `inclusive get` whether the person has these grams \
-                             already: if so, remove the line; if they are additional, move the \
+                            "check with `inclusive get` whether these grams were already \
+                             credited to this person: if so, remove the line; if not, move the \
                              line to a file for `inclusive credit`"
                                 .to_owned(),
                         ))
@@ -93,11 +94,11 @@ impl Stopped<'_> {
         }
     }
 
-    /// Describes how to continue after a rejection that reached the log.
+    /// Describes how to continue after a rejection that the ledger has stored.
     ///
-    /// The rejection is remembered under the load's name, so the remaining lines need another name.
-    /// During account opening, the text makes no claim about accounts, because several requests are
-    /// in flight. The next load finds out which accounts exist.
+    /// The stored rejection belongs to this `--run`, so the remaining lines need another `--run`.
+    /// If the load failed while opening accounts, the text does not say which accounts are open,
+    /// because several requests were in flight. The next load finds that out.
     fn refused(&self, place: &str) -> String {
         let credited_above = match (self.step, self.done) {
             (Step::Open, _) | (_, 0) => None,
@@ -106,30 +107,30 @@ impl Stopped<'_> {
         let left_out_above = Some(self.from_line).filter(|line| *line > 1);
         match (self.step, credited_above, left_out_above) {
             (Step::CreditOpened, Some(line), _) => format!(
-                "{place}; everybody has an account, and the persons above line {line} are \
-                 credited: correct this, then submit the file to `inclusive credit` with \
-                 --from-line {line} and under another --run"
+                "{place}; all accounts are open, and the lines above line {line} are credited: \
+                 fix the cause, then submit the file to `inclusive credit` with --from-line \
+                 {line} and under another --run"
             ),
             (Step::CreditOpened, None, Some(line)) => format!(
-                "{place}; everybody has an account, and this command credited nobody: correct \
-                 this, then submit the file to `inclusive credit` with --from-line {line} and \
+                "{place}; all accounts are open, and this command credited nobody: fix the \
+                 cause, then submit the file to `inclusive credit` with --from-line {line} and \
                  under another --run"
             ),
             (Step::CreditOpened, None, None) => format!(
-                "{place}; everybody has an account, and this command credited nobody: correct \
-                 this, then submit the file to `inclusive credit` under another --run"
+                "{place}; all accounts are open, and this command credited nobody: fix the \
+                 cause, then submit the file to `inclusive credit` under another --run"
             ),
             (_, Some(line), _) => format!(
-                "{place}; the persons above line {line} are credited, and must not be submitted \
-                 again: correct this, then submit the file again with --from-line {line} and \
+                "{place}; the lines above line {line} are credited, and must not be submitted \
+                 again: fix the cause, then submit the file again with --from-line {line} and \
                  under another --run"
             ),
             (_, None, Some(line)) => format!(
-                "{place}; this command credited nobody: correct this, then submit the file \
+                "{place}; this command credited nobody: fix the cause, then submit the file \
                  again with --from-line {line} and under another --run"
             ),
             (_, None, None) => format!(
-                "{place}; this command credited nobody: correct this, then submit the file \
+                "{place}; this command credited nobody: fix the cause, then submit the file \
                  again under another --run"
             ),
         }
@@ -182,7 +183,8 @@ mod tests {
         }))
     }
 
-    /// An earlier attempt may have been credited under the same name.
+    /// The advice must keep the same `--run`, because an earlier attempt with that `--run` may have
+    /// been credited.
     #[test]
     fn what_did_not_reach_the_log_is_repeated_under_the_same_run() {
         let mut error = rejected("lines[0].owner_id");
@@ -216,7 +218,8 @@ mod tests {
         assert!(whole.starts_with("lines 8194 to 10001 of p.csv; the persons"), "{whole}");
     }
 
-    /// The persons above that line were credited by the previous command.
+    /// The advice must repeat `--from-line`, because the previous command credited the lines above
+    /// it.
     #[test]
     fn who_was_left_out_stays_left_out() {
         let lines = lines(4);
@@ -234,7 +237,8 @@ mod tests {
         assert!(place.0.contains("with --from-line 16386 "), "{place}");
     }
 
-    /// Skipping lines after a failed opening would leave those persons without their credits.
+    /// If opening accounts fails, nobody has been credited yet, so the advice must not skip any
+    /// lines.
     #[test]
     fn a_refused_opening_leaves_nobody_out_and_claims_no_account() {
         let many = lines(10_000);
@@ -264,7 +268,8 @@ mod tests {
             let credits: Vec<ReductionRow> =
                 saved.into_iter().filter(|saved| saved.grams > 0).collect();
             let (place, _) = told(&credits, 8_192, rejected("lines[0].owner_id"));
-            // Two of the 8,195 rows below line 3 have 0 grams, so the 8,193rd credit is the last.
+            // The header is in line 3, and 8,195 rows follow. Two rows have 0 grams and are not
+            // sent, so the 8,193rd credit is the last row, in line 8,198.
             assert!(place.starts_with("line 8198 of p.csv"), "{place}");
             assert!(place.contains("--from-line 8198 "), "{place}");
         }

@@ -1,4 +1,5 @@
-//! Finds and checks pledges by their filing reference in the movable-property register.
+//! Finds and checks pledges by their filing reference: the number under which a pledge is filed in
+//! the national register of movable-property financing.
 
 use anyhow::Result;
 use clap::Args;
@@ -20,7 +21,7 @@ pub(crate) struct Find {
     /// The complete filing reference. Case, spaces and full-width characters are not significant.
     #[arg(value_name = "FILING-REFERENCE", value_parser = NonEmptyStringValueParser::new())]
     filing_reference: String,
-    /// For the next page: the number printed at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Pledges per page, 1 to 1000.
@@ -49,14 +50,14 @@ impl Find {
 pub(super) fn mismatch(reply: &VerifyPledgeReply, expected: &str) -> Option<Alarm> {
     let (id, filed) =
         reply.pledge.as_ref().map_or((0, ""), |of| (of.pledge_id, &of.filing_reference));
-    let hint = "do not rely on this pledge for that filing; to list the pledges with that reference, \
-         use `pledge find`";
+    let hint = "do not treat this pledge as covered by that filing reference; `pledge find` lists the \
+         pledges that have the reference";
     let (text, exit_code, hint) = match filed {
         // A reference never changes, but a stale node may not have applied it yet.
         "" if reply.stamp.is_some_and(|at| at.stale) => (
             format!("this node's data may be stale, and has no filing reference for pledge {id}"),
             exit::UNAVAILABLE,
-            "this does not mean that it has none: retry without --stale-ok",
+            "the pledge may still have a filing reference: retry without --stale-ok",
         ),
         "" => (format!("no: pledge {id} has no filing reference"), exit::BROKEN, hint),
         _ if compared(filed).eq(compared(expected)) => return None,

@@ -37,7 +37,7 @@ pub(crate) enum FreezeCommand {
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
     Pay(Pay),
-    /// Propose a new end date for a freeze, which keeps its rank (registry).
+    /// Propose a new end date for a freeze, keeping its priority (registry).
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
@@ -47,7 +47,9 @@ pub(crate) enum FreezeCommand {
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
     Lift(Lift),
-    /// List the freezes in force (registry, auditor, a firm its own).
+    /// List the freezes in force (registry, auditor, firm).
+    ///
+    /// A firm sees only the freezes of its own account.
     List(List),
 }
 
@@ -68,7 +70,8 @@ pub(crate) struct Impose {
     /// Yuan to freeze, with at most two decimals; needs --bank.
     #[arg(long, requires = "bank")]
     amount: Option<String>,
-    /// Queue for the allowances or the money that other courts have frozen.
+    /// If another court has already frozen the allowances or money, wait in line behind that
+    /// freeze.
     #[arg(long)]
     queue: bool,
     /// Last day of the freeze, YYYY-MM-DD. Default: until it is lifted.
@@ -161,10 +164,10 @@ pub(crate) struct Lift {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only freezes of this account; a firm must name its own.
+    /// Only freezes of this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// For the next page: the number printed at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Freezes per page, 1 to 1000.

@@ -53,8 +53,8 @@ pub(crate) enum PledgeCommand {
     Release(party::Release),
     /// Offer substitute collateral for a pledge (firm).
     ///
-    /// Both lots are locked until the bank responds with `pledge accept-substitution` or `pledge
-    /// decline-substitution`.
+    /// Both the current collateral and the substitute stay locked until the bank responds with
+    /// `pledge accept-substitution` or `pledge decline-substitution`.
     Substitute(Box<party::Substitute>),
     /// Accept substitute collateral, and release the previous collateral (bank).
     AcceptSubstitution(PledgeVersion),
@@ -64,9 +64,10 @@ pub(crate) enum PledgeCommand {
     TakeBackSubstitution(PledgeVersion),
     /// Declare that a loan is in default, with the evidence (bank).
     ///
-    /// This is possible only after the cure period of a margin call, or of the loan's maturity, has
-    /// ended. A price below the disposal line is not sufficient. Registry officers can then
-    /// authorize the sale of the collateral with `pledge enforce`.
+    /// After a margin call, or after the loan falls due, the firm has the pledge's cure period to
+    /// add collateral or repay. You can declare a default only after that period has ended. A price
+    /// below the contract's disposal line is not sufficient. Registry officers can then authorize
+    /// the sale of the collateral with `pledge enforce`.
     Default(party::Default),
     /// Pay towards the bank's claim after a default (firm).
     ///
@@ -91,8 +92,8 @@ pub(crate) enum PledgeCommand {
     CourtRelease(officer::WithDocument),
     /// Propose a maximum secured amount that a court has set (registry).
     ///
-    /// This is for a pledge that states no maximum. Under strict controls, such a pledge secures
-    /// twice its principal.
+    /// Use this for a pledge that was made without a maximum secured amount. Under strict controls,
+    /// such a pledge otherwise secures up to twice its principal.
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
@@ -100,7 +101,8 @@ pub(crate) enum PledgeCommand {
     /// Check whether a pledge is active, and show its current value.
     ///
     /// The registry, auditors, the exchange and banks may check any pledge. A firm may check its
-    /// own. `UNKNOWN_PLEDGE` always means that the pledge does not exist.
+    /// own pledges. `UNKNOWN_PLEDGE` always means that the pledge does not exist, never that the
+    /// node's data is out of date.
     Verify(reads::Verify),
     /// Save a proof certificate of a pledge (registry, exchange, bank, firm).
     ///
@@ -117,12 +119,14 @@ pub(crate) enum PledgeCommand {
     /// It lists offers, approvals, releases, margin calls and freezes, each with its time and
     /// actor.
     Show(story::Story),
-    /// List pledges (registry, auditor, a bank or a firm its own).
-    List(reads::List),
-    /// Follow a bank's pledges, until interrupted (registry, auditor, bank).
+    /// List pledges (registry, auditor, bank, firm).
     ///
-    /// Like `events watch`, it switches to another node after a failure, and warns when it is cut
-    /// off.
+    /// A bank or a firm sees only its own pledges.
+    List(reads::List),
+    /// Print a bank's pledge events as they happen (registry, auditor, bank).
+    ///
+    /// The command runs until you interrupt it. Like `events watch`, it switches to another node
+    /// after a failure, and warns when it may be missing new events.
     Watch(reads::Watch),
 }
 
@@ -160,9 +164,9 @@ impl PledgeCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let page = self.answer(global).await?;
         Ok(match self {
-            // The watch has already printed the notice, before its first line.
+            // `pledge watch` has already printed the legal notice, before its first event.
             Self::Watch(_) => page,
-            // The certificate already includes the notice in its list of limitations.
+            // A proof certificate already includes the legal notice in its list of limitations.
             Self::Certificate(_) => page,
             _ => page.with_notice(views::pledge::NOTICE),
         })

@@ -14,7 +14,8 @@ use crate::output::Page;
 pub(crate) struct Activate {
     #[command(flatten)]
     seen: PledgeVersion,
-    /// Reference in the registration of movable-property financing (动产融资统一登记).
+    /// Reference under which the pledge is filed in the register of movable-property financing
+    /// (动产融资统一登记).
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]

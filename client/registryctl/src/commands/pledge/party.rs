@@ -27,23 +27,25 @@ use crate::later;
 use crate::output::{Page, Record};
 use crate::views::{day, pledge, stamp};
 
-/// The reference price of a pledge contract, and its warning and disposal lines.
+/// The prices in a pledge contract: the reference price for valuing the collateral, and the warning
+/// and disposal thresholds.
 #[derive(Debug, Args)]
 pub(super) struct Lines {
-    /// Last settled close, yuan per tonne, as `price list` shows it; it must not be older than ten
-    /// days.
+    /// Last settled closing price in yuan per tonne, as `price list` shows it. It must be at most
+    /// ten days old.
     #[arg(long)]
     reference_price: String,
-    /// Day of that close, YYYY-MM-DD.
+    /// Day of the closing price in --reference-price, YYYY-MM-DD.
     #[arg(long)]
     reference_date: Day,
     /// Warning line (警戒线), yuan per tonne. A settled close below it triggers a margin call.
     #[arg(long)]
     warning_price: String,
-    /// Disposal line (处置线) of the contract, yuan per tonne.
+    /// Disposal line (处置线): the price at which the contract allows the collateral to be sold, in
+    /// yuan per tonne.
     ///
-    /// It is only recorded, and gives the bank no additional right. Declaring a default requires
-    /// evidence and an expired cure period.
+    /// The registry only records this price, and it gives the bank no additional right here.
+    /// Declaring a default requires evidence and an expired cure period.
     #[arg(long)]
     disposal_price: String,
 }
@@ -91,8 +93,8 @@ pub(crate) struct Propose {
     /// Maximum loan-to-value ratio, in basis points: 5000 is 50%.
     #[arg(long)]
     loan_to_value_bp: u32,
-    /// Cure period after a margin call or after maturity, in milliseconds: 259200000 is three days.
-    /// Maximum: 90 days.
+    /// Cure period: the time that the firm has to add collateral after a margin call, or to repay
+    /// after the loan is due. In milliseconds: 259200000 is three days. Maximum: 90 days.
     #[arg(long)]
     cure_period_ms: i64,
     /// Maximum secured amount, in yuan; required under strict controls.
@@ -295,7 +297,7 @@ impl Pay {
 impl Default {
     pub(super) async fn run(&self, global: &Global) -> Result<PledgeReply> {
         let evidence = std::fs::read(&self.evidence)
-            .with_context(|| format!("reading {}", self.evidence.display()))?;
+            .with_context(|| format!("cannot read {}", self.evidence.display()))?;
         if confirmation::is_asked(global) {
             let effects = effect::defaulted(global, self.seen.pledge, &self.claim).await?;
             confirmation::ask(&effects, &self.claim)?;

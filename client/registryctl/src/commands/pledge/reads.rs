@@ -52,16 +52,16 @@ pub(crate) struct Verify {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only pledges of this account; a firm must name its own.
+    /// Only pledges of this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Only pledges to this bank; a bank must name itself.
+    /// Only pledges to this bank. A bank must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
     /// Only pledges that still hold collateral.
     #[arg(long)]
     open: bool,
-    /// For the next page: the number printed at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Pledges per page, 1 to 1000.
@@ -120,7 +120,7 @@ impl Verify {
         let found = reply.pledge.unwrap_or_default();
         let page = match (mismatch, reply.recognised) {
             (Some(alarm), _) => Page::default().with_headline(alarm.text.clone()).with_alarm(alarm),
-            // A stale read supports neither a yes nor a no.
+            // A stale read may be out of date, so print neither "yes" nor "no".
             (None, _) if reply.stamp.is_some_and(|at| at.stale) => Page::default(),
             (None, true) => Page::default().note("yes: this pledge is active".to_owned()),
             (None, false) => Page::default().note("no: this pledge is not active".to_owned()),

@@ -14,7 +14,7 @@ use crate::output::{Page, Record};
 use crate::views::{pledge_story, stamp};
 use crate::words::BEIJING_TIME;
 
-/// The number of subsequent events that are searched for the approval of a maker-checker event.
+/// How many events to read after a pledge event, in order to find the approval that caused it.
 const APPROVAL_SEARCH_EVENTS: u32 = 50;
 
 #[derive(Debug, Args)]
@@ -30,8 +30,9 @@ impl Story {
         let page = match steps(global, pledge).await {
             Ok(steps) => page.told("steps", steps).note(BEIJING_TIME.to_owned()),
             Err(error) if later::is_unknown_call(&error) => page.note(
-                "the history of a pledge is shown only to its parties, the registry and \
-                 auditors; a node of an earlier release does not show it to the parties"
+                "this pledge's history is not shown: only its parties, the registry and \
+                 auditors may see it, and nodes of an older release do not show it to the \
+                 parties"
                     .to_owned(),
             ),
             Err(error) => return Err(error.into()),

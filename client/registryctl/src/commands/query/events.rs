@@ -18,13 +18,16 @@ use crate::views::event;
 /// The subcommands of `events`, which print one event per line.
 #[derive(Debug, Subcommand)]
 pub(crate) enum EventsCommand {
-    /// List events, oldest first (registry, auditor, a firm or a bank its own).
+    /// List events, oldest first (registry, auditor, firm, bank).
+    ///
+    /// A firm or a bank sees only its own events.
     List(List),
     /// Print events as they happen, until interrupted (registry, auditor, firm, bank).
     ///
     /// If the node fails or is silent for ten seconds, the command continues at another node. No
-    /// event is missed or repeated. A message on standard error says when the feed is cut off and
-    /// when it is current again. In JSON, it has the keys `feed` (`CUT_OFF`, `CURRENT`) and
+    /// event is missed or repeated. If no node can confirm that the output is up to date, a message
+    /// on standard error says that the feed is cut off. Another message says when it is current
+    /// again. In JSON, these messages have the keys `feed` (`CUT_OFF`, `CURRENT`) and
     /// `through_event`.
     Watch(Watch),
 }
@@ -54,8 +57,8 @@ pub(crate) struct Watch {
 #[derive(Debug, Args)]
 #[group(multiple = false)]
 pub(crate) struct EventFilterArgs {
-    /// Only events of this account, by its number. Its trades are listed under their settlement
-    /// day: use --date.
+    /// Only events of the account with this number. Trades are not included: use --date to list a
+    /// day's trades.
     #[arg(long)]
     account: Option<AccountArg>,
     /// Only events of this instrument, such as CEA-2020.
@@ -83,7 +86,7 @@ pub(crate) struct EventFilterArgs {
 
 fn trade_key(text: &str) -> Result<TradeKey, Box<dyn Error + Send + Sync>> {
     let parts = text.split_once(':').and_then(|(date, number)| Some((date, number.parse().ok()?)));
-    let (date, trade_number) = parts.ok_or("must be a date, a colon and the trade's number")?;
+    let (date, trade_number) = parts.ok_or("must have the form DATE:NUMBER, such as 2021-12-16:7")?;
     Ok(TradeKey { date: date.parse::<Day>()?.into(), trade_number })
 }
 

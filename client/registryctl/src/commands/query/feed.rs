@@ -1,5 +1,7 @@
-//! Prints events as they occur, one per line. Warnings that the feed is cut off, rather than idle,
-//! go to standard error and never mix with the data.
+//! Prints events as they occur, one per line.
+//!
+//! If no node can confirm that the output is up to date, a warning goes to standard error. Users
+//! can thus tell an outage from an idle market.
 
 use std::mem::replace;
 use std::ops::ControlFlow;
@@ -17,7 +19,8 @@ use crate::language::say;
 use crate::output::{self, Format, Lines};
 use crate::views::event;
 
-/// A feed that has not been current for this long is reported as cut off.
+/// If no node has confirmed for this long that all events were delivered, the feed is reported as
+/// cut off.
 const CUT_OFF: Duration = Duration::from_secs(10);
 const STALENESS_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -27,8 +30,8 @@ pub(in crate::commands) type OnReply = Box<dyn FnMut(&WatchEventsReply) -> Contr
 /// The state of an event feed.
 #[derive(Debug, Default)]
 struct Feed {
-    /// The latest time up to which all events have been received. `None` until a node reports it,
-    /// which nodes of the first release never do.
+    /// The latest time up to which all events are known to have been received. `None` until a node
+    /// reports how fresh its data is. Nodes of the first release never report that.
     current_at: Option<Instant>,
     through_event: u64,
     is_cut_off: bool,
@@ -42,7 +45,8 @@ impl Feed {
         let Some(stamp) = &reply.stamp else { return };
         let age = u64::try_from(stamp.stale_ms).ok().map(Duration::from_millis);
         let current_at = age.and_then(|age| now.checked_sub(age));
-        // If the node does not know how stale it is, count from the first reply.
+        // If the node does not know the age of its data, measure the feed's age from the first
+        // reply.
         self.current_at = self.current_at.max(current_at).or(Some(now));
     }
 
@@ -58,8 +62,8 @@ impl Feed {
             true => (
                 "CUT_OFF",
                 format!(
-                    "the feed is cut off: for {} s no node has known whether there are events \
-                     after event {through}; it resumes automatically",
+                    "the feed is cut off: for {} s no node could confirm whether there are new \
+                     events after event {through}; the feed resumes automatically",
                     age.as_secs()
                 ),
             ),

@@ -1,4 +1,5 @@
-//! `journal`: shows the size and Merkle root of the journal, exports it, and publishes its log.
+//! The `journal` commands, which show the journal's size and Merkle root, export its events, and
+//! publish its hashes.
 
 use std::path::PathBuf;
 
@@ -31,13 +32,13 @@ pub(crate) enum JournalCommand {
     ///
     /// `audit --file` checks the file offline.
     Export(Export),
-    /// Draft, set or show the policy: the keys that must sign a log checkpoint.
+    /// Manage the policy, which lists the keys that must sign log checkpoints.
     #[command(subcommand)]
     Policy(PolicyCommand),
     /// Save an inclusion proof for an event of the journal (registry, auditor).
     ///
-    /// Any user may request the proof of an event that sets a policy. It is signed under the
-    /// previous policy.
+    /// An event that changes the policy (the list of signing keys) is an exception: any user may
+    /// request its proof. That proof is signed with the keys of the previous policy.
     Proof(OfEvent),
     /// Write the log's hashes and checkpoint for a web server (operator, registry).
     ///

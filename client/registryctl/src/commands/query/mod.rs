@@ -39,11 +39,11 @@ pub(crate) enum QueryCommand {
     Statement(Statement),
     /// Show an account's balances at an earlier time (registry, auditor, firm, bank).
     Balances(Balances),
-    /// Show the history of a trade (registry, exchange, auditor, its firms).
+    /// Show the history of a trade (registry, exchange, auditor, buyer, seller).
     Trade(Trade),
     /// List the holders of an instrument and their holdings (registry, auditor).
     Holders(Holders),
-    /// List every instrument with its tonnes and last close (everybody).
+    /// List each instrument's total quantities and last close (everybody).
     Instruments,
     /// List open, high, low and close of each settled day (everybody).
     Candles(Candles),
@@ -54,7 +54,7 @@ pub(crate) struct Account {
     /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
-    /// Only the account's money and pledges at this bank; a bank must name itself.
+    /// Only the account's money and pledges at this bank. A bank must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
 }
@@ -79,7 +79,7 @@ pub(crate) struct Statement {
     /// To the end of this date in Beijing, YYYY-MM-DD.
     #[arg(long, group = "to")]
     to_date: Option<Day>,
-    /// Until the opening of the settlement day after this one, YYYY-MM-DD.
+    /// Through this settlement day, YYYY-MM-DD. The period ends when the next settlement day opens.
     #[arg(long, group = "to")]
     to_day: Option<Day>,
     /// Up to and including the event with this number.
@@ -134,7 +134,7 @@ pub(crate) struct Holders {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// For the next page: the number printed at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Holders per page, 1 to 1000.

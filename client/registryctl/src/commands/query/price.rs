@@ -28,8 +28,8 @@ pub(crate) enum PriceCommand {
     List(List),
     /// Propose a previous close after a gap in trading (registry, exchange).
     ///
-    /// The day must be open and have no trade in the instrument yet. The day's price limits are
-    /// computed from this close.
+    /// The settlement day must be open, and must have no trade in the instrument yet. That day's
+    /// price limits are computed from the price that you give.
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
@@ -100,7 +100,8 @@ impl PriceCommand {
 
 impl Show {
     async fn run(&self, global: &Global) -> Result<Page> {
-        // Prefer this call, because nodes of every release support it.
+        // If both the instrument and the date are given, use `GetDailyPrice`, because nodes of
+        // every release support it.
         if let (Some(instrument), DaySelector::Named(day)) = (&self.instrument, &self.date) {
             let request = GetDailyPriceRequest {
                 instrument: instrument.clone(),
@@ -119,8 +120,8 @@ impl Show {
             consistency: global.consistency(),
         };
         let reply = global.reads()?.get_price_board(request).await.map_err(|error| {
-            let advice = "the node that answered is of an earlier release: give both --instrument and \
-                          --date, or ask an upgraded node (--endpoints)";
+            let advice = "the node that responded runs an older release: give both --instrument and \
+                 --date, or query an upgraded node (--endpoints)";
             later::explained(error, global, later::PRICES, advice)
         })?;
         Ok(match (&self.instrument, &reply.prices[..]) {

@@ -16,10 +16,10 @@ use crate::views::{publication, stamp};
 /// Public reports, which every role may read.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PublishCommand {
-    /// Show the daily report: volume and turnover by instrument and method.
+    /// Show the daily report: volume and turnover by instrument and trading method.
     ///
-    /// Its average price is the day's total turnover divided by its total volume. It is not the
-    /// composite index.
+    /// The report's average price is the day's total turnover divided by its total volume. It is
+    /// not the composite index.
     Report(Report),
     /// List the composite index, day by day.
     ///
@@ -27,7 +27,10 @@ pub(crate) enum PublishCommand {
     Index(Index),
     /// List which firms have fulfilled a year's obligation, without quantities.
     Status(Status),
-    /// Show a year's emissions and shortfall by province, for large groups only.
+    /// Show a year's emissions and shortfall by province.
+    ///
+    /// To protect individual firms, figures are shown only for groups of at least `minimum-group`
+    /// firms (see `parameter list`).
     Summary(Summary),
 }
 
@@ -59,7 +62,7 @@ pub(crate) struct Status {
     /// Province by the first two digits of its division code, such as 42 for Hubei.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
-    /// For the next page: the number printed at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Firms per page, 1 to 1000.

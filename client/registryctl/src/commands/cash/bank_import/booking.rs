@@ -21,11 +21,12 @@ use crate::output;
 const DESCRIPTION_LIMIT_BYTES: usize = 200;
 
 pub(super) struct Booker {
-    /// The client for deposits. The node authorises by TLS certificate, so a bank can use it too.
+    /// The client that sends deposits. The node takes the caller's role from its TLS certificate,
+    /// so a bank can use a `RegistryClient` too.
     registry: RegistryClient,
     bank_client: BankClient,
     bank: u32,
-    /// The stamp of the last write.
+    /// The response metadata of the most recent write.
     pub(super) stamp: Option<Stamp>,
 }
 
@@ -65,7 +66,8 @@ impl Booker {
         }
     }
 
-    /// Deposits to the named account, or to suspense if that account cannot receive the payment.
+    /// Books a payment as a deposit to the account that it names. Books it to suspense if no
+    /// account is named, or if the account is unknown or closed.
     async fn send(&mut self, item: &mut Item<'_>) -> Result<(), ClientError> {
         let bank_reference = item.entry.reference.clone().expect("a planned booking has one");
         let amount_yuan = format_fen(item.entry.fen);
@@ -102,7 +104,8 @@ impl Booker {
         Ok(())
     }
 
-    /// Looks up the payee's credit code. If the payment also has a number, the two must agree.
+    /// Finds the account by the payee's credit code. If the payment also names an account number,
+    /// both must identify the same account.
     async fn resolve_credit_code(&self, item: &mut Item<'_>) -> Result<(), ClientError> {
         let Some(code) = item.payee.credit_codes.first() else { return Ok(()) };
         let request = FindAccountsRequest { text: code.clone(), ..Default::default() };
@@ -134,7 +137,7 @@ impl Booker {
     }
 }
 
-/// The payer and the texts, as one line that the ledger accepts.
+/// Joins the payer's name and the entry's texts into one line, cut to the ledger's length limit.
 pub(super) fn description(entry: &Entry) -> String {
     let parts = std::iter::once(&entry.counterparty).chain(&entry.texts);
     let words: Vec<&str> = parts.flat_map(|part| part.split_whitespace()).collect();

@@ -49,8 +49,8 @@ pub(super) fn read(root: &Element) -> Result<Vec<Statement>> {
     Ok(statements)
 }
 
-/// Collects the `Document` elements. Banks may wrap them in an envelope with a business application
-/// header.
+/// Collects the `Document` elements at any depth, because banks may wrap them in an envelope that
+/// has its own header.
 fn find_documents<'e>(element: &'e Element, found: &mut Vec<&'e Element>) {
     match element.name.as_str() {
         "Document" => found.push(element),
@@ -87,7 +87,8 @@ fn issuer(statement: &Element) -> Result<Option<u32>> {
     Ok(member.filter(is_cnaps).and_then(|code| code[..3].parse().ok()))
 }
 
-/// Reads the booked balances and checks them against the entries.
+/// Reads the opening and closing balances, and checks that the entries account for their
+/// difference.
 fn balances(statement: &Element, entries: &[Entry], is_partial: bool) -> Result<Balances> {
     let missing = || {
         let cause = "the statement needs an opening balance (OPBD or PRCD) and a closing balance \
@@ -153,7 +154,8 @@ fn balance<'e>(statement: &'e Element, code: &str) -> Result<Option<Balance<'e>>
     Ok(found)
 }
 
-/// Returns one entry, or one entry for each transaction of a booked batch.
+/// Converts one `Ntry` element to entries. A booked batch yields one entry for each of its
+/// transactions. Any other element yields a single entry.
 fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
     let mut whole = entry(element, message)?;
     let transactions = element.all("NtryDtls/TxDtls");
@@ -163,7 +165,8 @@ fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
     }
     let listed = transactions.len();
     let has_details_elsewhere = listed == 0 && element.optional("AddtlInfInd")?.is_some();
-    // A total without details may still have one transaction that only repeats the entry.
+    // A batch that announces several transactions but lists at most one is only a total. Its single
+    // listed transaction merely repeats the entry.
     whole.is_unsplit_batch = (announced > 1 && listed <= 1) || has_details_elsewhere;
     if let [only] = transactions[..] {
         describe(&mut whole, only)?;
@@ -182,7 +185,8 @@ fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
         let cause = format!("the batch announces {announced} transactions but lists {listed}");
         return Err(whole.position.refuse(cause, ASK_FOR_NEW_FILE));
     }
-    // The batch's own text is not copied, because it cannot name each transaction's account.
+    // The batch's own text is not copied to its transactions. An account named there need not be
+    // the account that each transaction is for.
     whole.is_reversal |= texts(element, "AddtlNtryInf").any(|text| mentions_reversal(&text));
     let parts = transactions.into_iter().map(|transaction| part(&whole, element, transaction));
     let mut parts = parts.collect::<Result<Vec<_>>>()?;

@@ -1,6 +1,8 @@
-//! Checks that statements follow each other, and the bank's last reported balance, without a gap.
+//! Checks that no entries are missing between consecutive statements, or between the bank's last
+//! reported balance and the statements.
 //!
-//! Balances are compared rather than dates, because banks issue no statement for a quiet day.
+//! The check compares balances rather than dates, because banks issue no statement for a day
+//! without payments.
 
 use anyhow::Error;
 use registry_client::amount::format_fen;
@@ -15,7 +17,8 @@ pub(super) struct DatedBalance {
     pub(super) fen: i64,
 }
 
-/// A sign that entries are missing before a statement.
+/// A mismatch of balances or sequence numbers, which shows that entries are missing before a
+/// statement.
 #[derive(Debug)]
 pub(super) struct Gap {
     position: Position,
@@ -39,7 +42,8 @@ pub(super) fn sort(statements: &mut [Statement]) {
         (period.is_none(), period, statement.sequence)
     };
     statements.sort_by_key(key);
-    // Tables of one day have no sequence numbers, so their balances decide the order.
+    // Several CSV or xlsx statements of one day have no sequence numbers. Order them so that each
+    // opens with the closing balance of the previous statement.
     for tied in statements.chunk_by_mut(|one, other| key(one) == key(other)) {
         for start in 0..tied.len() {
             let rest = &mut tied[start..];
@@ -49,7 +53,8 @@ pub(super) fn sort(statements: &mut [Statement]) {
     }
 }
 
-/// Whether `next` opens with the balance that `previous` changed to.
+/// Returns whether `next` opens with the closing balance of `previous`. A statement whose balance
+/// did not change precedes no other statement.
 fn precedes(previous: &Statement, next: &Statement) -> bool {
     previous.balances.zip(next.balances).is_some_and(|(previous, next)| {
         previous.closing_fen == next.opening_fen && previous.closing_fen != previous.opening_fen
@@ -60,8 +65,8 @@ fn with_balances(statements: &[Statement]) -> impl Iterator<Item = (&Statement, 
     statements.iter().filter_map(|statement| Some((statement, statement.balances?)))
 }
 
-/// Whether the account had this balance at some moment of the day. A table that was exported at
-/// noon ends with such a balance.
+/// Returns whether the statement's running balance equals `balance` at any point on that balance's
+/// day. For example, a statement exported at noon closes with such an intermediate balance.
 fn passes_through(statement: &Statement, balances: Balances, balance: DatedBalance) -> bool {
     let day_of = |date: Date| date.clamp(balances.from, balances.to);
     let before = statement.entries.iter().filter(|entry| day_of(entry.date) < balance.date);
@@ -93,9 +98,11 @@ pub(super) fn gaps(statements: &[Statement]) -> Vec<Gap> {
                 format_fen(previous_balances.closing_fen),
                 previous_balances.to
             )),
-            // The missing statement's entries may add up to zero.
+            // Matching balances do not rule out a missing statement, because its entries may add up
+            // to zero. So check the sequence numbers too.
             (Some(before), Some(after)) if after.saturating_sub(before) > 1 => {
-                Some(format!("statements are missing between the numbers {before} and {after}"))
+                Some(format!("statements are missing between statement number {before} and statement \
+                     number {after}"))
             }
             _ => None,
         };
@@ -107,7 +114,7 @@ pub(super) fn gaps(statements: &[Statement]) -> Vec<Gap> {
     gaps
 }
 
-/// Whether `next`, which does not begin before `previous`, ends after it.
+/// Returns whether `next` ends later than `previous`. `next` must not begin before `previous`.
 fn extends(previous: (&Statement, Balances), next: (&Statement, Balances)) -> bool {
     let ((statement, before), (_, after)) = (previous, next);
     let closing = DatedBalance { date: after.to, fen: after.closing_fen };
@@ -122,13 +129,15 @@ fn latest(statements: &[Statement]) -> Option<(&Statement, Balances)> {
     with_balances(statements).reduce(|last, next| if extends(last, next) { next } else { last })
 }
 
-/// Compares sorted statements with the balance that the registry has on record for the bank.
+/// Returns a gap if the sorted statements do not agree with the balance that the bank last reported
+/// to the registry.
 pub(super) fn gap_after_report(
     statements: &[Statement],
     reported: Option<DatedBalance>,
 ) -> Option<Gap> {
     let reported = reported?;
-    // The first statement that reaches the reported day. Older statements cannot be compared.
+    // Start with the first statement that ends on or after the date of the reported balance. Older
+    // statements cannot be compared with that balance.
     let mut reaching = with_balances(statements).filter(|(_, of)| of.to >= reported.date);
     let first = reaching.next()?;
     let mut covering = reaching.take_while(|(_, balances)| balances.from <= reported.date);
@@ -137,7 +146,8 @@ pub(super) fn gap_after_report(
         return None;
     }
     let cause = format!(
-        "the statement from {} does not follow the last reported balance, {} yuan on {}",
+        "the statement from {} does not continue from the bank's last reported balance of {} \
+         yuan on {}",
         first.1.from,
         format_fen(reported.fen),
         reported.date
@@ -145,8 +155,13 @@ pub(super) fn gap_after_report(
     Some(Gap { position: first.0.position.clone(), cause })
 }
 
-/// The newest closing balance, unless the registry has that balance or a later one. The registry
-/// does not accept a negative balance.
+/// Returns the newest closing balance if it should be reported to the registry.
+///
+/// Returns `None` in these cases:
+///
+/// - The registry already has this balance, or a balance of a later date.
+/// - The statement continues on another page.
+/// - The balance is negative, which the registry does not accept.
 pub(super) fn closing_to_report(
     statements: &[Statement],
     reported: Option<DatedBalance>,

@@ -13,7 +13,8 @@ const FILE_LIMIT_MIB: u64 = 32;
 /// Maximum number of statements in one import: more than a year of daily statements.
 const STATEMENT_LIMIT: usize = 500;
 
-/// Reads the statements of all files. Also returns the notes of the table reader.
+/// Reads the statements of all files. Also returns any warnings about how CSV and xlsx files were
+/// read.
 pub(super) fn read_all(paths: &[PathBuf]) -> Result<(Vec<Statement>, Vec<String>)> {
     let (mut statements, mut notes, mut entries) = (Vec::new(), Vec::new(), 0);
     for path in paths {

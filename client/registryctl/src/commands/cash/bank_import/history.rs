@@ -1,7 +1,9 @@
-//! Compares a plan with what the registry has recorded for the bank.
+//! Compares the planned bookings with the payments that the registry has already recorded for the
+//! bank.
 //!
-//! The ledger refuses a known reference without comparing amounts. A bank that reuses a reference
-//! would therefore lose a payment silently, unless the earlier booking is read from the journal.
+//! The ledger rejects a known bank reference without comparing amounts. If a bank reused a
+//! reference, the second payment would be lost silently. This module reads the earlier booking from
+//! the journal to detect that case.
 
 use std::collections::{HashMap, HashSet};
 
@@ -31,7 +33,7 @@ struct Booking {
     event: u64,
     date: Date,
     fen: i64,
-    /// The credited account. Absent for suspense and for the reserve.
+    /// The credited account. `None` if the money went to suspense or to the reserve.
     account: Option<u64>,
 }
 
@@ -40,10 +42,12 @@ pub(super) struct History {
     reads: ReadClient,
     bank: u32,
     last_event: u64,
-    /// The references of the import. Bookings under other references are not retained.
+    /// The bank references that occur in the imported files. Only bookings with these references
+    /// are stored in `bookings`.
     references: HashSet<String>,
     bookings: HashMap<String, Booking>,
-    /// For each amount of the import's debits, the days of the registry's payouts, oldest first.
+    /// The days on which the registry recorded a payout, oldest first, keyed by amount in fen. Only
+    /// amounts that occur as debits in the imported files are included.
     payouts: HashMap<i64, Vec<Date>>,
     /// The number and amount of each open withdrawal.
     open_withdrawals: Vec<(u64, i64)>,
@@ -90,7 +94,8 @@ impl History {
         let filter = EventFilter { about: Some(event_filter::About::BankId(self.bank)) };
         let mut events =
             self.reads.all_events(self.last_event, Some(filter), Consistency::Linearizable);
-        // A reference is recorded in the event that follows its booking, in the same log entry.
+        // A booking and its bank reference are two consecutive events, so remember the previous
+        // event's booking.
         let mut previous = None;
         while let Some(event) = events.next().await? {
             self.last_event = event.event;
@@ -109,7 +114,7 @@ impl History {
         Ok(())
     }
 
-    /// The payment that an event brought into the market, if any.
+    /// Returns the incoming payment that an event booked, or `None` if the event booked no payment.
     fn booking(&self, event: &Event) -> Result<Option<Booking>> {
         let fen = -posted(event, CashPot::Deposited, self.bank)?;
         let account = event.postings.iter().find_map(|posting| match &posting.line {
@@ -120,7 +125,8 @@ impl History {
         Ok((fen > 0).then_some(booking))
     }
 
-    /// Replaces the outcomes that the registry's records decide.
+    /// Updates the planned outcomes from the registry's records: marks credits that are already
+    /// booked, and matches debits with payouts.
     pub(super) fn apply(&mut self, items: &mut [Item<'_>]) {
         for item in items {
             let is_held = item.outcome == Outcome::Review(ReviewReason::PossiblyReversed);
@@ -132,7 +138,8 @@ impl History {
         }
     }
 
-    /// Sets the outcome of a credit that the registry already has. Returns whether it has it.
+    /// Returns whether the registry has already booked this credit, and updates the item's outcome
+    /// if it has.
     pub(super) fn mark_if_booked(&self, item: &mut Item<'_>) -> bool {
         let booked = |reference: &Option<String>| self.bookings.get(reference.as_ref()?);
         if let Some(booking) = booked(&item.entry.reference) {
@@ -151,7 +158,8 @@ impl History {
         true
     }
 
-    /// Matches a debit by amount. Each payout or withdrawal explains at most one debit of the run.
+    /// Finds a payout or an open withdrawal with the same amount as the debit. Each of them is
+    /// matched with at most one debit of the import.
     fn explain_debit(&mut self, fen: i64, date: Date) -> Outcome {
         let is_in_time =
             |day: &Date| (Duration::ZERO..=CONFIRMATION_DELAY).contains(&(*day - date));

@@ -37,7 +37,7 @@ use crate::args::Global;
 use crate::output::Page;
 use crate::own;
 
-/// How to continue after an interruption or an unknown outcome.
+/// The advice that is printed when an import is interrupted or a write's outcome is unknown.
 pub(crate) const RESUME_ADVICE: &str = "run the same import again, which books only the missing \
     payments. Do not book them by hand";
 
@@ -50,13 +50,14 @@ pub(crate) struct Import {
     /// Statements of one bank, in any order: CSV, xlsx or camt XML.
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Three-digit code of the bank that issued the statements. A bank can leave it out.
+    /// Three-digit code of the bank that issued the statements. Default for a bank: its own code.
     #[arg(long)]
     bank: Option<u32>,
     /// Leave out the entry with this bank reference, such as an interbank settlement. Repeatable.
     #[arg(long, value_name = "BANK_REFERENCE")]
     skip: Vec<String>,
-    /// Import a statement even if it does not follow the previous statement or reported balance.
+    /// Import a statement even if its opening balance does not match the previous statement or the
+    /// bank's last reported balance.
     #[arg(long)]
     accept_gap: bool,
     /// Only show how the file is parsed; nothing is sent.
@@ -92,7 +93,8 @@ impl Import {
         Ok(page.stamp(crate::views::stamp(booker.stamp.or(history.stamp))))
     }
 
-    /// Refuses the first gap, or turns all gaps into notes under `--accept-gap`.
+    /// Returns an error for the first gap between statements. With `--accept-gap`, prints each gap
+    /// as a note instead.
     fn tolerate(
         &self,
         gaps: impl IntoIterator<Item = continuity::Gap>,

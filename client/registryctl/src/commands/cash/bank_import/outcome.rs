@@ -1,15 +1,16 @@
 //! The outcome of importing an entry, as codes for programs and as sentences for people.
 
-/// The decision about one entry. `Deposit` and `Suspense` are the only outcomes that write.
+/// The import's decision about one statement entry. Only `Deposit` and `Suspense` cause a write to
+/// the registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
     Deposit,
     Suspense(SuspenseReason),
     /// The registry has this payment under the same reference.
     AlreadyBooked,
-    /// Another statement of the same run lists the same money.
+    /// Another statement in the same import lists the same payment.
     Duplicate,
-    /// A debit that the registry has not been asked about yet.
+    /// A debit that has not been compared with the registry's payouts yet.
     Debit,
     /// A debit that matches a payout in the registry.
     PaidOut,
@@ -49,7 +50,7 @@ impl Outcome {
         matches!(self, Self::Deposit | Self::Suspense(_))
     }
 
-    /// The value of `result`, and the words that people read instead.
+    /// Returns the outcome's code for the JSON key `result`, and the text that tables show for it.
     pub(super) fn result(&self) -> (&'static str, &'static str) {
         match self {
             Self::Deposit => ("DEPOSIT", "to account"),
@@ -64,7 +65,8 @@ impl Outcome {
         }
     }
 
-    /// The value of `reason` and its explanation, for an outcome that leaves work for a person.
+    /// Returns the code for the JSON key `reason` and its explanation. Only payments that go to
+    /// suspense or need review have a reason.
     pub(super) fn reason(&self) -> Option<(&'static str, String)> {
         match self {
             Self::Suspense(reason) => Some(reason.explain()),

@@ -1,7 +1,8 @@
 //! Recognises the registry account that a payment is for.
 //!
-//! A wrong deposit can be spent immediately, while money in suspense only waits. Anything that can
-//! be read in two ways is therefore ambiguous. The payer's name is never used.
+//! Money that is credited to the wrong account can be spent immediately, while money in suspense is
+//! safe. A payment whose text can be read in two ways therefore goes to suspense. The payer's name
+//! is never used.
 
 use std::collections::BTreeSet;
 
@@ -10,9 +11,11 @@ use registry_client::sample::uscc;
 use super::statement::{Entry, normalise};
 use crate::date::narrow;
 
-/// Labels that precede an account number, in capitals. A longer label comes before its prefix.
+/// Labels that precede an account number, in capitals. If one label starts with another, the longer
+/// label is listed first so that it matches first.
 const LABELS: [&str; 5] = ["登记账户号", "登记账户", "登记账号", r"REGISTRY ACCOUNT", "REGACCT"];
-/// Units that make the preceding number a date or a quantity.
+/// Units such as year, yuan and tonne. A number followed by such a unit is a date or a quantity,
+/// not an account number.
 const UNITS: [char; 12] = ['年', '月', '日', '元', '百', '千', '万', '亿', '吨', '笔', '个', '%'];
 /// Words that can join two account numbers.
 const CONJUNCTIONS: [&str; 9] = ["和", "及", "与", "或", "至", "到", "AND", "OR", "TO"];
@@ -24,12 +27,14 @@ pub(super) struct Payee {
     pub(super) numbers: BTreeSet<u64>,
     /// Unified social credit codes with a correct check character.
     pub(super) credit_codes: BTreeSet<String>,
-    /// Whether a label or the account column has a value that is not clearly one account.
+    /// Whether the account column, or the text after a label such as 登记账户, has a value that is not
+    /// clearly one account number.
     has_unclear_value: bool,
 }
 
 impl Payee {
-    /// Adds the accounts that an entry names. Two files may describe one payment differently.
+    /// Adds the accounts that an entry names. This is called again if a second file lists the same
+    /// payment, because its text may differ.
     pub(super) fn add(&mut self, entry: &Entry) {
         // A spreadsheet keeps a cell as text by writing it as '17 or ="17".
         let cell = entry.account.trim_matches(['\'', '=', '"']);
@@ -62,7 +67,7 @@ impl Payee {
         }
     }
 
-    /// Reads the value after a label.
+    /// Reads the account number that follows a label such as 登记账户 (registry account).
     fn add_labelled(&mut self, text: &str) {
         let text = text.trim_start();
         let text = text.strip_prefix("NO.").unwrap_or(text);

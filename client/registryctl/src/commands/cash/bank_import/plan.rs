@@ -1,4 +1,5 @@
-//! Decides the outcome of each entry, using only the files.
+//! Decides the outcome of each statement entry from the files alone, without contacting the
+//! registry.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -16,7 +17,8 @@ use crate::language::say;
 pub(super) struct Item<'s> {
     pub(super) entry: &'s Entry,
     pub(super) payee: Payee,
-    /// The account that receives the payment. A credit code is resolved only by the registry.
+    /// The account that receives the payment. If the payment names only a credit code, this is
+    /// `None` until the code is looked up in the registry.
     pub(super) account: Option<u64>,
     pub(super) outcome: Outcome,
     /// The index of the entry's statement.
@@ -66,8 +68,8 @@ fn classify(entry: &Entry) -> Outcome {
     })
 }
 
-/// Marks the entries that `--skip` names. Rejects an unknown reference, because a typing error
-/// would book the entry that was meant to be skipped.
+/// Marks the entries that `--skip` names. A reference that matches no entry is an error, because a
+/// mistyped reference would otherwise let the unwanted entry be booked.
 fn apply_skips(items: &mut [Item<'_>], skip: &[String]) -> Result<()> {
     for typed in skip {
         let (reference, mut is_found) = (Some(normalise(typed)), false);
@@ -81,8 +83,10 @@ fn apply_skips(items: &mut [Item<'_>], skip: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// Marks entries that an earlier statement of the run also lists. Refuses two different credits
-/// with one reference, because the ledger would book only the first.
+/// Marks as duplicates the entries that an earlier statement of the same import also lists.
+///
+/// Returns an error if two different credits have the same reference, because the ledger would book
+/// only the first credit.
 fn merge_duplicates(items: &mut [Item<'_>]) -> Result<()> {
     let mut first_uses: HashMap<(&str, bool), usize> = HashMap::new();
     let mut used_in_statement = HashSet::new();
@@ -113,10 +117,10 @@ fn merge_duplicates(items: &mut [Item<'_>]) -> Result<()> {
     Ok(())
 }
 
-/// One file may list a batch as a total and another file as transactions. Only the transactions
-/// are booked.
+/// Marks a batch's total as a duplicate if another file lists the batch's individual transactions.
+/// Only those transactions are booked.
 fn prefer_transactions_to_totals(items: &mut [Item<'_>]) {
-    // For each related reference, the sum of the entries that name it in each statement.
+    // The sum of each batch's transactions, keyed by the batch's reference and then by statement.
     let mut sums: HashMap<&str, HashMap<usize, i64>> = HashMap::new();
     for item in items.iter().filter(|item| item.outcome != Outcome::Duplicate) {
         if let Some(related) = &item.entry.related_reference {
@@ -137,8 +141,10 @@ fn prefer_transactions_to_totals(items: &mut [Item<'_>]) {
     }
 }
 
-/// Withholds each credit that a reversal of the same run may cancel. That is the credit with the
-/// reversal's reference or, failing that, every credit of the same amount up to the reversal's day.
+/// Sends to review, instead of booking, each credit that a reversal in the same import may cancel.
+///
+/// A reversal cancels the credit that has the same reference. If no credit has that reference, it
+/// may cancel any credit of the same amount that is dated on or before the reversal.
 fn hold_reversed_credits(items: &mut [Item<'_>]) {
     let references = |entry: &'_ Entry| -> Vec<String> {
         entry.reference.iter().chain(&entry.related_reference).cloned().collect()

@@ -107,7 +107,8 @@ fn entry(item: &Item<'_>) -> Record {
     let entry = item.entry;
     let (result, words) = item.outcome.result();
     let (reason, explanation) = item.outcome.reason().unzip();
-    // People read the longer explanations of a review below the table.
+    // The table omits the explanation of an entry that needs review, because it is long. It is
+    // printed below the table instead.
     let short_explanation = explanation.clone().filter(|_| !needs_review(&item.outcome));
     let credit_code = item.payee.credit_codes.first().filter(|_| !item.payee.is_ambiguous());
     let text = entry.texts.join(" | ");

@@ -1,7 +1,8 @@
-//! Derives a table's opening and closing balance from the balance that follows each row.
+//! Derives the opening and closing balances of a CSV or xlsx statement from its running-balance
+//! column.
 //!
-//! Banks export the oldest or the newest row first. The dates decide which order applies. Within
-//! one day, the order is the one in which the balances add up.
+//! Banks export either the oldest or the newest row first. The dates show which order a file uses.
+//! If all rows have the same date, the order in which the balances add up is used.
 
 use anyhow::Result;
 use registry_client::amount::format_fen;
@@ -20,8 +21,8 @@ pub(super) struct Step {
 
 pub(super) struct CheckedTable {
     pub(super) is_newest_first: bool,
-    /// The opening and closing balances. Absent if no row has a balance, or if both orders add up
-    /// with different results.
+    /// The opening and closing balances. `None` if no row states a balance, or if the rows add up
+    /// both forwards and backwards but give different balances.
     pub(super) balances: Option<Balances>,
 }
 
@@ -34,7 +35,8 @@ pub(super) fn check(steps: &[Step]) -> Result<CheckedTable> {
         (std::cmp::Ordering::Greater, _, backward) => (true, backward),
         (_, Ok(forward), Ok(backward)) => (false, Ok(forward.filter(|_| forward == backward))),
         (_, Err(_), Ok(backward)) => (true, Ok(backward)),
-        // The order that holds for more rows points at the faulty row.
+        // The balances add up in neither order. Report the mismatch of the order that is correct
+        // for more rows, because that is probably the file's real order.
         (_, Err(forward), Err(backward)) if backward.index > forward.index => (true, Err(backward)),
         (_, forward, _) => (false, forward),
     };
@@ -66,7 +68,8 @@ struct Mismatch<'s> {
     stated_fen: i64,
 }
 
-/// Returns the opening and closing balance if the steps are in chronological order.
+/// Adds up the steps in the given order and returns the opening and closing balances, or the first
+/// row whose stated balance does not match.
 fn follow<'s>(steps: impl Iterator<Item = &'s Step>) -> Result<Option<(i64, i64)>, Mismatch<'s>> {
     let (mut opening, mut moved) = (None, 0);
     for (index, step) in steps.enumerate() {

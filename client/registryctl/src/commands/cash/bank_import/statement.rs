@@ -13,7 +13,7 @@ use crate::output;
 
 /// The only currency that the registry books.
 pub(super) const CNY: &str = "CNY";
-/// Maximum number of entries in one run, counted after batches are split.
+/// Maximum number of entries in one import. Each transaction of a batch counts as one entry.
 pub(super) const ENTRY_LIMIT: usize = 20_000;
 /// Upper bound of an amount: one trillion yuan. `ENTRY_LIMIT` amounts below it add up without
 /// overflow.
@@ -34,7 +34,8 @@ pub(super) struct Position {
     /// The path, and the sheet of a workbook.
     pub(super) file: Arc<str>,
     pub(super) line: Option<u64>,
-    /// A table's heading or an XML file's character number. Empty for a whole line.
+    /// The column's heading in a table, or the character's position within the line in an XML file.
+    /// Empty if the position is the whole line.
     pub(super) column: String,
 }
 
@@ -43,7 +44,7 @@ impl Position {
         files::place(&self.file, self.line, &self.column)
     }
 
-    /// The error that refuses the input at this position.
+    /// Builds an input error that names this position, the cause and the remedy.
     pub(super) fn refuse(&self, cause: impl Into<String>, remedy: &str) -> Error {
         Error::msg(cause.into()).context(Advice(remedy.to_owned())).context(self.place())
     }
@@ -57,7 +58,7 @@ pub(super) struct Statement {
     pub(super) bank_account: Option<String>,
     /// The three-digit code of the issuing bank, if the file states it.
     pub(super) issuer: Option<u32>,
-    /// The bank's running number of its statements.
+    /// The sequence number that the bank gave this statement.
     pub(super) sequence: Option<u64>,
     /// The period and its balances. Absent in a notification, and in a table without a balance
     /// column.
@@ -91,8 +92,10 @@ pub(super) struct Entry {
     pub(super) is_unsplit_batch: bool,
     /// The bank's reference, normalised as the ledger compares it.
     pub(super) reference: Option<String>,
-    /// Another reference under which a different file may list the same money: the reference of
-    /// the enclosing batch, or of a single entry's only transaction.
+    /// Another reference under which a different file may list the same money.
+    ///
+    /// For a transaction of a batch, this is the batch's reference. For an entry with a single
+    /// transaction, it is that transaction's reference.
     pub(super) related_reference: Option<String>,
     pub(super) counterparty: String,
     /// The cell of the column `registry_account`.
@@ -109,8 +112,8 @@ impl Entry {
 }
 
 impl Statement {
-    /// Refuses another bank's statement. References are unique per bank, so the ledger would book
-    /// its payments a second time.
+    /// Rejects a statement that another bank issued. The ledger detects duplicate references only
+    /// within one bank, so it would book that statement's payments a second time.
     pub(super) fn check_issuer(&self, bank: u32) -> Result<()> {
         match self.issuer {
             Some(issuer) if issuer != bank => Err(self.position.refuse(
@@ -142,7 +145,8 @@ pub(super) fn parse_amount(text: &str, position: impl Fn() -> Position) -> Resul
     })
 }
 
-/// Removes spaces and converts to narrow capitals, as the ledger does with references.
+/// Removes spaces, converts full-width characters to ASCII and converts letters to capitals, as the
+/// ledger does with bank references.
 pub(super) fn normalise(text: &str) -> String {
     let letters = text.chars().filter(|letter| !letter.is_whitespace());
     letters.map(|letter| narrow(letter).to_ascii_uppercase()).collect()
@@ -171,7 +175,7 @@ pub(super) fn parse_reference(
     Ok((!is_placeholder).then_some(reference))
 }
 
-/// Refuses the entry that brings a run to `count` entries, if that is too many.
+/// Returns an error at `position` if `count` exceeds the maximum number of entries in one import.
 pub(super) fn check_entry_count(count: usize, position: &Position) -> Result<()> {
     if count <= ENTRY_LIMIT {
         return Ok(());
@@ -182,7 +186,7 @@ pub(super) fn check_entry_count(count: usize, position: &Position) -> Result<()>
     ))
 }
 
-/// The start of a value that is short enough for an error message.
+/// Returns at most the first 80 bytes of a value, to quote in an error message.
 pub(super) fn excerpt(text: &str) -> &str {
     &text[..text.floor_char_boundary(80)]
 }

@@ -53,8 +53,11 @@ const fn optional(name: &'static str, also: &'static [&'static str], holds: Hold
     Column::optional(name, also, holds).or_absent()
 }
 
-/// Exports often have several dates and several texts side by side, so each is its own column.
-/// 账号 and `account` are deliberately not recognised: in an export they are bank accounts.
+/// The recognised columns. An export often has several date columns and several text columns, so
+/// each kind has its own entry here.
+///
+/// The headings 账号 and `account` are deliberately not recognised. In a bank's export, they mean a
+/// bank account, not a registry account.
 const COLUMNS: &[Column] = &[
     Column::optional(
         "bank_reference",
@@ -138,10 +141,10 @@ const DATE_COLUMNS: [&str; 3] = ["date", "transaction_date", "transaction_time"]
 const AMOUNT_COLUMNS: [&str; 3] = ["credit_yuan", "debit_yuan", "amount_yuan"];
 const TEXT_COLUMNS: [&str; 4] = ["remittance", "purpose", "description", "remarks"];
 
-/// Digits of a number that a spreadsheet retains.
+/// The number of significant digits that a spreadsheet program keeps in a number.
 const SPREADSHEET_DIGITS: usize = 15;
 
-/// Reads the table. Adds the reader's notes to `notes`.
+/// Reads a CSV or xlsx statement. Appends any warnings about the file to `notes`.
 pub(super) fn read(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Result<Statement> {
     let (mut headings, mut count) = (Vec::new(), 0);
     let table = registry_tables::read(bytes, COLUMNS, |row: &Row<'_>| {
@@ -149,7 +152,8 @@ pub(super) fn read(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Result
             headings = COLUMNS.iter().map(|column| row.heading(column.name).to_owned()).collect();
         }
         count += 1;
-        // Rows beyond the limit are not retained. The first of them is refused below.
+        // To bound memory, rows beyond `ENTRY_LIMIT` are stored without their cells.
+        // `check_entry_count` then rejects the file.
         let columns = COLUMNS.iter().filter(|_| count <= ENTRY_LIMIT);
         Ok(columns.map(|column| row.text(column.name).to_owned()).collect::<Vec<_>>())
     });
@@ -170,7 +174,8 @@ pub(super) fn read(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Result
     let (mut entries, mut steps) = (Vec::new(), Vec::new());
     for line in &lines {
         let entry = (!line.is_balance_only()?).then(|| line.entry(signs)).transpose()?;
-        // The balance beside a pending or foreign entry is not the booked balance in CNY.
+        // Skip the balance in the row of a pending or foreign-currency entry, because it is not the
+        // booked balance in CNY.
         if entry.as_ref().is_none_or(|entry| entry.is_final && entry.currency == CNY) {
             steps.push(Step {
                 position: line.at("balance_yuan"),
@@ -199,8 +204,8 @@ pub(super) fn read(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Result
 
 /// Rejects references that a spreadsheet has rounded, which the ledger would treat as new payments.
 ///
-/// A spreadsheet replaces all digits after the 15th with zeros. At least three lost digits are
-/// required, because one real reference in ten ends in a zero.
+/// A spreadsheet replaces all digits after the 15th with zeros. One genuine reference in ten also
+/// ends in a zero, so the file is rejected only if at least three digits in total look replaced.
 fn check_references_are_intact(lines: &[Line<'_>]) -> Result<()> {
     let references = lines.iter().map(|line| (line, line.cell("bank_reference")));
     let long: Vec<_> = references
@@ -224,7 +229,8 @@ fn check_references_are_intact(lines: &[Line<'_>]) -> Result<()> {
 struct Signs {
     /// Some amount has a sign, so an amount without a minus is a credit.
     has_signed_amounts: bool,
-    /// Every debit has a minus. Otherwise a negative debit is a red-ink reversal (红字冲正).
+    /// Whether every debit in the table has a minus sign. If only some do, each negative debit is a
+    /// reversal (红字冲正).
     are_debits_negative: bool,
 }
 
@@ -333,7 +339,8 @@ impl<'t> Line<'t> {
         };
         let text = self.cell(column);
         let (day, time) = text.split_once([' ', 'T']).unwrap_or((text, ""));
-        // In another zone, the time could belong to a different day in Beijing.
+        // Accept only Beijing time, because a time in another zone could fall on a different day in
+        // Beijing.
         let time = time.strip_suffix("+08:00").unwrap_or(time);
         let is_beijing_time = time.chars().all(|c| c.is_ascii_digit() || ":. ".contains(c));
         let is_written = day.starts_with(|first: char| first.is_ascii_digit());
@@ -346,7 +353,8 @@ impl<'t> Line<'t> {
         })
     }
 
-    /// Returns the effect on the balance, and whether the amount is a red-ink reversal.
+    /// Returns the row's effect on the balance in fen, and whether the row is a reversal written as
+    /// a negative amount (红字冲正).
     fn signed_fen(&self, signs: Signs) -> Result<(i64, bool)> {
         let [credit, debit, amount] = AMOUNT_COLUMNS.map(|column| self.amount(column));
         let (credit, debit, amount) = (credit?, debit?, amount?);
@@ -399,7 +407,7 @@ impl<'t> Line<'t> {
         let words = words.iter().flat_map(|(word, also)| [Some(*word), chinese(also)]).flatten();
         let words = words.collect::<Vec<_>>().join(", ");
         self.at(column).refuse(
-            format!("the meaning of {:?} is not known", excerpt(self.cell(column))),
+            format!("the value {:?} is not recognised", excerpt(self.cell(column))),
             &format!("replace it with one of {words}"),
         )
     }

@@ -20,8 +20,8 @@ pub(super) const ELEMENT_LIMIT: usize = 1_000_000;
 
 /// The remedy for a file that its issuer must correct.
 pub(super) const ASK_FOR_NEW_FILE: &str = "ask the bank for a complete and correct file";
-/// The remedy for an unsupported format. Online banking often exports a web page with the extension
-/// `.xls`.
+/// The advice for a file in an unsupported format. It mentions spreadsheets because online banking
+/// often exports a web page with the extension `.xls`.
 pub(super) const ASK_FOR_SUPPORTED_FORMAT: &str = "ask the bank for camt.053 or camt.054 in \
     version 02 or 08, without a DTD. If the file opens in a spreadsheet, save it there as xlsx";
 
@@ -56,7 +56,7 @@ impl Element {
         })
     }
 
-    /// The element at a path. A second element there would make the value ambiguous.
+    /// Returns the element at a path, if there is one. Two elements at that path are an error.
     pub(super) fn optional(&self, path: &str) -> Result<Option<&Self>> {
         match self.all(path)[..] {
             [] => Ok(None),
@@ -71,7 +71,7 @@ impl Element {
         self.optional(path)?.ok_or_else(|| self.missing(path))
     }
 
-    /// The element at the first of these paths that has one.
+    /// Tries the paths in order, and returns the first element found.
     pub(super) fn first_of(&self, paths: &[&str]) -> Result<Option<&Self>> {
         paths.iter().find_map(|path| self.optional(path).transpose()).transpose()
     }
@@ -164,6 +164,7 @@ pub(super) fn parse(bytes: &[u8], file: &Arc<str>) -> Result<Element> {
     }
 }
 
+/// Returns the namespace of a `Document` element, or the `Ccy` attribute of any other element.
 /// Returns `None` if an attribute is malformed.
 fn qualifier(start: &BytesStart<'_>, namespace: &ResolveResult<'_>) -> Option<String> {
     if let ("Document", ResolveResult::Bound(namespace)) = (start.local_name().as_ref(), namespace)
@@ -184,7 +185,8 @@ fn resolve(reference: &BytesRef<'_>) -> Option<Cow<'static, str>> {
     }
 }
 
-/// Decodes by the byte-order mark, else by the declaration, else as UTF-8.
+/// Decodes the file to text. The encoding comes from the byte-order mark or, without one, from the
+/// XML declaration. The default is UTF-8.
 fn decode<'b>(bytes: &'b [u8], file: &Arc<str>) -> Result<Cow<'b, str>> {
     let (text, encoding, has_errors) = declared_encoding(bytes).unwrap_or(UTF_8).decode(bytes);
     if !has_errors {

@@ -1,4 +1,5 @@
-//! Reads a file of the firms whose carry-over limits are to be set, with the exchange's figures.
+//! Reads the file that lists the firms whose carry-over limits are to be set, with each firm's net
+//! sales according to the exchange.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -23,8 +24,8 @@ const COLUMNS: &[Column] = &[
     Column::optional("apply_until_date", &["apply_until", "申请截止日"], Holds::Date).or_absent(),
 ];
 
-/// Reads every row in order. Only rows with imported figures (`taken_over_tco2e`) state the firm's
-/// holding.
+/// Reads one firm from each row. A row gives the firm's holding only if it has a value in
+/// `taken_over_tco2e`. Otherwise the caller fills in the holding from the registry.
 pub(super) fn read(input: impl Read) -> Result<Table<CarryOverFigures>, Fault> {
     let mut seen = BTreeSet::new();
     registry_tables::read(input, COLUMNS, |row| {

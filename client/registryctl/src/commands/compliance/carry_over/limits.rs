@@ -62,7 +62,8 @@ impl Limit {
             .list("fixed", reply.fixed.as_slice(), carry_over::limit)
             .stamp(stamp(reply.stamp));
         let unfixed =
-            "the registry has not set a limit yet, and accepts no application until it has";
+            "the registry has not set this firm's carry-over limit yet, so the firm cannot \
+             apply yet";
         Ok(match (exclusion(&reply), &reply.fixed) {
             (Some((_, why)), _) => page.with_headline(why),
             (None, None) => page.with_headline(unfixed.to_owned()),
@@ -82,13 +83,14 @@ fn exclusion(standing: &GetCarryOverLimitReply) -> Option<(&'static str, String)
     if !standing.is_emitter {
         return Some((
             "ACCOUNT_KIND",
-            "it is not an emitter, so it cannot carry allowances over".to_owned(),
+            "the account holder is not an emitter, so it cannot carry allowances over".to_owned(),
         ));
     }
     let year = standing.missed_years.first()?;
     Some((
         "DEADLINE_MISSED",
-        format!("it missed the deadline for {year}, so it cannot carry allowances over"),
+        format!("the firm missed the surrender deadline for {year}, so it cannot carry allowances \
+             over"),
     ))
 }
 

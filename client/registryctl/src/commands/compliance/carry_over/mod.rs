@@ -1,4 +1,5 @@
-//! `carry-over`: the limits that officers set, firms' applications, and their processing.
+//! The `carry-over` commands. Registry officers set each firm's limit, firms apply within their
+//! limits, and officers process the applications.
 
 mod file;
 mod limits;
@@ -31,17 +32,17 @@ const MAX_ITEMS_PER_PROPOSAL: usize = 500;
 /// The roles that may read limits and applications.
 const READERS: &[&str] = &["registry", "auditor", "firm"];
 
-/// Carry-over (结转) by application.
+/// Carry-over (结转): a firm applies to exchange allowances of an old vintage for a later vintage.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CarryOverCommand {
-    /// Show a firm's carry-over limit and its basis (registry, auditor, firm).
+    /// Show how much a firm may carry over, and why (registry, auditor, firm).
     Limit(limits::Limit),
     /// Propose the carry-over limits of the firms in a file (registry).
     ///
-    /// Each firm's holding at the cut-off date is read from the registry. Firms that may not carry
-    /// over are skipped and listed. If the exchange's figure for any firm differs from the
-    /// registry's, nothing is proposed. Each proposal covers up to 500 firms, and another officer
-    /// approves it with `control approve`.
+    /// The command reads from the registry how many allowances each firm held on the cut-off date.
+    /// Firms that may not carry over are skipped and listed. If any firm's net sales in the file
+    /// differ from the registry's figure, nothing is proposed. Each proposal covers up to 500
+    /// firms, and another officer approves it with `control approve`.
     ///
     /// The output lists skipped firms in `excluded`, firms whose net sales differ in `differing`
     /// (exit code 3), and the proposals in `proposals`. --request-id cannot be used if there are
@@ -61,7 +62,7 @@ pub(crate) enum CarryOverCommand {
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
     Process(Process),
-    /// List applications to carry over (registry, auditor, firm).
+    /// List carry-over applications (registry, auditor, firm).
     Applications(Applications),
 }
 
@@ -193,7 +194,8 @@ impl Process {
         };
         match numbers.len() {
             0 => {
-                bail!(Usage("there is no pending application from that day or earlier".to_owned()))
+                bail!(Usage("no pending carry-over application was made on or before the date in \
+                     --applied-until".to_owned()))
             }
             1..=MAX_ITEMS_PER_PROPOSAL => control::propose(global, order(&numbers)).await,
             _ => {

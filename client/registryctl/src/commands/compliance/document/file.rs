@@ -20,19 +20,19 @@ const BLOCK_LINE_LENGTH: usize = 64;
 /// The reason why a file fails verification.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum InvalidDocument {
-    #[error("it is larger than any notice or certificate")]
+    #[error("the file is too large to be a compliance notice or certificate")]
     TooLarge,
-    #[error("it is not valid UTF-8 or UTF-16 text")]
+    #[error("the file is not valid UTF-8 or UTF-16 text")]
     Encoding,
-    #[error("it has no complete signed block, so it is not a notice or certificate")]
+    #[error("the file has no complete signed block, so it is not a compliance notice or certificate")]
     NoBlock,
-    #[error("its signed block is damaged")]
+    #[error("the file's signed block is damaged")]
     Damaged,
-    #[error("it is a kind of document that this version does not know")]
+    #[error("this release of registryctl does not know this kind of document")]
     UnknownKind,
     #[error(transparent)]
     Signed(#[from] StatementError),
-    #[error("line {0} of its text does not match the signed content")]
+    #[error("line {0} of the file does not match the signed content")]
     Text(usize),
 }
 
@@ -72,7 +72,8 @@ pub(super) fn checked(
         return Err(InvalidDocument::UnknownKind);
     }
     let signed = text::of(&said, document.signed_at_ms);
-    // Include the `BEGIN` marker, so that a longer or shorter text also differs.
+    // Append the `BEGIN` marker to the expected lines, so that the comparison also detects lines
+    // that were added to or removed from the end of the text.
     let signed = lines(&signed).into_iter().map(|(_, line)| line).chain([text::BEGIN]);
     let differs = all.iter().zip(signed).find(|((_, found), signed)| found != signed);
     match differs.map(|(found, _)| found).or(all.get(end + 1)) {

@@ -1,5 +1,5 @@
-//! A firm's yearly compliance notice (履约通知书) and certificate (履约证书): saved from a node as files,
-//! and verified offline.
+//! Saves a firm's yearly compliance notice (履约通知书) or certificate (履约证书) from a node to a file, and
+//! verifies such files offline.
 
 mod file;
 #[cfg(test)]
@@ -36,7 +36,7 @@ pub(crate) struct Save {
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// Code of your own province, such as 42. Only a province needs it.
+    /// Code of your own province, such as 42. Only provincial authorities must give it.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
     /// Text file to create. An existing file is never overwritten.
@@ -48,8 +48,8 @@ pub(crate) struct Save {
 pub(crate) struct Verify {
     /// File that `compliance notice` or `compliance certificate` made.
     file: PathBuf,
-    /// PEM file of the nodes' peer CA. Get it from the registry, never from the person who gave you
-    /// the document.
+    /// PEM file of the CA that issues the nodes' certificates (the peer CA). Get it from the
+    /// registry, never from the person who gave you the document.
     #[arg(long, value_name = "FILE")]
     peer_ca: PathBuf,
 }
@@ -98,8 +98,8 @@ impl Verify {
         let (said, signed_at_ms) = file::checked(&bytes, &authority).map_err(|why| Coded {
             reason: "REPORT_BROKEN",
             text: format!("do not rely on {path}: {why}"),
-            hint: "check that --peer-ca is the nodes' peer CA; if it is, ask for the original \
-                 file or for a new file",
+            hint: "check that --peer-ca is the registry's peer CA; if it is, ask the sender for \
+                 the original file or for a new file",
         })?;
         let headline = match said.kind() {
             Kind::Certificate => "genuine: a node certified by this CA signed this certificate",
@@ -109,8 +109,8 @@ impl Verify {
             }
         };
         let page = signed(Page::default(), &self.file, &said, signed_at_ms);
-        let note = "it shows the state at the time of signing, without any later correction of the \
-             emissions";
+        let note = "the document shows the obligation at the time of signing, and does not reflect \
+             later corrections of the emissions";
         Ok(page.with_headline(headline.to_owned()).note(note.to_owned()))
     }
 }

@@ -1,8 +1,9 @@
-//! The readable text of a notice or a certificate, in Chinese and English.
+//! The readable text of a compliance notice or certificate, in Chinese and English.
 //!
-//! This text is part of the file format. Verification compares a file with it, so changing one
-//! letter would invalidate every saved file. New wording needs a new marker instead of [`BEGIN`].
-//! For the same reason, nothing here comes from the translation catalogue.
+//! This text is part of the file format. Verification generates the text again and compares it with
+//! the file, so changing one letter would invalidate every saved file. New wording needs a new
+//! format, with a marker line other than [`BEGIN`]. For the same reason, nothing here comes from
+//! the translation catalogue.
 
 use registry_client::proto::{ComplianceDocumentKind as Kind, ComplianceStatement};
 

@@ -28,7 +28,7 @@ impl EffectLookup<'_> {
     pub(super) async fn city_leave(&self, city: &str) -> Effects {
         let (topology, _) = self.cluster().await?;
         if topology.one_city.as_ref().is_some_and(|one| one.city_out == city && one.returning) {
-            return Ok(vec![format!("{city} stays out of the quorum: its return is cancelled")]);
+            return Ok(vec![format!("the pending return of {city} is cancelled, so that city stays out of the quorum")]);
         }
         let mut effects = vec![format!(
             "after the approval, acknowledged writes may not be stored in {city}: if the other \
@@ -50,8 +50,8 @@ impl EffectLookup<'_> {
     pub(super) async fn recovery_right(&self, city: &str) -> Effects {
         let holder = self.cluster().await?.0.recovery_city;
         Ok(vec![format!(
-            "if a city is lost, {city} may continue alone; {holder} will need a signed override \
-             to do so"
+            "{city} may continue alone if the other city is lost; {holder} will need a sealed \
+             override to continue alone"
         )])
     }
 }
@@ -67,8 +67,9 @@ fn returned(topology: &Topology, answered: &BTreeSet<u64>, city: &str) -> String
             let silent: Vec<&str> = silent.iter().map(|of| of.node_name.as_str()).collect();
             let silent = silent.join(", ");
             format!(
-                "the return would wait and block other changes of voters: a majority of the \
-                 voters of {city} must respond, and these do not: {silent}"
+                "{city} cannot rejoin the quorum until a majority of its voters respond, and \
+                 other changes of voters would be blocked meanwhile; voters that do not \
+                 respond: {silent}"
             )
         }
     }

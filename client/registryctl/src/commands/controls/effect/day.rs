@@ -22,8 +22,8 @@ impl EffectLookup<'_> {
         let settled = day.delivered_count.saturating_add(day.failed_count);
         let open = day.trade_count.saturating_sub(settled);
         Ok(vec![format!(
-            "day {date} stops as {state}, and no later day can be opened until two registry \
-             officers resume it; trades waiting for delivery: {open}"
+            "day {date} is suspended in the state {state}, and no later day can be opened until \
+             two registry officers resume it; trades waiting for delivery: {open}"
         )])
     }
 
@@ -38,8 +38,9 @@ impl EffectLookup<'_> {
         let (bank, quantity, price) = (trade.buyer_bank, trade.quantity_tco2e, trade.price_yuan);
         let instrument = trade.instrument;
         Ok(vec![format!(
-            "the reserve at bank {bank} covers the shortage of {buyer} for {quantity} t of \
-             {instrument} at {price} yuan; the account then owes the reserve that sum"
+            "the reserve at bank {bank} pays the money that {buyer} is short of to buy \
+             {quantity} t of {instrument} at {price} yuan; the account then owes the reserve \
+             that sum"
         )])
     }
 

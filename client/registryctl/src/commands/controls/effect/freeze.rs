@@ -27,8 +27,8 @@ impl EffectLookup<'_> {
                 let free = held.registered_tco2e.saturating_add(held.trading_tco2e);
                 let quantity = tonnes.quantity_tco2e;
                 format!(
-                    "{who} can no longer use {quantity} t of {instrument}; {free} t of it are free \
-                     now"
+                    "{who} can no longer use {quantity} t of {instrument}; it currently has \
+                     {free} t of that instrument available"
                 )
             }
             Some(Target::Money(money)) => {
@@ -65,7 +65,8 @@ impl EffectLookup<'_> {
         let all = self.reads.list_freezes(request).await?.freezes;
         for Freeze { freeze_id, court, .. } in all.iter().filter(|it| queues_behind(it, &freeze)) {
             effects
-                .push(format!("freeze {freeze_id} of {court} is queued, and takes its part first"));
+                .push(format!("freeze {freeze_id} of {court} is waiting for the same assets, and will \
+                     freeze them before the holder can use them"));
         }
         Ok(effects)
     }
@@ -127,7 +128,8 @@ impl EffectLookup<'_> {
     }
 }
 
-/// Whether `later` queues for the asset that `earlier` holds.
+/// Returns whether the freeze `later` is waiting in line for the same instrument, or for money at
+/// the same bank, as the freeze `earlier`.
 fn queues_behind(later: &Freeze, earlier: &Freeze) -> bool {
     let target = |freeze: &Freeze| freeze.target.clone().and_then(|target| target.target);
     let queues = match (target(later), target(earlier)) {

@@ -85,8 +85,8 @@ impl EffectLookup<'_> {
         let who = named(&account);
         let registered = holding(&account, instrument).registered_tco2e;
         Ok(vec![format!(
-            "{who} permanently loses {quantity} t of {instrument}, out of {registered} t that \
-             are registered"
+            "{who} permanently loses {quantity} t of {instrument}, out of {registered} t in its \
+             registered position"
         )])
     }
 
@@ -109,8 +109,8 @@ fn transferred(order: &NonTradeTransfer, from: &Account, to: &Account) -> Vec<St
         let (quantity, instrument) = (order.quantity_tco2e, &order.instrument);
         let registered = holding(from, instrument).registered_tco2e;
         return vec![format!(
-            "{loses} permanently loses {quantity} t of {instrument}, out of {registered} t that \
-             are registered; {receives} gets them"
+            "{loses} permanently loses {quantity} t of {instrument}, out of {registered} t in \
+             its registered position; {receives} gets them"
         )];
     }
     let mut effects = Vec::new();
@@ -149,8 +149,8 @@ pub(in crate::commands) async fn cancelled(
     let who = named(&account);
     let registered = holding(&account, instrument).registered_tco2e;
     let mut effects = vec![format!(
-        "{who} permanently gives up {quantity} t of {instrument}, out of {registered} t that \
-         are registered; the cancellation appears in the public register"
+        "{who} permanently gives up {quantity} t of {instrument}, out of {registered} t in its \
+         registered position; the cancellation appears in the public register"
     )];
     effects.extend(still_owed(&overview.obligations));
     Ok(effects)
@@ -161,7 +161,7 @@ pub(in crate::commands) async fn cancelled(
 pub(super) fn still_owed(obligations: &[Obligation]) -> impl Iterator<Item = String> {
     obligations.iter().filter(|owed| owed.shortfall_tco2e > 0).map(|owed| {
         let (year, tonnes) = (owed.year, owed.shortfall_tco2e);
-        format!("for {year} it must still surrender {tonnes} t")
+        format!("the holder must still surrender {tonnes} t for {year}")
     })
 }
 

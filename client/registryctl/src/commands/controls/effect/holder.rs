@@ -38,7 +38,8 @@ impl EffectLookup<'_> {
         if order.successor_account_id != 0 {
             let successor = named(&self.account(order.successor_account_id).await?);
             effects.push(format!(
-                "{successor} is recorded as its successor, which transfers no assets"
+                "{successor} is recorded as the closed account's successor, but receives no \
+                 assets from it"
             ));
         }
         Ok(effects)

@@ -1,4 +1,4 @@
-//! How many firms a new surrender deadline makes late.
+//! Counts the firms that would become late if the surrender deadline were moved to a past date.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +13,11 @@ use crate::words::moment;
 const PAGE_SIZE: u32 = 1_000;
 
 impl EffectLookup<'_> {
-    /// Counts the firms that are not late now and had applied for too little by `deadline`. The
-    /// count ignores the grace after a correction or a decline, so it can only be too high.
+    /// Counts the firms that are not late now, but had not applied to surrender their full
+    /// obligation by `deadline`.
+    ///
+    /// The count may be too high, because it ignores the extra time that a firm gets after its
+    /// emissions are corrected or its application is declined.
     pub(super) async fn late_firms(&self, year: u32, deadline: &str, today: &str) -> Effects {
         if deadline >= today {
             return Ok(Vec::new());

@@ -8,8 +8,8 @@ use registry_client::proto::{
 use super::{EffectLookup, Effects, named};
 use crate::words::grouped;
 
-/// Lists the figures that only the document supports: imported holdings and individual deadlines.
-/// The registry verifies all other figures itself.
+/// Lists the figures of a carry-over proposal that the registry cannot verify: imported holdings
+/// and firms' individual deadlines. The checker must compare them with the document.
 pub(super) fn limits(order: &CarryOverLimits) -> Vec<String> {
     let mut effects = Vec::new();
     for firm in &order.firms {
@@ -17,8 +17,8 @@ pub(super) fn limits(order: &CarryOverLimits) -> Vec<String> {
         if firm.taken_over {
             let (held, sold) = (grouped(firm.held_tco2e), grouped(firm.net_sold_tco2e));
             effects.push(format!(
-                "only the document shows that account {account} held {held} t and sold {sold} t \
-                 net"
+                "account {account} is said to have held {held} t and sold {sold} t net, which \
+                 the registry cannot verify: check the document"
             ));
         }
         if !day.is_empty() {
@@ -67,8 +67,8 @@ impl EffectLookup<'_> {
         let tonnes = grouped(notice.quantity_tco2e.saturating_sub(trading).max(0));
         let (who, registered) = (named(&seller), grouped(registered));
         Ok(vec![format!(
-            "{tonnes} t of {who} move to its trading position, out of {registered} t that are \
-             registered"
+            "{who} moves {tonnes} t to its trading position, out of {registered} t in its \
+             registered position"
         )])
     }
 }

@@ -1,8 +1,8 @@
 //! Describes the effects that a command would have, based on the registry's current state.
 //!
 //! Commands identify accounts and pledges by number, so one wrong digit can take another firm's
-//! allowances. The maker and the checker are therefore shown the holders' names, their losses and
-//! any reason for a rejection.
+//! allowances. The maker and the checker therefore see each holder's name, the assets that it would
+//! lose, and any reason why the command would be rejected.
 
 mod cluster;
 mod day;
@@ -76,7 +76,8 @@ pub(in crate::commands) fn listing(page: Page, effects: Vec<String>) -> Page {
     }
 }
 
-/// Returns the holder's current name for an account change, if the caller may read the account.
+/// Returns the holder's current name if `command` changes an account's name or credit code, and the
+/// caller may read that account.
 pub(in crate::commands) async fn present_name(
     global: &Global,
     command: &Command,

@@ -1,4 +1,5 @@
-//! The effects of a firm's order, with the details of the records that it names only by number.
+//! Describes the effects of an order that a firm's representative proposes. The order names
+//! pledges, repos and surrenders only by number, so this module looks up their details.
 
 use registry_client::ClientError;
 use registry_client::proto::firm_order::Order;
@@ -20,7 +21,7 @@ impl EffectLookup<'_> {
                 let id = of.surrender_id;
                 Ok(match helped(global, account_id, id).await.map_err(into_client_error)? {
                     Some((effects, _)) => effects,
-                    None => refused(&format!("no request {id} waits for this account's help")),
+                    None => refused(&format!("this account has no pending request {id} for help with a surrender")),
                 })
             }
             Some(Order::RepoAcceptance(of)) => self.repo_acceptance(account_id, of.repo_id).await,
@@ -35,7 +36,8 @@ impl EffectLookup<'_> {
                 | Order::Lock(_),
             ) => {
                 let who = named(&self.account(account_id).await?);
-                Ok(vec![format!("this commits {who}, and does not count towards its daily limits")])
+                Ok(vec![format!("this order is binding on {who}, and does not count towards that account's \
+                     daily limits")])
             }
         }
     }

@@ -12,7 +12,8 @@ use crate::views::parameter::{meaning, measured, scope};
 impl EffectLookup<'_> {
     pub(super) async fn parameter_change(&self, change: &ParameterChange) -> Effects {
         let date = match change.name() {
-            // A node returns the closed days of the year that contains the date.
+            // Query the last day of the changed year, because a node returns the closed days
+            // (holidays) of the year that contains the queried date.
             ParameterName::ClosedDays => format!("{}-12-31", change.year),
             _ => change.valid_from_date.clone(),
         };
@@ -29,12 +30,13 @@ impl EffectLookup<'_> {
                 effects.extend(self.late_firms(change.year, deadline, &now.date).await?);
             }
             (ParameterName::Controls, "strict") => effects.push(
-                "only banks book deposits, firms need two representatives, and cover from the \
-                 reserve is limited"
+                "under strict controls, only banks can book deposits, firms need two \
+                 representatives, and payments from the reserve are limited"
                     .to_owned(),
             ),
             (ParameterName::Controls, _) => effects.push(
-                "one officer can again book money alone, from tomorrow at the earliest".to_owned(),
+                "under basic controls, which apply from tomorrow at the earliest, one officer \
+                 can book money without a second person".to_owned(),
             ),
             _ => {}
         }
@@ -49,7 +51,7 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
     if let Some(stands) = now.in_force.iter().find(|row| row.name == change.name) {
         let (before, after) = (&stands.value, &change.value);
         let [before, after] = [before, after].map(|value| measured(change.name(), value));
-        effects.push(format!("{after} replaces {before} as {what}"));
+        effects.push(format!("{what} changes from {before} to {after}"));
     }
     let rows = || now.rows.iter().filter(|row| row.name == change.name);
     let begins =
@@ -57,14 +59,14 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
     let later = rows().filter(|row| scope_of(row) == own_scope && row.valid_from_date > *begins);
     if let Some(day) = later.map(|row| &row.valid_from_date).min() {
         effects.push(format!(
-            "an entry that was made earlier takes effect on {day}, and replaces this value \
-                 from then on"
+            "another value is already scheduled for {day}, and replaces this value from that \
+             day on"
         ));
     }
     let apart: BTreeSet<String> = rows().filter_map(scope_of).collect();
     if own_scope.is_none() && !apart.is_empty() {
         let apart = Vec::from_iter(apart).join(", ");
-        effects.push(format!("more specific entries override this value for {apart}"));
+        effects.push(format!("this value does not apply to the following, which have their own values: {apart}"));
     }
     effects
 }

@@ -8,7 +8,7 @@ use crate::args::Global;
 
 /// The details of a pledge, formatted for use in sentences.
 struct Pledged {
-    /// The collateral and its owner.
+    /// A phrase that names the pledged quantity, the instrument and the pledgor's account.
     tonnes: String,
     bank: String,
     principal_yuan: String,
@@ -64,7 +64,7 @@ impl EffectLookup<'_> {
     /// Describes the current collateral of the pledge that a firm's order names.
     pub(super) async fn security(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![format!("currently {bank} holds {tonnes} for a loan of {principal_yuan} yuan")])
+        Ok(vec![format!("{tonnes} are currently pledged to {bank} for a loan of {principal_yuan} yuan")])
     }
 
     /// Describes the effect of a court freeze on a pledge.
@@ -87,8 +87,8 @@ pub(in crate::commands) async fn defaulted(
     Ok(vec![
         format!("{bank} declares the loan of {principal_yuan} yuan to be in default"),
         format!(
-            "it claims {claim_yuan} yuan: once two registry officers agree, {tonnes} may be \
-             sold until the claim is paid"
+            "the bank claims {claim_yuan} yuan: once two registry officers agree, {tonnes} may \
+             be sold until the claim is paid"
         ),
     ])
 }

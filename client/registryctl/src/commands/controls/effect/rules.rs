@@ -10,24 +10,25 @@ const CHANGES: [&[&str]; 12] = [
          a city that is out of the quorum."],
     // Version 4.
     &[
-        "A disputed close stays disputed while its day is suspended, so no pledge or default can \
-         rely on it.",
+        "A disputed closing price stays disputed while its day is suspended, so it cannot be \
+         used to value a pledge or to declare a default.",
         "A province cannot allocate from an account that a court has frozen (ACCOUNT_FROZEN).",
-        "The time for top-ups starts again when a suspended day is resumed, unless it had already \
-         ended.",
+        "The top-up window starts again when a suspended day is resumed, unless the window had \
+         already ended.",
         "One person can have at most 1,000 open proposals, of 64 MiB in total \
          (TOO_MANY_PROPOSALS).",
         "A repo cannot be accepted after its return is due (RETURN_DATE_PASSED), and a pledge \
          cannot be accepted or activated after its loan is due (OUT_OF_RANGE).",
-        "A carry-over cannot count trading days that can still be opened \
-         (PREVIOUS_DAY_UNRESOLVED).",
+        "A carry-over cannot count net sales over a period that includes a settlement day that \
+         can still be opened (PREVIOUS_DAY_UNRESOLVED).",
     ],
     // Version 5.
     &[
         "A repeated request that writes the same values differently, such as 1000 and 1000.00, \
          returns the first result instead of REQUEST_ID_REUSED.",
         "A payment with a bank reference is booked only once (PAYMENT_BOOKED).",
-        "Events get a random salt, and nodes can no longer be downgraded to release 2ef6cba.",
+        "Each new event is hashed with a random value (salt), and nodes can no longer be \
+         downgraded to release 2ef6cba.",
     ],
     // Version 6.
     &["Two officers can change an account's name or credit code. Existing requests are not \
@@ -45,30 +46,32 @@ const CHANGES: [&[&str]; 12] = [
          cancel --propose`.",
         "An emitter's merger or division must be proposed by its province (WRONG_DECIDERS), and \
          must name the account that is liable for open obligations.",
-        "A pledge that is being enforced can be released, and a defaulted claim can be paid.",
+        "A pledge can be released while it is being enforced, and a pledgor can pay the bank's \
+         claim after a default.",
     ],
     // Version 9.
     &[
-        "`day fail-held` (FailHeld) first covers a held trade, from the seller's registered \
-         allowances or from the reserve. The trade may be delivered or stay held instead of \
-         failing. The parameters buyer-cover and seller-cover name the sources.",
-        "`day retry-held` is accepted after the time for top-ups has ended.",
+        "`day fail-held` (FailHeld) first tries to make up a held trade's shortage, from the \
+         seller's registered allowances or from the reserve. The trade may then be delivered or \
+         stay held instead of failing. The parameters buyer-cover and seller-cover set which \
+         sources are used.",
+        "`day retry-held` is accepted after the top-up window has ended.",
         "Allowances and money that are needed for an undelivered trade cannot be moved, pledged \
          or withdrawn.",
         "An account that owes the reserve cannot withdraw money.",
         "A day's opening price is that of its earliest trade, not that of its first reported \
          trade.",
-        "Objections to a statement are accepted until the next day opens, also for a final day, \
-         and at most three times for an account and day.",
+        "An account can object to its daily statement until the next day opens, even if the day \
+         is final. It can object at most three times to one day.",
         "CEA-2019 cannot be registered (NOT_ISSUED_HERE). Use CEA-2020.",
         "Only emitters that met their surrender deadlines can carry allowances over.",
-        "A pledge cannot be accepted or activated at a disputed close, and no default can rely on \
-         an unconfirmed close.",
+        "A pledge cannot be accepted or activated while the closing price is disputed. A \
+         default cannot be declared on the basis of an unconfirmed closing price.",
         "A pledge or repo is refused if it would end after its vintage's last usable day \
          (VINTAGE_EXPIRING).",
     ],
     // Version 10.
-    &["No response changes. Only stored records and state digests change."],
+    &["Callers see no difference. Only the stored records and the state digests change."],
     // Version 11.
     &["Proof certificates and participants' signatures become available. Existing requests are \
          not affected until officers require signatures."],
@@ -78,31 +81,35 @@ const CHANGES: [&[&str]; 12] = [
          undelivered trades need (OWED_FOR_TRADES).",
         "A restriction also blocks the acceptance of a pledge, lock or repo that was offered \
          before it (ACCOUNT_RESTRICTED).",
-        "A default is not covered from the registered allowances of a restricted account.",
+        "If a restricted account cannot deliver a sale, the shortage is not made up from its \
+         registered allowances.",
         "A provincial account sells only in an auction that its province proposed \
          (ACCOUNT_KIND).",
         "An officer can decline an offer of collateral for a pledge.",
-        "Payment instructions include the legs of repos.",
-        "A bank's report is compared with the books at the end of the report's date.",
-        "Corrected emissions and declined applications no longer make a punctual firm late, and \
-         allowances that were bought today can be surrendered.",
+        "Payment instructions for banks include the opening and return payments of repos.",
+        "A bank's reported balance is compared with the books as they were at the end of the \
+         reported date.",
+        "A firm that surrendered on time no longer becomes late when its emissions are \
+         corrected or its application is declined. Allowances can be surrendered on the day \
+         that they are bought.",
         "Parameters that contradict each other or the calendar are refused (IMPLAUSIBLE).",
-        "Reversals and the parameter controls become available. The stricter procedures apply \
-         only after two officers set it to strict.",
+        "Officers can reverse wrong entries, and can set the new parameter `controls`. The \
+         stricter procedures apply only after two officers set it to `strict`.",
     ],
     // Version 13.
     &[
-        "Freezes can name money, expire and queue. Trades can be reversed after an objection, and \
-         a recall can be pending (RECALL_PENDING).",
+        "A court freeze can cover a sum of money, have an end date, or wait behind another \
+         freeze. Trades can be reversed after an objection. Allowances can be recorded as still \
+         to be recalled (RECALL_PENDING).",
         "A bank gets an event when a court freezes an account with an open withdrawal.",
-        "A late delivery, a province's refusal of help and a late entrusted surrender no longer \
-         make a firm late.",
-        "Under strict controls, the proceeds of allowances that the reserve lent are locked, \
-         and an immediate trade cannot use assets that undelivered trades need \
-         (OWED_FOR_TRADES).",
-        "Under strict controls, imported accounts bring no money (BANK_MUST_CONFIRM), enforced \
-         collateral has a lowest price (PRICE_LIMIT), and declining an accepted pledge needs two \
-         officers.",
+        "A firm no longer counts as late because its purchase was delivered late, its province \
+         declined another holder's help, or its entrusted surrender was approved late.",
+        "Under strict controls, a seller's proceeds are locked if the reserve lent it the \
+         allowances. A trade that settles immediately cannot use assets that undelivered trades \
+         need (OWED_FOR_TRADES).",
+        "Under strict controls, an import of accounts cannot include cash balances \
+         (BANK_MUST_CONFIRM). Collateral cannot be sold below a minimum price (PRICE_LIMIT). \
+         Two officers are needed to decline a pledge that the bank has accepted.",
     ],
 ];
 

@@ -38,23 +38,25 @@ fn entrusted(
     let pending = owed.pending_allowances_tco2e.saturating_add(owed.pending_reductions_tco2e);
     let open = owed.shortfall_tco2e.saturating_sub(pending);
     if open <= 0 {
-        let why = format!("{who} has surrendered or applied for all that it owes for {year}");
+        let why = format!("{who} has already surrendered, or applied to surrender, its full obligation for \
+             {year}");
         return vec![format!("as things stand this would be refused: {why}")];
     }
     let met = open.min(*quantity);
     let (surplus, gap) = (quantity.saturating_sub(met), owed.shortfall_tco2e.saturating_sub(met));
     let mut effects = vec![
         format!(
-            "the account of province {province} gives {quantity} t of {instrument}, out of \
-             {registered} t that are registered"
+            "the account of province {province} provides {quantity} t of {instrument}, out of \
+             {registered} t in its registered position"
         ),
-        format!("{met} t of them are permanently surrendered for the {year} obligation of {who}"),
+        format!("{met} t of the province's allowances are permanently surrendered for the {year} \
+             obligation of {who}"),
     ];
     if surplus > 0 {
-        effects.push(format!("the other {surplus} t go to {who} as its true-up"));
+        effects.push(format!("the remaining {surplus} t go to {who} as its final allocation (true-up)"));
     }
     if gap > 0 {
-        effects.push(format!("for {year} it must still surrender {tonnes} t", tonnes = gap));
+        effects.push(format!("the holder must still surrender {tonnes} t for {year}", tonnes = gap));
     }
     effects
 }
@@ -83,8 +85,8 @@ fn approved(surrender: &Surrender) -> Option<String> {
     })
 }
 
-/// Returns the effects of giving help, and the quantity. Returns `None` if no such request is
-/// waiting for this helper.
+/// Describes the effects of providing allowances for another firm's surrender, and returns the
+/// requested quantity too. Returns `None` if that request is not waiting for `helper`.
 pub(in crate::commands) async fn helped(
     global: &Global,
     helper: u64,
@@ -103,13 +105,13 @@ pub(in crate::commands) async fn helped(
     let (who, quantity) = (named(&own), asked.quantity_tco2e);
     let registered = holding(&own, instrument).registered_tco2e;
     let mut effects = vec![format!(
-        "{who} gives {quantity} t of {instrument}, out of {registered} t that are registered, \
-         to cover the {year} obligation of account {account}"
+        "{who} provides {quantity} t of {instrument}, out of {registered} t in its registered \
+         position, to cover the {year} obligation of account {account}"
     )];
     effects.extend(still_owed(&overview.obligations));
     effects.push(format!(
-        "the registry pays nothing for them, and they are returned only if province {province} \
-         declines"
+        "the registry pays nothing for these allowances, and returns them only if province \
+         {province} declines the surrender"
     ));
     Ok(Some((effects, quantity)))
 }

@@ -16,13 +16,13 @@ use crate::later;
 use crate::output::{Page, Record};
 use crate::views::{parameter, stamp};
 
-/// Dated parameters.
+/// Market parameters, such as price limits and deadlines. Each value applies from a given day.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ParameterCommand {
-    /// Propose a parameter's value from a given day (registry).
+    /// Propose a new value for a parameter, from a given day on (registry).
     ///
-    /// The value applies until another entry with the same name and scope takes effect. An entry
-    /// for a specific instrument or year overrides a general entry.
+    /// The value applies until a later value for the same parameter and the same instrument or year
+    /// takes effect. A value for one instrument or year overrides the general value.
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
@@ -33,19 +33,20 @@ pub(crate) enum ParameterCommand {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Name {
-    /// Price limit for listed trades, in per cent of the previous close; by instrument.
+    /// Price limit for listed trades, in per cent of the previous close; can be set per instrument.
     ListedBand,
-    /// Price limit for block trades, in per cent of the previous close; by instrument.
+    /// Price limit for block trades, in per cent of the previous close; can be set per instrument.
     BlockBand,
-    /// Minimum tonnes of a block trade; listed trades must be smaller; by instrument.
+    /// Minimum tonnes of a block trade. Listed trades must be smaller; can be set per instrument.
     BlockThreshold,
-    /// Hours of listed trades in Beijing, such as 09:30-11:30,13:00-15:00; by instrument.
+    /// Hours of listed trades in Beijing time, such as 09:30-11:30,13:00-15:00; can be set per
+    /// instrument.
     ListedHours,
-    /// Hours of block trades in Beijing, such as 13:00-15:00; by instrument.
+    /// Hours of block trades in Beijing time, such as 13:00-15:00; can be set per instrument.
     BlockHours,
     /// A year's non-trading days, such as 01-01..01-03,04-06, or none; needs --year.
     ClosedDays,
-    /// Per cent of an obligation that CCER may offset; by year of emissions.
+    /// Per cent of an obligation that CCER may offset; can be set per year of emissions.
     CcerShare,
     /// Last day to surrender for a year of emissions; needs --year.
     SurrenderDeadline,
@@ -53,65 +54,80 @@ enum Name {
     Vintages,
     /// Vintages accepted after the deadline, such as 2019-2026; needs --year.
     ArrearsVintages,
-    /// Pre-allocation limit, in per cent of a firm's last verified emissions; by vintage.
+    /// Pre-allocation limit, in per cent of a firm's last verified emissions; can be set per
+    /// vintage.
     PreAllocationShare,
-    /// Tonnes that every account may carry over; by the vintage carried into.
+    /// Tonnes that every account may carry over regardless of its sales; can be set per target
+    /// vintage.
     CarryOverBase,
-    /// Additional carry-over, in per cent of net sales; by the vintage carried into.
+    /// Additional quantity that an account may carry over, in per cent of its net sales; can be set
+    /// per target vintage.
     CarryOverShare,
     /// Whether new repos can be made: on or off.
     Repos,
-    /// Whether accounts without limits must use maker-checker: on or off.
+    /// Whether an account without daily limits needs a second person to approve each surrender,
+    /// pledge, withdrawal or similar operation: on or off.
     SecondPerson,
-    /// Whether accounts can be opened for persons: on or off.
+    /// Whether individuals may open accounts: on or off.
     Persons,
     /// Whether CCER arrive as offsets from the CCER registry: on or off.
     CcerBridge,
-    /// Earliest registration day of the CCER accepted for a year; needs --year.
+    /// Earliest registration date of the CCER that may be surrendered for a year; needs --year.
     CcerRegisteredFrom,
-    /// CCER registered before this day belong to the old scheme.
+    /// CCER registered before this day count as old-scheme CCER, which can be used only until
+    /// old-ccer-until.
     OldCcerBefore,
-    /// Last day to apply with CCER of the old scheme.
+    /// Last day to apply to surrender CCER that were registered before old-ccer-before.
     OldCcerUntil,
-    /// Minutes that a buyer has to top up, if longer than the day's window.
+    /// Minutes that the buyer of a held trade has to add money. The day's top-up window applies if
+    /// it is longer.
     BuyerDeadline,
-    /// Minutes that a seller has to top up, if longer than the day's window.
+    /// Minutes that the seller of a held trade has to add allowances. The day's top-up window
+    /// applies if it is longer.
     SellerDeadline,
     /// Sources that cover a buyer's shortfall, such as reserve,fees, or none.
     BuyerCover,
     /// Sources that cover a seller's shortfall, such as registered,reserve, or none.
     SellerCover,
-    /// Number of the account that holds the reserve's allowances, or 0.
+    /// Number of the account that holds the reserve's allowances, or 0 if there is none.
     ReserveAccount,
-    /// Whether a trade that is short of money stays held until covered: on or off.
+    /// Whether a trade whose buyer is short of money stays held, instead of failing, until the
+    /// shortage can be covered: on or off.
     MustCover,
     /// Fee that buyer and seller each pay, in per cent of the trade's amount.
     TradingFee,
-    /// Base carry-over for steel, cement and aluminium; by the vintage carried into.
+    /// Tonnes that a steel, cement or aluminium firm may carry over regardless of its sales; can be
+    /// set per target vintage.
     CarryOverBaseIndustry,
-    /// First day whose trades count for a carry-over; needs --year.
+    /// First day whose trades count towards net sales for a carry-over; needs --year.
     CarryOverSalesFrom,
-    /// Last day whose trades and closing holdings count for a carry-over; needs --year.
+    /// Last day whose trades count for a carry-over. A firm may carry over at most its holding at
+    /// the end of that day; needs --year.
     CarryOverCutOff,
     /// Last day to apply for a carry-over; needs --year.
     CarryOverDeadline,
-    /// Years whose deadline a firm must have met, such as 2023-2024; needs --year.
+    /// Years for which a firm must have surrendered on time to be allowed a carry-over, such as
+    /// 2023-2024; needs --year.
     CarryOverYears,
     /// Weights of the vintages in the composite index, such as 2024=40,2025=60, or none.
     IndexWeights,
-    /// Minimum number of firms in a group whose total is published.
+    /// Minimum number of firms that a group needs before its totals are published.
     MinimumGroup,
     /// Level of internal controls: basic or strict.
     Controls,
     /// Yuan that one account may owe the reserve under strict controls.
     CoverLimit,
-    /// Days to repay the reserve before the collateral can be taken.
+    /// Days that an account has to repay the reserve. After that, two officers can take its
+    /// security.
     RepaymentDays,
-    /// Delivered tonnes that a price needs to trigger margin calls; by instrument.
+    /// Minimum tonnes of delivered listed trades that a day needs before its price can trigger
+    /// margin calls; can be set per instrument.
     MarginVolume,
-    /// Days to apply after emissions rose or a surrender was declined.
+    /// Extra days that a firm has to apply for a surrender after its emissions were raised or its
+    /// application was declined.
     GraceDays,
-    /// Pre-allocation share of steel, cement and aluminium; by vintage.
+    /// Pre-allocation limit for steel, cement and aluminium firms, in per cent; can be set per
+    /// vintage.
     PreAllocationShareIndustry,
 }
 
@@ -136,8 +152,8 @@ pub(crate) struct Set {
     /// Only for this year or vintage, such as 2025. Default: all years.
     #[arg(long, value_parser = value_parser!(u32).range(1..))]
     year: Option<u32>,
-    /// Effective date, YYYY-MM-DD. Default: the first day, starting today, whose values are not yet
-    /// fixed.
+    /// Effective date, YYYY-MM-DD. Default: the earliest day, from today on, whose parameters can
+    /// still be changed.
     #[arg(long, value_name = "DATE", default_value = "")]
     from: Day,
     /// Reference of the authority's notice, kept for auditors.
@@ -155,11 +171,11 @@ pub(crate) struct List {
     /// Show the values for this instrument. Default: the general values.
     #[arg(long, value_parser = instrument, default_value = "")]
     instrument: String,
-    /// Show the values for this year of emissions and vintage. Default: the year before that of
+    /// Show the values for this year of emissions or vintage. Default: the calendar year before
     /// --date.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     year: u32,
-    /// Also list every entry ever made, regardless of its day and scope.
+    /// Also list every value that was ever set, for all dates, instruments and years.
     #[arg(long)]
     all: bool,
 }

@@ -7,7 +7,8 @@ use crate::views::parameter::Form;
 /// The range separators that are accepted in addition to a hyphen.
 const UNTIL: [char; 5] = ['~', '〜', '–', '—', '至'];
 
-/// Returns the normalized value. `year` is the year of the entry, or 0.
+/// Returns the value in the format that nodes accept. `year` is the value of `--year`, or 0 without
+/// that flag.
 pub(in crate::commands) fn value(form: Form, typed: &str, year: u32) -> String {
     let text: String = typed.chars().map(narrow).collect();
     let text = text.trim().to_ascii_lowercase();
@@ -72,7 +73,7 @@ fn two_and_two(text: &str, between: char) -> Option<String> {
         .then(|| format!("{first:0>2}{between}{second:0>2}"))
 }
 
-/// Parses a month and day, written as in official notices or preceded by the entry's own year.
+/// Normalizes a day to `MM-DD`. Accepts a month and day, such as 1月3日, or a full date in `year`.
 fn day_of(text: &str, year: u32) -> Option<String> {
     if let Ok(day) = text.parse::<Day>() {
         return day.strip_prefix(&format!("{year}-")).map(str::to_owned);

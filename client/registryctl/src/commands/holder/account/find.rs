@@ -15,8 +15,8 @@ use crate::views::{account, stamp};
 
 #[derive(Debug, Args)]
 pub(crate) struct Find {
-    /// Part of the holder's name, a complete credit code, or an account number. Case, spaces and
-    /// character width are ignored.
+    /// Part of the holder's name, a complete credit code, or an account number. The search ignores
+    /// case and spaces, and treats full-width characters like ASCII.
     text: String,
     /// Start after this account.
     #[arg(long, default_value_t = 0)]
@@ -68,8 +68,8 @@ impl Find {
         }
     }
 
-    /// Builds the output and omits the fields that the role may not see. An empty list would
-    /// wrongly suggest that the account holds nothing.
+    /// Builds the output, and omits the fields that the caller's role may not see. Showing them
+    /// empty would wrongly suggest that the account holds nothing.
     fn page(&self, reply: &FindAccountsReply, role: &str) -> Page {
         let next = reply.next_after_account_id;
         let line = match role {

@@ -29,22 +29,22 @@ struct AccountDecision {
 
 #[derive(Debug, Args)]
 struct Authority {
-    /// The restriction is imposed by the exchange, not by the registry. The exchange itself does
-    /// not need this flag.
+    /// Record the restriction as the exchange's decision instead of the registry's. A caller with
+    /// the role exchange can omit this flag.
     #[arg(long)]
     by_exchange: bool,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Scope {
-    /// New trades and repos, and moving allowances to the trading position.
+    /// Block new trades, new repos, and moves of allowances to the trading position.
     Trading,
-    /// Moves to the trading position, cancellations, help with surrenders, pledges, repo sales and
-    /// mergers.
+    /// Block moves to the trading position, cancellations, help with surrenders, pledges, repo
+    /// sales and mergers.
     Units,
-    /// Withdrawals, buying in a repo, payments on a pledge's claim.
+    /// Block withdrawals, repo purchases, and payments towards a defaulted pledge.
     Cash,
-    /// All of these.
+    /// Block everything that trading, units and cash block.
     All,
 }
 
@@ -68,8 +68,8 @@ pub(crate) struct Restrict {
 pub(crate) struct Lift {
     #[command(flatten)]
     decided: AccountDecision,
-    /// Number of the restriction, as `account get` shows it. The exchange obtains it from the
-    /// registry.
+    /// Number of the restriction, as `account get` shows it. The exchange cannot run that command,
+    /// and must ask the registry for the number.
     #[arg(long)]
     restriction: u64,
     #[command(flatten)]
@@ -80,11 +80,12 @@ pub(crate) struct Lift {
 pub(crate) struct Limits {
     #[command(flatten)]
     decided: AccountDecision,
-    /// Daily limit in whole tonnes. With 0, one person alone cannot commit any allowances.
+    /// Whole tonnes per day that may be used without a second person's approval. With 0, every such
+    /// operation needs approval.
     #[arg(long, required_unless_present = "none", allow_negative_numbers = true)]
     tonnes: Option<i64>,
-    /// Daily limit in yuan, with at most two decimals. With 0, one person alone cannot commit any
-    /// money.
+    /// Yuan per day that may be used without a second person's approval, with at most two decimals.
+    /// With 0, every such operation needs approval.
     #[arg(long, required_unless_present = "none", allow_hyphen_values = true)]
     yuan: Option<String>,
     /// Remove the account's own limits.
@@ -103,7 +104,7 @@ pub(crate) struct Close {
 
 #[derive(Debug, Args)]
 pub(crate) struct Reorganisations {
-    /// For the next page: the number at the end of the previous page.
+    /// Start after this number, which the previous page prints at its end.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.

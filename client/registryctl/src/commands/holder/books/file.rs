@@ -184,7 +184,7 @@ fn holding(row: &Row<'_>) -> Result<Option<OpeningHolding>, Fault> {
     if instrument.is_empty() {
         return match TONNES.into_iter().find(|column| !row.text(column).is_empty()) {
             Some(column) => {
-                Err(row.refuse(column, "write the instrument too, or leave this empty"))
+                Err(row.refuse(column, "fill in the instrument too, or leave this cell empty"))
             }
             None => Ok(None),
         };
@@ -220,7 +220,7 @@ fn cash(row: &Row<'_>) -> Result<Option<OpeningCash>, Fault> {
     if bank.is_empty() {
         return match amount {
             "" => Ok(None),
-            _ => Err(row.refuse("amount_yuan", "write the bank too, or leave this empty")),
+            _ => Err(row.refuse("amount_yuan", "fill in the bank too, or leave this cell empty")),
         };
     }
     let bank = bank.parse().ok().filter(|bank| (100..=999).contains(bank));
