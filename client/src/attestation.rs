@@ -12,8 +12,8 @@ use crate::error::ClientError;
 use crate::roles::operator::OperatorClient;
 
 impl OperatorClient {
-    /// Requests one node's signed attestation of a document's SHA-256 and of its own state at a log
-    /// index.
+    /// Asks one node to sign an attestation. It contains the document's SHA-256 and the node's
+    /// state at the log index `at_log_index`.
     ///
     /// Index 0 means the node's last applied entry. Returns `None` if the node does not retain its
     /// state at that index.

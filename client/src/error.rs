@@ -44,7 +44,8 @@ pub(crate) struct Retry {
     pub(crate) leader_address: Option<String>,
     /// Whether to retry at the same node.
     pub(crate) same_node: bool,
-    /// Whether the node currently cannot act as leader, even if other nodes name it as the leader.
+    /// Whether the node is unreachable or has no quorum. It then cannot act as leader, even if
+    /// other nodes still name it as the leader.
     pub(crate) cannot_lead: bool,
     /// Whether the node responded from its own, possibly stale, state and did not find the
     /// requested item.
@@ -147,20 +148,24 @@ fn source<E: StdError + 'static>(status: &Status) -> Option<&E> {
     None
 }
 
-/// Whether an error is the log's decision, which every attempt with the same request id gets.
+/// Returns whether the error is a rejection recorded in the Raft log. Every attempt with the same
+/// request id gets the same rejection.
 pub(crate) fn is_decided_by_log(error: &ClientError) -> bool {
     matches!(error, ClientError::Rejected(rejected) if rejected.metadata.contains_key("log_index"))
 }
 
-/// Whether a refusal also holds for earlier attempts with the same content. Every node refuses a
-/// malformed request. Other refusals before the log depend on the node and on the moment.
+/// Returns whether this rejection proves that earlier attempts of the same request were rejected
+/// too.
+///
+/// That is true for a rejection recorded in the log, and for a malformed request, which every node
+/// rejects. Any other rejection depends on which node was called and when.
 pub(crate) fn holds_for_earlier_attempts(error: &ClientError) -> bool {
     is_decided_by_log(error)
         || matches!(error, ClientError::Rejected(rejected) if rejected.code == Code::InvalidArgument)
 }
 
-/// Nodes of older releases end some messages with "; nothing was applied, …". They cannot know
-/// that about earlier attempts, so that part is not passed on.
+/// Removes "; nothing was applied, …" from the end of a message. Nodes of older releases add that
+/// claim, but cannot know whether an earlier attempt was applied.
 fn without_outdated_claim(message: &str) -> &str {
     message.split_once(r"; nothing was applied,").map_or(message, |(cause, _)| cause)
 }
@@ -184,8 +189,9 @@ fn or_code(reason: &str, code: Code) -> String {
         return reason.to_owned();
     }
     match code {
-        // Only tonic itself, on either side, returns this code without a reason. Responses to
-        // writes are small, so for a write it means that the node refused the request.
+        // Only tonic returns this code without a reason, when a message exceeds the size limit of
+        // the client or the node. Responses to writes are small, so for a write it is the request
+        // that was too large.
         Code::OutOfRange => "MESSAGE_TOO_LARGE".to_owned(),
         other => format!("{other:?}").to_uppercase(),
     }

@@ -29,7 +29,7 @@ pub struct Check {
     pub what: &'static str,
     /// Whether the check passed.
     pub passed: bool,
-    /// Description of the finding.
+    /// A description of the state that the check found, for the operator.
     pub found: String,
 }
 
@@ -51,8 +51,8 @@ pub enum Planned<'a> {
     Leave(&'a str),
 }
 
-/// Runs all preflight checks and returns them in display order. The statuses must have been
-/// requested with the digest at `at_log_index`.
+/// Runs all preflight checks and returns their results in display order. Each status in `nodes`
+/// must include the state digest at `at_log_index`.
 #[must_use]
 pub fn preflight(nodes: &[NodeStatus], at_log_index: u64, planned: Planned<'_>) -> Vec<Check> {
     let seen = match ClusterView::of(nodes) {
@@ -75,7 +75,8 @@ pub fn preflight(nodes: &[NodeStatus], at_log_index: u64, planned: Planned<'_>) 
 
 struct ClusterView<'a> {
     answers: Vec<(&'a NodeStatus, &'a GetStatusReply)>,
-    /// The statuses of the responding nodes whose states must be equal.
+    /// The statuses of the responding nodes that should hold identical state. Empty, fenced,
+    /// superseded and retired nodes are excluded.
     comparable: Vec<&'a GetStatusReply>,
     topology: Topology,
 }
@@ -84,8 +85,8 @@ fn check(what: &'static str, passed: bool, found: impl Into<String>) -> Check {
     Check { what, passed, found: found.into() }
 }
 
-/// Returns whether the node has the registry's data and votes. Empty nodes (with any id), and
-/// fenced, superseded and set-aside nodes do not.
+/// Returns whether the node holds the registry's data and can vote. Returns `false` for a node that
+/// is empty, fenced, superseded by a recovery, or set aside.
 fn takes_part(status: &GetStatusReply) -> bool {
     let is_out = is_fenced(status) || is_superseded(status) || status.raft_state == "aside";
     status.bootstrapped && !is_out
@@ -135,13 +136,13 @@ impl ClusterView<'_> {
         let (Planned::Lead(city) | Planned::Leave(city)) = planned;
         let cities = names(self.topology.cities.iter().map(|of| of.city.as_str()));
         match self.topology.cities.iter().find(|of| of.city == city) {
-            None => check("city", false, format!("{city} is not one of {cities}")),
+            None => check("city", false, format!("{city} is not a city of this cluster, which has {cities}")),
             Some(of) if of.is_witness => check(
                 "city",
                 false,
-                format!("{city} is the witness site, which cannot have the leader"),
+                format!("{city} is the witness site, which cannot host the leader"),
             ),
-            Some(_) => check("city", true, format!("{city}, one of {cities}")),
+            Some(_) => check("city", true, format!("{city} is one of the cluster's cities ({cities})")),
         }
     }
 
@@ -151,17 +152,17 @@ impl ClusterView<'_> {
             _ if commanded != in_force => check(
                 "membership",
                 false,
-                "the voters are changing; wait until the change is complete",
+                "the set of voters is changing; wait until the change is complete",
             ),
             Some(one) => check(
                 "membership",
                 false,
-                format!("{} is out of the quorum; bring it back first", one.city_out),
+                format!("{} is out of the quorum; bring that city back first", one.city_out),
             ),
             None => check(
                 "membership",
                 true,
-                "matches the desired membership, both cities are in the quorum",
+                "the voters match the desired membership, and both cities are in the quorum",
             ),
         }
     }
@@ -194,7 +195,7 @@ impl ClusterView<'_> {
             let votes = |id: &&u64| self.status_of(**id).is_some_and(takes_part);
             let up = set.iter().filter(votes).count();
             passed &= up * 2 > set.len();
-            found.push(format!("{up} of {} respond", set.len()));
+            found.push(format!("{up} of {} voters respond", set.len()));
         }
         check(WHAT, passed && !found.is_empty(), found.join("; "))
     }
@@ -217,7 +218,7 @@ impl ClusterView<'_> {
             let behind = lag(node.node_id).map_or("silent".to_owned(), |of| of.to_string());
             format!("{} {behind}", node.node_name)
         });
-        let found = format!("entries behind: {}", each.collect::<Vec<String>>().join(", "));
+        let found = format!("log entries behind the leader: {}", each.collect::<Vec<String>>().join(", "));
         let enough = match planned {
             Planned::Lead(_) => ready > 0,
             Planned::Leave(_) => ready * 2 > next.len(),
@@ -233,9 +234,9 @@ impl ClusterView<'_> {
             .filter(|digest| !digest.is_empty())
             .collect();
         let found = match digests.len() {
-            0 => format!("no node has a digest for log index {at_log_index}"),
+            0 => format!("no node has a state digest for log index {at_log_index}"),
             1 => format!("identical state at log index {at_log_index}"),
-            different => format!("{different} different states at log index {at_log_index}"),
+            different => format!("the nodes have {different} different states at log index {at_log_index}"),
         };
         check("state digests", digests.len() == 1, found)
     }
@@ -244,7 +245,7 @@ impl ClusterView<'_> {
         let offsets = || self.answers.iter().map(|(node, _)| node.clock_offset_ms);
         let (least, most) = (offsets().min().unwrap_or(0), offsets().max().unwrap_or(0));
         let apart = most.saturating_sub(least);
-        let found = format!("{apart} ms apart, {CLOCK_OFFSET_LIMIT_MS} allowed");
+        let found = format!("the clocks differ by {apart} ms, and the limit is {CLOCK_OFFSET_LIMIT_MS} ms");
         check("clocks", apart <= CLOCK_OFFSET_LIMIT_MS, found)
     }
 
@@ -256,8 +257,8 @@ impl ClusterView<'_> {
         let short: Vec<&str> = short.map(|(_, status)| status.node_name.as_str()).collect();
         let least = self.answers.iter().map(|(_, status)| status.disk_free_bytes >> 30).min();
         let found = match short.is_empty() {
-            true => format!("at least {} GiB free", least.unwrap_or(0)),
-            false => format!("less than 5% free on {}", short.join(", ")),
+            true => format!("every node has at least {} GiB free", least.unwrap_or(0)),
+            false => format!("less than 5% of the disk is free on {}", short.join(", ")),
         };
         check("disks", short.is_empty(), found)
     }
@@ -271,8 +272,8 @@ impl ClusterView<'_> {
             status.certificate_expires_at_ms.saturating_sub(status.clock_ms) / CERTIFICATE_LEFT_MS
         });
         let found = match ending.is_empty() {
-            true => format!("the first expires in {} days", left.min().unwrap_or(0)),
-            false => format!("less than a day left on {}", ending.join(", ")),
+            true => format!("the earliest TLS certificate expiry is in {} days", left.min().unwrap_or(0)),
+            false => format!("the TLS certificate has less than a day left on {}", ending.join(", ")),
         };
         check("certificates", ending.is_empty(), found)
     }

@@ -39,7 +39,8 @@ impl ProofClient {
     write_calls! { ProofServiceClient:
         /// Records the current state of a pledge as an event that can be proved.
         certify_pledge(proto::CertifyPledgeRequest) -> proto::CertifyReply;
-        /// Records, as a provable event, that a year's obligation has been satisfied.
+        /// Records, as a provable event, that a firm has satisfied its surrender obligation for a
+        /// year.
         certify_compliance(proto::CertifyComplianceRequest) -> proto::CertifyReply;
         /// Records a voluntary cancellation as a provable event.
         certify_cancellation(proto::CertifyCancellationRequest) -> proto::CertifyReply;
@@ -49,15 +50,17 @@ impl ProofClient {
         certify_statement(proto::CertifyStatementRequest) -> proto::CertifyReply;
     }
     read_calls! { ProofServiceClient at Leader:
-        /// Returns the proof certificate of an event under the latest log checkpoint.
+        /// Returns an event's proof certificate, which proves that the latest log checkpoint
+        /// includes the event.
         get_proof(proto::GetProofRequest) -> proto::GetProofReply;
         /// Returns the latest log checkpoint.
         get_checkpoint(proto::GetCheckpointRequest) -> proto::GetCheckpointReply;
     }
     read_calls! { ProofServiceClient:
-        /// Returns one tile of the Merkle tree's hashes.
+        /// Returns one tile, which is a fixed-size block of hashes from the journal's Merkle tree.
         get_tile(proto::GetTileRequest) -> proto::GetTileReply;
-        /// Returns all policies, oldest first.
+        /// Returns all policies, oldest first. A policy lists the keys that must sign a log
+        /// checkpoint.
         list_policies(proto::ListPoliciesRequest) -> proto::ListPoliciesReply;
         /// Returns one page of participants' signing keys, and the roles that must sign.
         list_signing_keys(proto::ListSigningKeysRequest) -> proto::ListSigningKeysReply;
@@ -75,10 +78,11 @@ impl ProofClient {
     }
 }
 
-/// Drafts a policy that requires the same quorum as a commit.
+/// Drafts a policy, which lists the keys that must sign a log checkpoint. The draft requires the
+/// same quorum as a Raft commit.
 ///
-/// That is a majority of the nodes of each city in the two-city layout, and a majority of all nodes
-/// in the other layouts. The policy lists the first key in each node's key files.
+/// In the two-city layout, that is a majority of each city's nodes. In the other layouts, it is a
+/// majority of all nodes. The policy lists the first key in each node's key files.
 ///
 /// # Errors
 /// `Setup` if a node has no keys, or if `origin` is not a valid log name.
@@ -87,7 +91,8 @@ pub fn draft_policy(origin: &str, nodes: &[proto::GetStatusReply]) -> Result<Str
         let node = &node.node_name;
         let public = text.parse().map_err(|_| {
             ClientError::Setup(format!(
-                "{node} has no keys for checkpoints: see `registryctl runbook checkpoints`"
+                "{node} has no keys for signing log checkpoints: see `registryctl runbook \
+                 checkpoints`"
             ))
         })?;
         NamedKey::new(name, kind, public)

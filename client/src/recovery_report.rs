@@ -1,5 +1,5 @@
-//! Fetches and verifies the reports that the surviving nodes sign after a recovery. They must agree
-//! on the plan and on the state.
+//! Fetches and verifies the reports that the surviving nodes sign after a recovery. All reports
+//! must describe the same recovery plan and the same ledger state.
 
 pub use registry_core::recovery_report::*;
 

@@ -1,5 +1,5 @@
-//! Fetches and verifies a sealed failover override: the statements that nodes of both cities signed
-//! must agree.
+//! Fetches and verifies a sealed override, which authorizes the standby city to fail over. Nodes of
+//! both cities each sign a statement of the override, and those statements must agree.
 
 pub use registry_core::sealed_override::*;
 

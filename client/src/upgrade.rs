@@ -1,15 +1,17 @@
-//! Checks before a new version of the rules is activated.
+//! Checks that all nodes support a new version of the rules before it is activated.
 //!
-//! The ledger cannot check this itself, because it knows only its own rules. A node that does not
-//! know the new version stops.
+//! The ledger cannot check this itself, because it knows only the versions that its own binary
+//! supports. A node that does not support the activated version stops.
 
 use registry_proto::registry::{GetStatusReply, NodeRecord, Topology, VoterSet};
 
 use crate::preflight::Check;
 use crate::roles::operator::NodeStatus;
 
-/// Runs all activation checks and returns them in display order. Members named in `without` need
-/// not respond: they are down, and stop if they return with an older release.
+/// Runs all activation checks and returns them in display order.
+///
+/// `without` names members that are down and need not respond. If such a member restarts with a
+/// release that does not support the new version, it stops.
 #[must_use]
 pub fn check_activation(
     nodes: &[NodeStatus],
@@ -25,7 +27,7 @@ pub fn check_activation(
         let found = "no node of a bootstrapped cluster responds".to_owned();
         return vec![Check { what: "cluster", passed: false, found }];
     };
-    // A replaced node is still needed until it stops voting.
+    // Include a retired node for as long as it still votes.
     let votes = |id: u64| topology.in_force.iter().any(|set| set.node_ids.contains(&id));
     let present = topology.nodes.iter();
     let present = present.filter(|node| node.standing != "retired" || votes(node.node_id));
@@ -40,11 +42,12 @@ pub fn check_activation(
 
 fn next(in_force: u32, rules_version: u32) -> Check {
     let passed = in_force.checked_add(1) == Some(rules_version);
-    let found = format!("version {in_force} is in force, {rules_version} is requested");
+    let found = format!("version {in_force} of the rules is in force, and version {rules_version} is requested");
     Check { what: "next version", passed, found }
 }
 
-/// Checks that the cluster has a quorum without the excluded nodes, which stop if they return.
+/// Checks that the cluster still has a quorum without the nodes named in `without`. Those nodes may
+/// be unable to run under the new rules.
 fn enough(topology: &Topology, present: &[&NodeRecord], without: &[String]) -> Check {
     let left_out = |id: &&u64| {
         present.iter().any(|node| node.node_id == **id && without.contains(&node.node_name))
@@ -56,7 +59,7 @@ fn enough(topology: &Topology, present: &[&NodeRecord], without: &[String]) -> C
     let stopped = topology.in_force.iter().find(stops);
     let found = match stopped {
         None => "the remaining voters are a majority in each city".to_owned(),
-        Some(set) => format!("too few of the voters {:?} would be left", set.node_ids),
+        Some(set) => format!("the voter set {:?} would lose its majority", set.node_ids),
     };
     Check { what: "rest", passed: stopped.is_none(), found }
 }
@@ -71,7 +74,7 @@ fn known(
 ) -> Check {
     let is_member = |name: &&String| present.iter().any(|node| node.node_name == **name);
     if let Some(name) = without.iter().find(|name| !is_member(name)) {
-        let found = format!("{name} cannot be left out because it is not a member");
+        let found = format!("{name} cannot be left out because it is not a member of the cluster");
         return Check { what: "rules known", passed: false, found };
     }
     let mut passed = !present.is_empty();
@@ -84,7 +87,7 @@ fn known(
             None => format!("{} does not answer", node.node_name),
             Some(status) => {
                 let GetStatusReply { version, rules_known, .. } = status;
-                format!("{} {version} up to {rules_known}", node.node_name)
+                format!("{} runs {version} and supports rules up to version {rules_known}", node.node_name)
             }
         }
     });

@@ -7,7 +7,8 @@ use registry_proto::registry::{Attestation, SignedDocument};
 
 use crate::signed::{self, PeerAuthority, Statement, StatementError};
 
-/// Signature purpose of an attestation.
+/// The purpose label in an attestation's signature. It prevents the signature from being reused for
+/// another kind of document.
 pub const ATTESTATION_PURPOSE: &str = "attestation";
 
 /// Verifies an attestation against the peer CA and returns its content.

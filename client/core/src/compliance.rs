@@ -5,7 +5,8 @@ use registry_proto::registry::{ComplianceStatement, SignedDocument};
 
 use crate::signed::{self, PeerAuthority, Statement, StatementError};
 
-/// Signature purpose of both notices and certificates. The statement itself specifies its kind.
+/// The purpose label in the signature of a compliance notice or a compliance certificate. The
+/// signed content says which of the two it is.
 pub const COMPLIANCE_PURPOSE: &str = "compliance";
 /// Format version of the compliance statements that this release signs.
 pub const COMPLIANCE_FORMAT: u32 = 1;

@@ -102,12 +102,12 @@ pub struct NodeConnector {
 }
 
 impl NodeConnector {
-    /// Creates a connector that expects the server name in `tls`. Without TLS, the peer is not
+    /// Creates a connector that expects the server name in `tls`. Without TLS, the node is not
     /// authenticated.
     ///
-    /// `within` limits the TCP connection, and separately the TLS handshake plus the node's first
-    /// bytes. After an attempt stalls in the second phase, that phase gets at least the node's own
-    /// handshake timeout (5 s).
+    /// The timeout `within` applies twice: first to the TCP connection, and then to the TLS
+    /// handshake together with the node's first bytes. If the handshake stalls, the next attempt
+    /// allows it at least 5 s, which is the node's own handshake timeout.
     #[must_use]
     pub fn new(
         dialler: Option<Dialler>,
@@ -136,20 +136,21 @@ impl NodeConnector {
         let Some((config, name)) = self.tls.clone() else { return Ok(stream) };
         let patience = self.patience();
         let begun = Instant::now();
-        // Set in advance, because the caller may drop this future before the handshake finishes.
+        // Record the attempt as stalled until it succeeds, because the caller may drop this future
+        // during the handshake.
         self.hung.store(true, Ordering::Relaxed);
         let handshake = TlsConnector::from(config).connect(name, stream);
-        let step = "it accepted the connection but did not complete the TLS handshake";
+        let step = "the node accepted the connection but did not complete the TLS handshake";
         let mut stream = within(step, patience, handshake).await?;
         if stream.get_ref().1.alpn_protocol() != Some(HTTP_2) {
-            return Err("it does not support HTTP/2".into());
+            return Err("the server does not support HTTP/2".into());
         }
         let left = patience.saturating_sub(begun.elapsed());
         let said =
-            within("it completed the TLS handshake but sent no data", left, stream.fill_buf())
+            within("the node completed the TLS handshake but sent no data", left, stream.fill_buf())
                 .await?;
         if said.is_empty() {
-            return Err("it closed the connection without sending any data".into());
+            return Err("the node closed the connection without sending any data".into());
         }
         self.hung.store(self.is_patient, Ordering::Relaxed);
         Ok(Box::new(stream))
@@ -163,8 +164,8 @@ impl NodeConnector {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        // The timeout is divided among a name's addresses, so a dead address does not block the
-        // others.
+        // If the host name has several addresses, each gets a share of the timeout, so one dead
+        // address cannot use it all.
         tcp.set_connect_timeout(Some(self.within));
         poll_fn(|context| tcp.poll_ready(context)).await?;
         Ok(Box::new(tcp.call(uri).await?.into_inner()))

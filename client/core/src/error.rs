@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use tonic::Code;
 
-/// Reason code from a node whose possibly stale state does not contain an item that other nodes may
-/// have.
+/// Reason code that a node returns when it cannot find the requested item but its state may be
+/// stale. The item may exist on other nodes.
 pub const NOT_KNOWN_HERE: &str = "NOT_KNOWN_HERE";
 
 /// Why a call failed.
@@ -13,10 +13,12 @@ pub const NOT_KNOWN_HERE: &str = "NOT_KNOWN_HERE";
 pub enum ClientError {
     /// The request was rejected.
     ///
-    /// With `log_index` in its metadata, the rejection is final for the request id: no attempt was
-    /// applied, and a retry gets the same response. The exception is `REQUEST_ID_REUSED`, where the
-    /// id belongs to a request with other content. Without `log_index`, the rejection says nothing
-    /// about an earlier call with the same request id.
+    /// If the metadata contains `log_index`, the rejection is final for this request id. No attempt
+    /// was applied, and a retry gets the same response. The exception is `REQUEST_ID_REUSED`, which
+    /// means that a request with different content already used the id.
+    ///
+    /// If the metadata has no `log_index`, an earlier call with the same request id may still have
+    /// been applied.
     #[error("{0}")]
     Rejected(Box<RejectedError>),
     /// The caller's TLS certificate does not authorise this call.
@@ -29,9 +31,11 @@ pub enum ClientError {
     },
     /// The deadline passed without a response.
     ///
-    /// If the call was a write, this call was not applied, but an earlier call with the same
-    /// request id may still be: keep the id. A stale read also ends this way once no reachable node
-    /// knows the requested item: see [`ClientError::is_not_known_here`].
+    /// If the call was a write, it was not applied. But an earlier call with the same request id
+    /// may still take effect, so retry with the same id.
+    ///
+    /// A stale read also returns this error if no reachable node knows the requested item. See
+    /// [`ClientError::is_not_known_here`].
     #[error("{call}: {}: {cause}", unanswered(*write, cause))]
     Unavailable {
         /// Name of the RPC.
@@ -41,9 +45,8 @@ pub enum ClientError {
         /// The error of the last attempt at each endpoint.
         cause: String,
     },
-    /// The write may or may not be applied: an attempt may have reached the log, and no later
-    /// attempt got the log's decision.
-    /// A retry with the same request id resolves it.
+    /// The write may or may not have been applied. One attempt may have reached the Raft log, and
+    /// no later attempt learned the result. Retry with the same request id to get the result.
     #[error("{call}: outcome unknown; {}: {cause}", resolve(request_id))]
     Unknown {
         /// Name of the RPC.
@@ -117,15 +120,16 @@ impl ClientError {
         matches!(self, Self::Rejected(rejected) if rejected.reason == reason)
     }
 
-    /// Returns whether only nodes without a quorum responded, and did not know the requested item.
-    /// The item may still exist: retry later, or without accepting stale reads.
+    /// Returns whether a read failed because the only nodes that responded had no quorum and did
+    /// not know the requested item. The item may still exist. Retry later, or use a linearizable
+    /// read.
     #[must_use]
     pub fn is_not_known_here(&self) -> bool {
         matches!(self, Self::Unavailable { cause, .. } if cause.contains(NOT_KNOWN_HERE))
     }
 
-    /// Whether this call may have been applied. `false` says nothing about an earlier call with
-    /// the same request id.
+    /// Returns whether this call may have been applied. Even if the result is `false`, an earlier
+    /// call with the same request id may have been applied.
     #[must_use]
     pub fn outcome_unknown(&self) -> bool {
         matches!(self, Self::Unknown { .. })

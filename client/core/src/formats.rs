@@ -15,8 +15,8 @@ const CLEARING_PREFIX: &[u8] = b"registry.v1.clearing\0";
 const PAYMENTS_PREFIX: &[u8] = b"registry.v1.payments\0";
 const CREDIT_PREFIX: &[u8] = b"registry.v1.credit\0";
 
-/// Returns the SHA-256 of a batch of inclusive-platform credits. Each line is a person's 16-byte id
-/// and the credited grams.
+/// Returns the SHA-256 of a batch of personal carbon credits from an inclusive platform. Each line
+/// holds a person's 16-byte id and the credited amount in grams.
 #[must_use]
 pub fn credit_sha256(batch_number: u64, lines: &[([u8; 16], i64)]) -> [u8; 32] {
     let mut sha256 = Sha256::new_with_prefix(CREDIT_PREFIX);
@@ -38,7 +38,7 @@ pub enum FormatError {
     /// The price is not a valid amount.
     #[error("trade {trade_number}: {cause}")]
     Price {
-        /// The exchange's number of the trade with that price.
+        /// The exchange's number for the trade whose price is invalid.
         trade_number: u64,
         /// Why the price is invalid.
         cause: AmountError,
@@ -46,7 +46,7 @@ pub enum FormatError {
     /// The instrument code is longer than 8 bytes.
     #[error("trade {trade_number}: instrument {instrument:?} is longer than 8 bytes")]
     Instrument {
-        /// The exchange's number of the trade with that code.
+        /// The exchange's number for the trade whose instrument code is too long.
         trade_number: u64,
         /// The invalid instrument code.
         instrument: String,
@@ -59,8 +59,8 @@ pub enum FormatError {
     OutOfRange(u64),
 }
 
-/// Computes the hash and totals for a day's manifest from the stream's trades, in order of
-/// acceptance.
+/// Computes the hash and the totals for a day's trade manifest. Add the trades in the order in
+/// which the registry accepted them.
 #[derive(Clone, Debug)]
 pub struct TradesHasher {
     sha256: Sha256,

@@ -1,5 +1,5 @@
-//! Verifies the reports that the surviving nodes sign after a recovery: they must agree on the plan
-//! and on the state.
+//! Verifies the reports that the surviving nodes sign after a recovery. All reports must describe
+//! the same recovery plan and the same ledger state.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,8 @@ use registry_proto::registry::{RecoveryPlan, RecoveryReport, SignedDocument, Sur
 
 use crate::signed::{self, PeerAuthority, SignedError, Statement, StatementError};
 
-/// Signature purpose of a recovery report.
+/// The purpose label in a recovery report's signature. It prevents the signature from being reused
+/// for another kind of document.
 pub const REPORT_PURPOSE: &str = "recovery-report";
 
 /// Why a set of reports does not prove a recovery.
@@ -39,7 +40,7 @@ pub enum ReportError {
     Missing(String),
 }
 
-/// A recovery that a majority of its survivors signed.
+/// A recovery for which a majority of the surviving nodes signed matching reports.
 #[derive(Clone, Debug, PartialEq)]
 pub struct VerifiedRecovery {
     /// The recovery plan that maker and checker approved.
@@ -56,8 +57,11 @@ pub struct VerifiedRecovery {
     pub not_signed: Vec<String>,
 }
 
-/// Checks that the reports were signed by nodes of this CA, that the signers are a majority of one
-/// plan's survivors, and that they all had the same state.
+/// Verifies a set of recovery reports:
+///
+/// - Nodes of this CA signed all reports.
+/// - All reports contain the same plan and the same state digest.
+/// - The signers are a majority of the survivors that the plan lists.
 ///
 /// # Errors
 /// Returns the first check that fails.
@@ -71,10 +75,10 @@ pub fn verify_reports(
     }
     let contradiction = |why: String| Err(ReportError::Contradiction(why));
     let Some(first) = reports.first() else {
-        return contradiction("there is no report".to_owned());
+        return contradiction("no recovery report was provided".to_owned());
     };
     let plan = RecoveryPlan::decode(&first.plan[..])
-        .map_err(|e| ReportError::Malformed { place: 1, why: format!("its plan: {e}") })?;
+        .map_err(|e| ReportError::Malformed { place: 1, why: format!("cannot decode the recovery plan in the report: {e}") })?;
     for report in &reports {
         let said = |what: &str| format!("{} reports a different {what}", report.node_name);
         if report.plan != first.plan {
@@ -82,13 +86,13 @@ pub fn verify_reports(
         }
         let of = (report.cluster_id.as_str(), report.recovery_epoch);
         if of != (plan.cluster_id.as_str(), plan.recovery_epoch) {
-            return contradiction(said("cluster or recovery epoch than its plan"));
+            return contradiction(said("cluster or recovery epoch than the recovery plan"));
         }
         if (report.log_index, &report.state_digest) != (first.log_index, &first.state_digest) {
             return contradiction(said("state"));
         }
         if report.approved_by.iter().collect::<BTreeSet<_>>().len() < 2 {
-            return contradiction(format!("{} does not name two approvers", report.node_name));
+            return contradiction(format!("the report of {} does not name two approvers", report.node_name));
         }
     }
     let signed_by: BTreeSet<u64> = reports.iter().map(|report| report.node_id).collect();
@@ -99,7 +103,7 @@ pub fn verify_reports(
     }
     let survived = |id: &u64| plan.survivors.iter().any(|of: &Survivor| of.node_id == *id);
     if let Some(other) = signed_by.iter().find(|id| !survived(id)) {
-        return contradiction(format!("node {other} signed but is not a survivor in the plan"));
+        return contradiction(format!("node {other} signed a report, but the recovery plan does not list it as a survivor"));
     }
     let held = plan.last_log_index();
     if first.log_index < held {

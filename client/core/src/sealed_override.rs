@@ -1,4 +1,5 @@
-//! Verifies a sealed failover override: the statements that nodes of both cities signed must agree.
+//! Verifies a sealed override, which authorizes the standby city to fail over. Nodes of both cities
+//! each sign a statement of the override, and those statements must agree.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +7,8 @@ use registry_proto::registry::{OverrideStatement, SignedDocument};
 
 use crate::signed::{self, PeerAuthority, SignedError, Statement, StatementError};
 
-/// Signature purpose of an override statement.
+/// The purpose label in an override statement's signature. It prevents the signature from being
+/// reused for another kind of document.
 pub const OVERRIDE_PURPOSE: &str = "sealed-override";
 /// The override statement format that this release reads.
 pub const OVERRIDE_FORMAT: u32 = 1;
@@ -16,7 +18,8 @@ pub const OVERRIDE_FORMAT: u32 = 1;
 pub enum OverrideError {
     /// No node has signed the override.
     #[error(
-        "no node has signed it: after the second approval, run `registryctl failover seal FILE`"
+        "no node has signed the override: after the second approval, run `registryctl failover \
+         seal FILE`"
     )]
     NotSealed,
     /// A statement does not have a valid node signature.

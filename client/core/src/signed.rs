@@ -25,7 +25,7 @@ pub enum SignedError {
         why: String,
     },
     /// The document was signed for another purpose.
-    #[error("it is signed as {found:?}, not as {expected:?}")]
+    #[error("the document was signed for the purpose {found:?}, not {expected:?}")]
     Purpose {
         /// The required purpose.
         expected: String,
@@ -33,10 +33,10 @@ pub enum SignedError {
         found: String,
     },
     /// The signer's certificate is not a node certificate issued by this CA.
-    #[error("its signer's certificate: {0}")]
+    #[error("invalid signer certificate: {0}")]
     Certificate(String),
     /// The signature does not match the content.
-    #[error("the signature does not match the content: it was changed after it was signed")]
+    #[error("the signature does not match the content: the document was changed after it was signed")]
     Signature,
 }
 
@@ -93,7 +93,7 @@ impl PeerAuthority {
         let certificates = CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
         let certificates = certificates.map_err(|e| unusable(e.to_string()))?;
         if certificates.is_empty() {
-            return Err(unusable("it contains no PEM certificate".to_owned()));
+            return Err(unusable("the file contains no PEM certificate".to_owned()));
         }
         Ok(Self { certificates, name })
     }
@@ -134,7 +134,7 @@ pub fn verify(
     let refused = |why: String| SignedError::Certificate(why);
     let mut certificates =
         document.certificates.iter().map(|der| CertificateDer::from(der.to_vec()));
-    let leaf = certificates.next().ok_or_else(|| refused("it is missing".to_owned()))?;
+    let leaf = certificates.next().ok_or_else(|| refused("the document contains no certificate".to_owned()))?;
     let intermediates: Vec<CertificateDer<'_>> = certificates.collect();
     let certificate = EndEntityCert::try_from(&leaf).map_err(|e| refused(e.to_string()))?;
     let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
@@ -150,7 +150,7 @@ pub fn verify(
         None,
     );
     path.map_err(|e| {
-        refused(format!("it does not verify against the CA {}: {e}", authority.name))
+        refused(format!("the certificate does not verify against the CA {}: {e}", authority.name))
     })?;
     let bytes = signed_bytes(purpose, document.signed_at_ms, &document.content);
     if !fits(&certificate, algorithms, document, &bytes) {
@@ -159,7 +159,7 @@ pub fn verify(
     let holder = holder::from_der(&leaf).map_err(refused)?;
     match (holder.role.as_str(), holder.name.parse()) {
         ("node", Ok(node_id)) => Ok(Signer { node_id, signed_at_ms: document.signed_at_ms }),
-        _ => Err(refused(format!("it belongs to {}/{}, not to a node", holder.role, holder.name))),
+        _ => Err(refused(format!("the certificate belongs to {}/{}, not to a node", holder.role, holder.name))),
     }
 }
 
@@ -180,10 +180,10 @@ pub fn verify_statement<S: Statement>(
         Err(error) => return malformed(error.to_string()),
     };
     if said.format() != FORMAT {
-        return malformed(format!("it has format {}, this version reads {FORMAT}", said.format()));
+        return malformed(format!("the statement has format version {}, but this release reads only version {FORMAT}", said.format()));
     }
     if said.node_id() != signer.node_id {
-        return malformed(format!("node {} signed for node {}", signer.node_id, said.node_id()));
+        return malformed(format!("node {} signed a statement in the name of node {}", signer.node_id, said.node_id()));
     }
     Ok(said)
 }

@@ -52,9 +52,13 @@ pub struct CreatedBackup {
 /// Downloads a backup from the node at `endpoint`.
 ///
 /// # Errors
-/// Fails if the node rejects the request or is unreachable for longer than the call timeout, if the
-/// disk is too full, or if a file does not match the signed manifest. The partial download stays in
-/// `<out>.partial`, and repeating the call resumes it.
+/// Fails in any of these cases:
+///
+/// - The node rejects the request, or is unreachable for longer than the call timeout.
+/// - The disk does not have enough free space.
+/// - A file does not match the signed manifest.
+///
+/// The partial download stays in `<out>.partial`. Call this function again to resume it.
 pub async fn create(
     client: &BackupClient,
     endpoint: &str,
@@ -62,7 +66,7 @@ pub async fn create(
     on_progress: impl FnMut(u64, u64) + Send,
 ) -> Result<CreatedBackup, BackupError> {
     let options = &CreateOptions { out: without_slash(&options.out), ..options.clone() };
-    // A link whose target is missing also occupies the name.
+    // Use `symlink_metadata`, so that a dangling symbolic link also counts as an existing target.
     if options.out.symlink_metadata().is_ok() {
         return Err(BackupError::Exists(options.out.clone()));
     }
@@ -106,7 +110,7 @@ impl Staging {
             Err(e) if e.kind() != std::io::ErrorKind::NotFound => {
                 return Err(failed("read", &path)(e));
             }
-            // There is no id yet, or a power failure truncated it.
+            // The backup id file does not exist yet, or a power failure truncated it.
             _ => {
                 let id = crate::new_request_id()?;
                 private_file()

@@ -21,11 +21,12 @@ use crate::transport::leader::{Attempt, Attempts, Call};
 /// Maximum size of a message. The node limits each batch of entries, but a single entry may be
 /// large.
 const MESSAGE_BYTES: usize = 64 << 20;
-/// How often to check for new cluster members. They are also checked whenever a stream ends.
+/// Interval between checks for new cluster members. The member list is also checked after a stream
+/// ends.
 const LEARN_INTERVAL: Duration = Duration::from_secs(3_600);
 /// Reason code of a node whose cluster or recovery epoch differs from the archive's.
 const OTHER_CLUSTER: &str = "OTHER_CLUSTER";
-/// Reason code of a node whose log is still empty because it was just added.
+/// Reason code from a newly added node whose log is still empty.
 const NOT_BOOTSTRAPPED: &str = "NOT_BOOTSTRAPPED";
 /// Reason code of a node that has purged the requested entries.
 const LOG_PURGED: &str = "LOG_PURGED";
@@ -71,11 +72,12 @@ pub struct FollowReport {
 /// it has caught up. Every entry is on disk before the next message is read.
 ///
 /// # Errors
-/// - `Gap` if no node still has the next entry. Make a new backup.
+/// - `Gap` if every node has purged the next entry. Make a new backup.
 /// - `Recovered` if the cluster has moved to a later recovery epoch. Make a new backup.
 /// - `Client` if all nodes belong to another cluster or an earlier recovery epoch.
-/// - `Client` if no node responds within the call timeout, either before the first entry is
-///   archived or with `once`. Otherwise the function waits until a node responds again.
+/// - `Client` if no node responds within the call timeout. This applies only with `once`, or before
+///   this run has archived its first entry. Otherwise the function waits until a node responds
+///   again.
 pub async fn follow(
     client: &BackupClient,
     options: &FollowOptions,
@@ -120,8 +122,8 @@ fn joins(archive: &ArchiveWriter, backup: &BackupManifest, out: &Path) -> Result
             from_index: archive.next_index(),
             begins_at: backup.log_index + 1,
             why: format!(
-                "{} ends before the backup; follow without --from-backup to fetch them, or \
-                 start a new archive",
+                "the archive {} ends before the backup's last entry; run without --from-backup \
+                 to fetch the missing entries, or start a new archive",
                 out.display()
             ),
         });
@@ -133,7 +135,8 @@ struct Following<'a, P> {
     connector: &'a Connector,
     options: &'a FollowOptions,
     archive: Option<ArchiveWriter>,
-    /// The cluster id and recovery epoch for a new archive that has no backup to take them from.
+    /// The cluster id and the latest recovery epoch that the nodes report. Used only when a new
+    /// archive is started without a backup.
     latest_epoch: Option<(String, u64)>,
     entries: u64,
     /// With `once`, the index of the last entry to archive.
@@ -162,8 +165,8 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         }
         let call = Call::read("follow_log");
         let mut attempts = Attempts::new(self.connector, call.clone(), Route::Any);
-        // The nodes that have purged the next entry, and the lowest index at which one of their
-        // logs starts.
+        // `purged` holds the nodes that no longer have the next entry. `begins_at` is the lowest
+        // log index that any of those nodes still has.
         let mut purged = BTreeSet::new();
         let mut begins_at = u64::MAX;
         let mut empty = BTreeSet::new();
@@ -234,8 +237,11 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         }
     }
 
-    /// Returns the cluster id and the highest recovery epoch that a node reports, if the cluster
-    /// was ever recovered. A returning node of the lost city still serves the earlier epoch.
+    /// Returns the cluster id and the highest recovery epoch that any node reports, or `None` if
+    /// the cluster was never recovered.
+    ///
+    /// The highest epoch is used because a restarted node of the lost city still reports the
+    /// earlier epoch.
     async fn find_latest_epoch(&self) -> Option<(String, u64)> {
         let nodes = OperatorClient::new(self.connector.clone()).statuses(0).await;
         let statuses = nodes.into_iter().filter_map(|node| node.status.ok());
@@ -244,8 +250,8 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         Some((latest.cluster_id, latest.recovery_epoch))
     }
 
-    /// Returns the refusal of a node that is not part of the archived cluster, such as a node of a
-    /// lost city that has started again. Such a refusal says nothing about the other nodes.
+    /// Returns the rejection if it came from a node outside the archived cluster, such as a
+    /// restarted node of a lost city. The other nodes may still accept the request.
     fn foreign_refusal(&self, ended: &Ended) -> Option<Box<RejectedError>> {
         let Ended::ByStatus(status) = ended else { return None };
         let Failure::Final(ClientError::Rejected(refusal)) = classify(status) else { return None };
@@ -271,7 +277,7 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         BackupError::Gap {
             from_index: self.next_index(),
             begins_at,
-            why: "all nodes that responded have purged them".to_owned(),
+            why: "all nodes that responded have purged these entries".to_owned(),
         }
     }
 
@@ -389,7 +395,7 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
 
     fn report(self) -> Result<FollowReport, BackupError> {
         let archive = self.archive.ok_or_else(|| {
-            let cause = "stopped before any node responded".to_owned();
+            let cause = "archiving was stopped before any node responded".to_owned();
             ClientError::Unavailable { call: "follow_log", write: false, cause }
         })?;
         Ok(FollowReport {
@@ -418,7 +424,8 @@ mod tests {
     use super::*;
     use crate::transport::fake_node::status;
 
-    /// Returns the error that ends archiving when a node refuses an archive of `carbon`, epoch 1.
+    /// Returns the error that ends archiving when a node of the given cluster and epoch rejects the
+    /// request. The archive belongs to the cluster `carbon`, epoch 1.
     fn ended(cluster_id: &str, recovery_epoch: &str) -> BackupError {
         let connector = Connector::plaintext(&["127.0.0.1:1".to_owned()], Duration::from_secs(1));
         let mut options = FollowOptions::new(PathBuf::from("log"));

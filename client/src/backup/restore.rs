@@ -61,7 +61,7 @@ pub async fn restore(options: &RestoreOptions) -> Result<Value, BackupError> {
 fn said(program: &Path, ended: &std::process::Output) -> String {
     let text = String::from_utf8_lossy(&ended.stderr);
     let last = text.trim().lines().last().unwrap_or("no output").to_owned();
-    format!("{} ended with {}: {last}", program.display(), ended.status)
+    format!("{} failed ({}): {last}", program.display(), ended.status)
 }
 
 fn beside_this_program() -> PathBuf {

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Maximum idle time that is credited as a burst after a pause.
+/// Maximum idle time for which the throttle saves up unused bandwidth. It limits the burst after a
+/// pause.
 const BURST: Duration = Duration::from_millis(200);
 
 pub(super) struct Throttle {

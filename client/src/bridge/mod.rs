@@ -1,9 +1,9 @@
-//! The bridge to the CCER registry. It imports frozen items from that registry and sends
-//! instructions back.
+//! The bridge to the CCER (offset) registry. It imports items, which are lots of offsets frozen in
+//! that registry, and sends back instructions to cancel or release them.
 //!
 //! All pending work is listed by one of the two registries, and every call is idempotent. The
-//! bridge therefore stores nothing, can be killed at any time, and can run in two instances
-//! concurrently. An error or a timeout changes nothing, because the next round finds the same work.
+//! bridge therefore stores nothing and can be killed at any time. Two bridges can run concurrently.
+//! After an error or a timeout, the next round finds the same work and retries it.
 
 mod line;
 mod notice;
@@ -36,14 +36,14 @@ const RETRY_AFTER_ROUNDS: u64 = 12;
 /// twice.
 const REPORTED_NOTICES_LIMIT: usize = 100_000;
 
-/// Counters of a bridge's work. Work that is repeated, or that another bridge also did, counts each
-/// time.
+/// Counters of a bridge's work. An item or instruction is counted each time it is processed, even
+/// if it is a repeat or another bridge has also processed it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BridgeReport {
     /// Items recorded in this registry and acknowledged to the CCER registry.
     pub recorded: u64,
-    /// Instructions whose response has been recorded.
+    /// Number of instructions for which the CCER registry's response has been recorded.
     pub answered: u64,
     /// Items and instructions that either registry rejected. They need a person's attention.
     pub refused: u64,
@@ -139,7 +139,8 @@ impl Bridge {
     /// and counted.
     pub async fn round(&mut self, mut tell: impl FnMut(&Notice) + Send) -> Result<(), ClientError> {
         self.memory.begin_round();
-        // In this order, an unusable item is returned in the same round in which it arrived.
+        // Import items before sending instructions, so that an unusable item is returned to the
+        // CCER registry in the same round.
         Box::pin(self.bring_items(&mut tell)).await?;
         Box::pin(self.carry_instructions(&mut tell)).await?;
         self.memory.end_round(&mut tell);
@@ -201,8 +202,8 @@ impl Bridge {
     }
 }
 
-/// Every write uses a new request id, because an earlier id would replay a rejection whose cause is
-/// gone. The ledger deduplicates items and responses by their content.
+/// Every write uses a new request id. Reusing an id would return the stored rejection even after
+/// its cause has been fixed. The ledger detects duplicate items and responses by their content.
 impl Ends {
     async fn bring(&self, item: OffsetItem) -> Step {
         let (reference, shown) = (item.reference.clone(), line(&item.reference));
@@ -237,8 +238,8 @@ impl Ends {
             Err(failed) if failed.is_refusal => return Err(refused(failed.cause)),
             Err(failed) => return Err(there(&failed)),
         };
-        // The CCER registry's action must be recorded here, whatever characters its response
-        // contains.
+        // Sanitize the response, so that an invalid character cannot make the ledger refuse to
+        // record an action that the CCER registry has already taken.
         let answer = line(&reply.answer);
         let request = AnswerInstructionRequest {
             request_id: String::new(),
@@ -339,8 +340,8 @@ impl Memory {
         self.told.insert(notice);
     }
 
-    /// Reports recovery after a round without failures. Every round calls both registries, so both
-    /// have responded.
+    /// Reports that an outage is over if this round had no failed call. Every round calls both
+    /// registries, so such a round shows that both are responding.
     fn end_round(&mut self, tell: NoticeCallback<'_>) {
         if !self.failing.is_empty() && self.failing.values().all(|round| *round < self.round) {
             self.failing.clear();

@@ -6,20 +6,22 @@
 #[non_exhaustive]
 pub enum Notice {
     /// An item was not recorded, or its acknowledgement was rejected.
-    #[error("item {reference} is pending and will be retried: {why}")]
+    #[error("offset item {reference} is pending and will be retried: {why}")]
     ItemWaits {
         /// The item's reference in the CCER registry.
         reference: String,
         /// The reason for the rejection.
         why: String,
     },
-    /// An item names the wrong account, and is released.
+    /// The item's account number and credit code match no emitter, so the item is returned to the
+    /// CCER registry.
     #[error("item {reference} is returned: no emitter matches its account number and credit code")]
     NotBound {
         /// The item's reference in the CCER registry.
         reference: String,
     },
-    /// An item comes from a project that an emitter owns, and is released.
+    /// The item comes from a project that an emitter owns, so the item is returned to the CCER
+    /// registry.
     #[error("item {reference} is returned: the owner of its project is an emitter")]
     EmittersProject {
         /// The item's reference in the CCER registry.

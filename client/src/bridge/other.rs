@@ -37,7 +37,8 @@ pub struct OtherRegistry {
     timeout: Duration,
 }
 
-/// A failed call. Its outcome is unknown: it may have been executed, or may still be.
+/// A failed call to the CCER registry. Its outcome is unknown: the call may have been executed
+/// already, or may be executed later.
 #[derive(Debug)]
 pub(super) struct CallFailure {
     /// Whether the failure is specific to this item or instruction, so that waiting will not fix
@@ -51,9 +52,11 @@ impl OtherRegistry {
     /// it needs a tokio runtime but no reachable server.
     ///
     /// # Errors
-    /// `Setup` if the address or certificate is invalid, or if `tls` is `None` for an address other
-    /// than loopback. TLS is required because this server's responses reduce compliance
-    /// obligations.
+    /// `Setup` if the address or the certificate is invalid, or if `tls` is `None` for an address
+    /// other than loopback.
+    ///
+    /// TLS is required because a forged response from the CCER registry could reduce a firm's
+    /// surrender obligation.
     pub fn new(
         address: &str,
         tls: Option<&OtherTls>,
@@ -64,7 +67,7 @@ impl OtherRegistry {
         let endpoint = Endpoint::from_shared(format!("{scheme}://{address}")).ok();
         let endpoint = endpoint.filter(|endpoint| endpoint.uri().port().is_some());
         let endpoint = endpoint
-            .ok_or_else(|| setup("must be host:port"))?
+            .ok_or_else(|| setup("the address must have the form host:port"))?
             .connect_timeout(timeout)
             .http2_keep_alive_interval(KEEP_ALIVE);
         let endpoint = match tls {

@@ -26,15 +26,17 @@ pub struct Identity {
     /// Description of the source files, for error messages.
     pub(crate) files: String,
     pub(crate) signing_key: Option<SecretKey>,
-    /// Empty unless the caller checks the revocation of nodes.
+    /// The revocation lists against which the nodes' certificates are checked. Empty if the caller
+    /// has not enabled that check.
     revocation_lists: Vec<Arc<RevocationList>>,
 }
 
 impl Identity {
-    /// Reads the three PEM files.
+    /// Reads the CA certificate, the client certificate and the private key from PEM files.
     ///
-    /// If the key `bank-102.key` has a file `bank-102.signing.key` in the same directory, the
-    /// identity [signs requests with that key](Identity::signing_with).
+    /// If a signing key is in the same directory as the private key, the identity
+    /// [signs requests with that key](Identity::signing_with). For `bank-102.key`, the signing key
+    /// is `bank-102.signing.key`.
     ///
     /// # Errors
     /// `Setup`, naming the file that cannot be read or contains no PEM.
@@ -66,8 +68,9 @@ impl Identity {
         Ok(Self { signing_key: Some(signing_key), ..self })
     }
 
-    /// Returns whether both identities make the same TLS connections. A long-running program calls
-    /// [`Connector::renew`](crate::Connector::renew) when its files have changed.
+    /// Returns whether both identities have the same CA, certificate, key and revocation lists. If
+    /// these differ, a long-running program should call
+    /// [`Connector::renew`](crate::Connector::renew).
     #[must_use]
     pub fn has_same_tls_files(&self, other: &Self) -> bool {
         (&self.ca_pem, &self.cert_pem, &self.key_pem)
@@ -76,15 +79,17 @@ impl Identity {
                 .eq(other.revocation_lists.iter().map(|list| list.id()))
     }
 
-    /// Makes this caller refuse a node whose certificate, or whose issuing CA, is revoked by a
-    /// list in the file `crl` (PEM or DER). Calls go to the remaining nodes.
+    /// Enables revocation checks with the lists in the file `crl` (PEM or DER).
     ///
-    /// The file is read once. A long-running program reads it again, and passes the new identity
-    /// to [`Connector::renew`](crate::Connector::renew).
+    /// The client refuses a node if the node's certificate or its issuing CA is revoked, and calls
+    /// the remaining nodes instead.
+    ///
+    /// The file is read once. A long-running program should read it again, and pass the new
+    /// identity to [`Connector::renew`](crate::Connector::renew).
     ///
     /// # Errors
-    /// `Setup` if the file is missing or damaged, or if it has a list that no CA in this identity's
-    /// CA file signed.
+    /// `Setup` if the file is missing or damaged. Also `Setup` if a list in the file was not signed
+    /// by a CA that this identity trusts.
     pub fn checking_revocation(self, crl: &Path) -> Result<Self, ClientError> {
         let unusable = |why: &dyn std::fmt::Display| {
             ClientError::Setup(format!("{} cannot be used: {why}", crl.display()))
@@ -96,13 +101,15 @@ impl Identity {
         if let Some(list) = lists.iter().find(|list| list.signer(&authorities).is_none()) {
             let issuer = list.issuer_name();
             return Err(unusable(&format!(
-                "no CA in the client CA file signed the revocation list of \"{issuer}\""
+                "the revocation list of \"{issuer}\" was not signed by any CA in the client CA \
+                 file"
             )));
         }
         Ok(self.with_revocation_lists(&lists))
     }
 
-    /// Adds lists. A list is dropped only when a later edition replaces it.
+    /// Adds revocation lists to this identity. An existing list is dropped only when a later
+    /// edition replaces it.
     pub(crate) fn with_revocation_lists(mut self, lists: &[Arc<RevocationList>]) -> Self {
         let own = &mut self.revocation_lists;
         for list in lists {
@@ -173,7 +180,7 @@ impl Identity {
 
 impl std::fmt::Debug for Identity {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        // The key must never reach a log.
+        // Print no fields, so that the private key is never logged.
         f.debug_struct("Identity").finish_non_exhaustive()
     }
 }

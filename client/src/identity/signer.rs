@@ -1,4 +1,5 @@
-//! Signs the caller's binding requests, if its identity has a signing key.
+//! Signs the requests that commit the caller, such as approvals and trade submissions, if the
+//! caller's identity has a signing key.
 
 use prost::Message;
 use registry_proof::SecretKey;

@@ -1,7 +1,8 @@
-//! The folder `issued`, which records every certificate of each holder. A renewal overwrites the
-//! holder's file, but the earlier certificate stays valid, so a revocation must still find it.
+//! Maintains the folder `issued`, which records every certificate that each holder has had.
 //!
-//! `issued/users/bank-102.pem` has all certificates that `users/bank-102.pem` ever had.
+//! A renewal overwrites the holder's certificate file, but the earlier certificate stays valid. The
+//! history lets a revocation find that certificate too. For example, `issued/users/bank-102.pem`
+//! contains all past contents of `users/bank-102.pem`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

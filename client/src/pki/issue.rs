@@ -48,8 +48,8 @@ impl Authority {
         Ok(Self { issuer: Issuer::new(params, key), cert_pem })
     }
 
-    /// Loads a CA. Its certificate need not be parsed, because the caller supplies the constant
-    /// name and the key identifier is derived from the key.
+    /// Loads a CA from its key and certificate files. The certificate is not parsed: the caller
+    /// supplies the CA's name, and the key identifier is derived from the key.
     pub(super) fn load(dir: &Path, stem: &str, name: &str) -> Result<Self, PkiError> {
         let read = |extension: &str| {
             let path = dir.join(format!("{stem}.{extension}"));
@@ -125,7 +125,7 @@ fn params(common_name: &str, days: i64) -> CertificateParams {
     params.distinguished_name.push(DnType::CommonName, common_name);
     let now = OffsetDateTime::now_utc();
     params.not_after = now + Duration::days(days);
-    // Another machine's clock may run behind.
+    // Backdate the certificate by one hour, in case another machine's clock is slow.
     params.not_before = now.min(params.not_after) - Duration::hours(1);
     params
 }

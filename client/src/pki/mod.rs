@@ -75,7 +75,7 @@ pub enum PkiError {
     /// A file cannot be read or written.
     #[error("{}: {cause}", path.display())]
     File {
-        /// The certificate, key or folder on which it failed.
+        /// The certificate file, key file or folder that could not be accessed.
         path: PathBuf,
         /// The underlying I/O error.
         cause: std::io::Error,
@@ -83,16 +83,17 @@ pub enum PkiError {
     /// The name is not valid as a component of a file name and of a URI.
     #[error("name {0:?} must be 1 to 40 characters of [a-z0-9-]")]
     Name(String),
-    /// The name is not a canonical number. Nodes would refuse it, because it cannot match an id in
-    /// the registry.
-    #[error("name {name:?}: a {role} is named by its number, such as 17, without leading zeros")]
+    /// The role requires a positive number without leading zeros as its name. Nodes would refuse
+    /// any other name, because it cannot match an id in the registry.
+    #[error("invalid name {name:?}: the name of a {role} must be its number without leading zeros, \
+         such as 17")]
     Number {
         /// The role's name, as in the certificate.
         role: &'static str,
         /// The invalid name.
         name: String,
     },
-    /// Making or reading a key or certificate failed.
+    /// A key or a certificate could not be generated or parsed.
     #[error("certificate: {0}")]
     Certificate(#[from] rcgen::Error),
 }
@@ -114,7 +115,7 @@ pub enum Role {
     Auditor,
     /// Provincial authority; the name is its administrative division code.
     Province,
-    /// Inclusive platform (碳普惠平台); credits its persons.
+    /// Inclusive platform (碳普惠平台), which credits emission reductions to its individual users.
     Platform,
 }
 
@@ -233,7 +234,8 @@ pub fn issue_display(dir: &Path, name: &str) -> Result<PathBuf, PkiError> {
     issue_later(dir, LaterRole::Display, name)
 }
 
-/// Adds `<role>-<name>` to a folder made by [`init`].
+/// Adds a price display, a bridge or a clearing house, as `<role>-<name>`, to a folder made by
+/// [`init`].
 ///
 /// # Errors
 /// Same as [`issue_user`].

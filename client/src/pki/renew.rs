@@ -100,7 +100,7 @@ pub fn renew_display(dir: &Path, name: &str, renewal: Renewal) -> Result<PathBuf
     renew_later(dir, super::LaterRole::Display, name, renewal)
 }
 
-/// Renews the certificate of a holder that has a `LaterRole`.
+/// Renews the certificate of a price display, a bridge or a clearing house.
 ///
 /// # Errors
 /// Same as [`renew_user`].
@@ -128,7 +128,7 @@ pub fn renew_node(dir: &Path, name: &str, renewal: Renewal) -> Result<PathBuf, P
     for port in [AuthorityOf::Client, AuthorityOf::Peer] {
         let path = folder.join(format!("{}.pem", port.as_str()));
         let id = holder_in(&path)?.name.parse().map_err(|_| {
-            let cause = io::Error::other("it is not a node certificate");
+            let cause = io::Error::other("the file is not a node certificate");
             PkiError::File { path: path.clone(), cause }
         })?;
         renew(dir, &folder, port.as_str(), &port.load(dir)?, &node(id, name, port), renewal)?;
@@ -162,11 +162,13 @@ fn renew(
     Ok(path)
 }
 
-/// Creates a new CA, which signs all further certificates. The CA file also keeps the previous CA.
-/// Distribute that file to everyone before issuing any certificate from the new CA.
+/// Creates a new CA, which signs all later certificates. The CA file then contains both the new and
+/// the previous CA. Distribute that file to all nodes and clients before issuing any certificate
+/// from the new CA.
 ///
 /// # Errors
-/// `Exists` if an earlier replaced CA is still kept. Call [`forget_authority`] first.
+/// `Exists` if the CA from a previous replacement has not been removed yet. Call
+/// [`forget_authority`] first.
 pub fn replace_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError> {
     let (path, key, former) =
         (of.file(dir, "pem"), of.file(dir, "key"), of.file(dir, "former.key"));
@@ -177,21 +179,24 @@ pub fn replace_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiErro
     let both = format!("{}{}", new.cert_pem, read(&path)?);
     let keep = |cause| PkiError::File { path: former.clone(), cause };
     fs::copy(&key, &former).map_err(keep)?;
-    // In this order, any certificate signed concurrently is from a CA that the file contains.
+    // Write the CA file before the key. A certificate that is issued concurrently is then always
+    // signed by a CA in that file.
     replace(&path, &both, 0o644)?;
     replace(&key, &new.key_pem(), 0o600)?;
     Ok(path)
 }
 
-/// Removes a replaced CA, which invalidates its certificates. The new CA signs the revocation list
-/// again, if there is one, so that nodes and clients can still verify it.
+/// Removes the previous CA after a replacement, which invalidates all certificates that it issued.
+///
+/// If a revocation list exists, the new CA signs it again, so that nodes and clients can still
+/// verify the list.
 ///
 /// # Errors
 /// `File`, naming a certificate of the replaced CA that has not been renewed. Nothing is changed in
 /// that case.
 pub fn forget_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError> {
     if let Some(left) = list(dir)?.into_iter().find(|issued| issued.by_former && issued.of == of) {
-        let cause = io::Error::other("it was issued by the previous CA: renew it first");
+        let cause = io::Error::other("this certificate was issued by the previous CA: renew it first");
         return Err(PkiError::File { path: left.path, cause });
     }
     let (path, former) = (of.file(dir, "pem"), of.file(dir, "former.key"));
@@ -279,7 +284,7 @@ pub(super) fn read(path: &Path) -> Result<String, PkiError> {
 pub(super) fn replace(path: &Path, text: &str, mode: u32) -> Result<(), PkiError> {
     let new = path.with_extension("new");
     let failed = |cause| PkiError::File { path: path.to_owned(), cause };
-    // Left by an interrupted earlier attempt.
+    // An interrupted earlier attempt may have left the temporary file.
     if new.exists() {
         fs::remove_file(&new).map_err(failed)?;
     }

@@ -13,8 +13,10 @@ use x509_parser::prelude::{CertificateRevocationList, FromDer as _, X509Certific
 use super::renew::{AuthorityOf, read, replace};
 use super::{PkiError, checked, history};
 
-/// Revokes every certificate that `<role>-<name>` has had, and any later certificate for one of
-/// their keys. Returns the list file that the nodes need.
+/// Revokes all past and present certificates of the user `<role>-<name>`. Returns the path of the
+/// revocation list, which must be copied to the nodes.
+///
+/// A later certificate that reuses the key of a revoked certificate is revoked too.
 ///
 /// # Errors
 /// `File` if the user never had a certificate, or `dir` has no CA.
@@ -23,7 +25,8 @@ pub fn revoke_user(dir: &Path, role: &str, name: &str) -> Result<PathBuf, PkiErr
     revoke(dir, AuthorityOf::Client, &dir.join("users").join(user))
 }
 
-/// Revokes every certificate that a node has had, on both ports. Returns both list files.
+/// Revokes all past and present certificates of a node, for both the client port and the peer port.
+/// Returns the paths of the two revocation lists.
 ///
 /// # Errors
 /// Same as [`revoke_user`].
@@ -33,7 +36,8 @@ pub fn revoke_node(dir: &Path, name: &str) -> Result<Vec<PathBuf>, PkiError> {
     [AuthorityOf::Client, AuthorityOf::Peer].into_iter().map(of).collect()
 }
 
-/// Signs the list with the CA's present key, if anything was ever revoked.
+/// Signs the revocation list again with the CA's current key. Does nothing if no certificate was
+/// ever revoked.
 pub(super) fn sign_again(dir: &Path, of: AuthorityOf) -> Result<(), PkiError> {
     let list = of.file(dir, "crl");
     if list.exists() || history::file_of(dir, &list).exists() {
@@ -43,7 +47,7 @@ pub(super) fn sign_again(dir: &Path, of: AuthorityOf) -> Result<(), PkiError> {
 }
 
 fn unreadable(path: &Path) -> PkiError {
-    PkiError::File { path: path.to_owned(), cause: io::Error::other("it is damaged") }
+    PkiError::File { path: path.to_owned(), cause: io::Error::other("the file is damaged") }
 }
 
 /// Revokes all certificates in a holder's history. Serial numbers are derived from the key here, so
@@ -70,8 +74,10 @@ fn revoke(dir: &Path, of: AuthorityOf, path: &Path) -> Result<PathBuf, PkiError>
     extend_list(dir, of, entries)
 }
 
-/// Signs a list with all earlier entries and the new ones. The earlier entries also come from the
-/// history, so that the list does not start again after its file was lost or rolled back.
+/// Signs a revocation list that contains all earlier entries plus `new`.
+///
+/// Earlier entries are read from both the list file and its history, so that no revocation is lost
+/// if the list file was deleted or rolled back.
 fn extend_list(
     dir: &Path,
     of: AuthorityOf,

@@ -38,8 +38,9 @@ pub(super) fn add_to_node(dir: &Path, folder: &Path) -> Result<(), PkiError> {
 /// Creates any missing log checkpoint keys for the nodes in a folder made by [`super::init`], and
 /// returns the nodes' folders.
 ///
-/// Each name in `renewed` (a node or `log`) gets a new key in front of its existing keys. The
-/// existing keys keep signing until a policy lists the new key.
+/// For each name in `renewed` (a node or `log`), a new key is added at the start of the key file.
+/// The existing keys continue to sign until a policy (the file of verification keys) lists the new
+/// key.
 ///
 /// # Errors
 /// `File`, naming the file that cannot be read or written.

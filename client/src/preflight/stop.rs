@@ -1,5 +1,5 @@
-//! Checks whether the cluster keeps working if some nodes are stopped. It shares its checks with a
-//! switchover.
+//! Checks whether the cluster keeps working if some nodes are stopped. Several of the checks are
+//! the same as before a switchover.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,8 @@ use registry_proto::registry::{NodeRecord, VoterSet};
 use super::{CAUGHT_UP_ENTRIES, Check, ClusterView, check, names, takes_part};
 use crate::roles::operator::NodeStatus;
 
-/// The part of one voter set that would remain. Every commit needs a majority of each set.
+/// The voters of one voter set that would remain after the stop. A commit needs a majority of every
+/// voter set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VotersLeft {
     /// The cities of the set's voters, e.g. `shanghai`.
@@ -42,8 +43,8 @@ impl Stopping {
     }
 }
 
-/// Checks whether the cluster keeps serving without the nodes in `stopped`. The statuses must have
-/// been requested with the digest at `at_log_index`.
+/// Checks whether the cluster keeps serving without the nodes in `stopped`. Each status in `nodes`
+/// must include the state digest at `at_log_index`.
 #[must_use]
 pub fn check_stop(nodes: &[NodeStatus], at_log_index: u64, stopped: &BTreeSet<u64>) -> Stopping {
     let seen = match ClusterView::of(nodes) {
@@ -66,19 +67,19 @@ pub fn check_stop(nodes: &[NodeStatus], at_log_index: u64, stopped: &BTreeSet<u6
 fn enough(left: &[VotersLeft]) -> Check {
     let passed = !left.is_empty() && left.iter().all(|of| of.left >= of.needed);
     let each = left.iter().map(|VotersLeft { cities, voters, left, needed, .. }| {
-        format!("{cities}: {left} of {voters} would be left, {needed} are needed")
+        format!("{cities}: {left} of {voters} voters would be left, and {needed} are needed")
     });
     check("voters left", passed, each.collect::<Vec<String>>().join("; "))
 }
 
 impl ClusterView<'_> {
-    /// Checks that no membership change is in progress. Both joining and leaving voters may be
-    /// needed until it completes.
+    /// Checks that no membership change is in progress. Until a change completes, commits may need
+    /// both the joining and the leaving voters.
     fn voters_stay(&self) -> Check {
         const WHAT: &str = "membership";
         match self.topology.commanded == self.topology.in_force {
             true => check(WHAT, true, "the voters match the desired membership"),
-            false => check(WHAT, false, "the voters are changing"),
+            false => check(WHAT, false, "the set of voters is changing"),
         }
     }
 
@@ -171,7 +172,8 @@ mod tests {
         for nodes in [down, fenced, late, superseded, empty] {
             assert_eq!(failed(&nodes, &[13]), ["voters left"]);
             assert_eq!(stopping(&nodes, &[13]).left[0].missing, ["sh-2"]);
-            // The missing node itself can be stopped, and so can one node of the other city.
+            // Stopping the node that is already unavailable is safe, even together with one node of
+            // the other city.
             assert_eq!(failed(&nodes, &[12, 21]), Vec::<&str>::new());
         }
     }

@@ -81,8 +81,8 @@ impl ProbeLog {
         longest_gap(&self.writes, from, until).max(longest_gap(&self.reads, from, until))
     }
 
-    /// Returns the longest gap between `from` and `until` after subtracting the time for which the
-    /// machine itself was stalled. This is the part caused by the registry.
+    /// Returns the longest interruption between `from` and `until` that the registry caused. Time
+    /// during which the probe's own machine was stalled is subtracted.
     #[must_use]
     pub fn interruption_within(&self, from: Instant, until: Instant, stalls: &Stalls) -> Duration {
         let all = [&self.writes, &self.reads].into_iter();
@@ -92,10 +92,11 @@ impl ProbeLog {
         own.max().unwrap_or_default()
     }
 
-    /// Returns the longest gap between `from` and `until` that can fairly be compared with a limit.
+    /// Returns the longest interruption between `from` and `until` during which the probe's machine
+    /// was running normally.
     ///
-    /// Gaps during which the machine was stalled for 10% or more are ignored. They say nothing
-    /// about the registry, which may also need a new election after such a stall.
+    /// An interruption is ignored if the machine was stalled for at least 10% of it. Such a stall
+    /// can itself trigger a leader election, so the interruption says nothing about the registry.
     #[must_use]
     pub fn undisturbed_gap_within(
         &self,
@@ -141,12 +142,12 @@ impl ProbeLog {
             presence.asked += 1;
             let found = match again {
                 Ok(again) if again == position => continue,
-                Ok(again) => format!("is now at {again}"),
+                Ok(again) => format!("is now at log index {again}"),
                 Err(ClientError::Rejected(rejected)) => format!("is now rejected: {rejected}"),
                 Err(other) => return Err(other),
             };
             presence.lost_positions.insert(position);
-            presence.lost.push(format!("write {id}, acknowledged at {position}, {found}"));
+            presence.lost.push(format!("write {id}, acknowledged at log index {position}, {found}"));
         }
         Ok(presence)
     }

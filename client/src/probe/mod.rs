@@ -28,7 +28,8 @@ const CONNECT_TIMEOUT: Duration = ATTEMPT_TIMEOUT;
 /// A bank id that the ledger never admits: under every version of the rules, settlement banks
 /// have the ids 100 to 999.
 const NONEXISTENT_BANK: u32 = 1;
-/// How the ledger rejects a deposit at that bank, under basic and under strict controls.
+/// The reason codes with which the ledger rejects a deposit at `NONEXISTENT_BANK`: the first under
+/// basic controls, the second under strict controls.
 const PROBE_REJECTIONS: [&str; 2] = ["UNKNOWN_BANK", "BANK_MUST_CONFIRM"];
 
 /// The account that a probe writes to.
@@ -42,11 +43,12 @@ pub struct ProbeAccount {
 }
 
 impl ProbeAccount {
-    /// Makes a probe whose writes change no balance and add no event to the journal.
+    /// Returns probe settings with which the writes change no balance and add no event to the
+    /// journal.
     ///
-    /// Each write is a deposit at a bank that cannot exist. It is replicated, persisted and
-    /// applied like any other write. The ledger rejects it, and remembers the rejection and its
-    /// log index under the request id. The probe counts that rejection as the acknowledgement.
+    /// Each write is a deposit at a bank that cannot exist. It is replicated, persisted and applied
+    /// like any other write. The ledger rejects it, and stores the rejection and its log index
+    /// under the request id. The probe counts that rejection as the acknowledgement.
     #[must_use]
     pub fn without_money(account_id: u64) -> Self {
         Self { account_id, bank_id: NONEXISTENT_BANK }
@@ -107,7 +109,8 @@ pub fn impatient(
     Ok(RegistryClient::new(impatient_cluster(identity, endpoints, call_timeout).connector()?))
 }
 
-/// Creates a client like `impatient`, but restricted to the given endpoints.
+/// Creates a client like `impatient`, except that it calls only the given endpoints and never
+/// discovers other nodes.
 ///
 /// # Errors
 /// Same as [`impatient`].

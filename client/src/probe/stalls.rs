@@ -1,8 +1,9 @@
-//! Measures how long the machine itself was stalled while a probe ran.
+//! Measures how long the local machine was stalled while a probe ran.
 //!
-//! One thread repeatedly uses half a millisecond of CPU, another syncs a few bytes to disk, and
-//! both record when they have to wait. Any busier process had to wait too. Without this, a measured
-//! interruption could be caused by a compiler on the same machine as easily as by the registry.
+//! One thread repeatedly uses half a millisecond of CPU time, and another syncs a few bytes to
+//! disk. Both record when they had to wait, because any busier process must have waited too. This
+//! separates interruptions of the registry from those caused by other load on the machine, such as
+//! a compiler.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -15,13 +16,13 @@ use std::time::{Duration, Instant};
 
 /// How long the CPU thread sleeps between samples.
 const CPU_SAMPLE_INTERVAL: Duration = Duration::from_millis(20);
-/// How long the CPU thread spins. A thread that only woke up would be scheduled ahead of busier
-/// threads.
+/// How long the CPU thread busy-loops in each sample. Without this work, the scheduler would favour
+/// the thread over busier threads, and it would miss their stalls.
 const WORK: Duration = Duration::from_micros(500);
 /// How long the disk thread sleeps between samples.
 const DISK_SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
-/// Sync time beyond which the disk counts as stalled. A disk suitable for a log needs a fraction of
-/// this.
+/// The disk counts as stalled if a sync takes longer than this. A disk that is suitable for the
+/// Raft log syncs much faster.
 const SYNCED_WITHIN: Duration = Duration::from_millis(50);
 /// Minimum wait that counts as a stall. Shorter waits are normal scheduling.
 const MIN_STALL_DURATION: Duration = Duration::from_millis(5);
@@ -50,7 +51,8 @@ impl StallMonitor {
         let number = STARTED.fetch_add(1, Ordering::Relaxed);
         let path = folder.join(format!(".stalls-{}-{number}", std::process::id()));
         let file = File::create_new(&path)?;
-        // The unlinked file exists for as long as it is open.
+        // Unlink the file immediately, so that nothing is left behind. The open handle remains
+        // usable.
         fs::remove_file(&path)?;
         let seen = Arc::new(StallRecorder::default());
         let (processors, disk) = (Arc::clone(&seen), Arc::clone(&seen));

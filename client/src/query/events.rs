@@ -68,8 +68,8 @@ impl EventPages {
         Ok(self.page.pop_front())
     }
 
-    /// Truncates a page at its first gap. Nodes of older releases may omit events in the middle of
-    /// a page, but return them in the next request.
+    /// Truncates a page at the first missing event number. Nodes of older releases may omit events
+    /// from the middle of a page, but return them when they are requested again.
     fn without_gap(&self, reply: &mut ListEventsReply) -> Result<(), ClientError> {
         let due = self.after_event + 1..;
         let good = reply.events.iter().zip(due).take_while(|(event, due)| event.event == *due);
@@ -78,7 +78,7 @@ impl EventPages {
             reply.events.truncate(good);
             let last = reply.events.last().map(|event| event.event);
             reply.next_after_event = last.ok_or_else(|| {
-                ClientError::Protocol(format!("event {} is missing", self.after_event + 1))
+                ClientError::Protocol(format!("event {} is missing from the node's response", self.after_event + 1))
             })?;
         }
         Ok(())

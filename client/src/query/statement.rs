@@ -63,7 +63,7 @@ impl Pages {
         self.taken += 1;
         if self.taken == 1 {
             (found.account_id, found.after_event, found.through_event) = of;
-            found.opening = page.opening.ok_or("the first page has no opening balances")?;
+            found.opening = page.opening.ok_or("the first page of the statement has no opening balances")?;
         } else if of != (found.account_id, found.after_event, found.through_event) {
             return Err("the pages belong to different statements".to_owned());
         }
@@ -72,14 +72,15 @@ impl Pages {
         match (page.closing, page.next_cursor.is_empty()) {
             (Some(closing), true) => found.closing = closing,
             (None, false) => {}
-            _ => return Err("closing balances belong on the last page".to_owned()),
+            _ => return Err("the closing balances must appear on the last page of the statement, and only \
+                 there".to_owned()),
         }
         Ok(())
     }
 
     fn whole(self, request: &GetPeriodStatementRequest) -> Result<PeriodStatement, String> {
         if self.found.account_id != request.account_id {
-            return Err(format!("the response is for another account, {}", self.found.account_id));
+            return Err(format!("the node returned the statement of another account, {}", self.found.account_id));
         }
         self.found.check()?;
         Ok(self.found)
@@ -99,7 +100,8 @@ impl PeriodStatement {
             let place = (entry.event, entry.sequence);
             if place <= last || entry.event > self.through_event {
                 return Err(format!(
-                    "entry {place:?} after {last:?} is out of order or outside the period"
+                    "statement entry {place:?}, which follows {last:?}, is out of order or \
+                     outside the period"
                 ));
             }
             last = place;
@@ -111,14 +113,16 @@ impl PeriodStatement {
         let closing = Sums::of(&self.closing)?;
         if sums != closing {
             return Err(format!(
-                "the entries lead to {sums:?}, the statement ends with {closing:?}"
+                "the entries add up to the balances {sums:?}, but the statement's closing \
+                 balances are {closing:?}"
             ));
         }
         Ok(())
     }
 }
 
-/// Tonnes by instrument and position, and fen by bank and balance part. Zero sums are omitted.
+/// Running totals of a statement: tonnes per instrument and position, and fen per bank and type of
+/// balance. Totals of zero are omitted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Sums {
     tonnes: BTreeMap<(String, i32), i64>,
@@ -141,7 +145,7 @@ impl Sums {
             let total = parts.iter().try_fold(0_i64, |sum, (_, part)| sum.checked_add(*part));
             if total != Some(held.total_tco2e) {
                 return Err(format!(
-                    "the positions of {} do not add up to its total",
+                    "the positions in {} do not add up to the total holding",
                     held.instrument
                 ));
             }

@@ -18,11 +18,12 @@ use crate::transport::shared_stream::{
 };
 use crate::transport::ticket::AttemptChannel;
 
-/// Number of concurrent verifications per connector that use their own unary calls. Further
-/// verifications share a stream, where each costs a tenth as much.
+/// Maximum number of concurrent pledge verifications per connector that are sent as separate RPCs.
+/// Further verifications share one stream, which costs a tenth as much per request.
 const CALLS: usize = 4;
 
-/// The unary call permits and the shared streams for a connector's single verifications.
+/// A connector's resources for verifying single pledges: permits for separate RPCs, and shared
+/// streams for when the permits run out.
 #[derive(Debug)]
 pub(crate) struct Verifications {
     calls: Semaphore,
@@ -149,7 +150,7 @@ async fn run_stream(
                 outcomes.push(outcome);
             }
             other => {
-                return Ended::Protocol(format!("received {other:?} instead of pledge {expected}"));
+                return Ended::Protocol(format!("expected a response for pledge {expected}, but received {other:?}"));
             }
         }
     }

@@ -1,9 +1,11 @@
-//! Streams events as they happen, without gaps or duplicates, across broken streams.
+//! Streams events as they happen, without gaps or duplicates, even if a stream breaks.
 //!
-//! Every message gives the stream's position, and a broken stream is reopened after that position
-//! at another node. An idle registry sends a heartbeat every few seconds, and a partitioned node
-//! ends its stream. Silence therefore does not mean an idle market: the node is down or runs the
-//! first release, and the client moves to another node.
+//! Every message states the stream's position. A broken stream is reopened after that position at
+//! another node.
+//!
+//! An idle registry sends a heartbeat every few seconds, and a partitioned node ends its stream. A
+//! silent stream therefore means that the node is down, or runs the first release, which has no
+//! heartbeats. In both cases the client moves to another node.
 
 use std::ops::ControlFlow;
 
@@ -133,17 +135,19 @@ async fn run_stream(
 }
 
 impl WatchReport {
-    /// Counts each event once. Fails unless the message continues from the end of the previous
-    /// message.
+    /// Adds a message's events to the report. Fails if the message does not start directly after
+    /// the previous message, so that no event is skipped or counted twice.
     fn take(&mut self, reply: &WatchEventsReply, all: bool) -> Result<(), String> {
         let (after, through) = (self.through_event, reply.through_event);
         in_order(&reply.events, after)?;
         let (count, last) = (reply.events.len() as u64, reply.events.last());
         if through < after || last.is_some_and(|last| last.event > through) {
-            return Err(format!("a message through event {through} does not follow {after}"));
+            return Err(format!("the event stream is inconsistent: a message that ends at event {through} \
+                 cannot follow event {after}"));
         }
         if all && through != after + count {
-            return Err(format!("{count} events through {through} do not follow {after}"));
+            return Err(format!("the event stream has a gap: {count} events that end at event {through} cannot \
+                 directly follow event {after}"));
         }
         self.events += count;
         self.through_event = through;

@@ -1,7 +1,7 @@
 //! Determines whether the survivors of a recovery have every acknowledged log entry.
 //!
-//! It uses each survivor's records of the others, because a node whose disk was restored from an
-//! older copy cannot detect that itself.
+//! A node whose disk was restored from an older copy cannot detect that itself. The check therefore
+//! uses each survivor's record of the entries that the other nodes have acknowledged.
 
 use std::collections::BTreeMap;
 
@@ -20,16 +20,17 @@ pub struct Proof {
     pub acknowledged_through: Option<u64>,
     /// Names of the survivors whose logs are missing entries that they had acknowledged.
     pub lacking: Vec<String>,
-    /// Names of the survivors whose logs cannot be confirmed as complete: they restarted after the
-    /// other nodes were gone, or no node recorded their acknowledgements.
+    /// Names of the survivors whose logs cannot be confirmed as complete. Either they restarted
+    /// after the other nodes were lost, or no node recorded which entries they had acknowledged.
     pub doubtful: Vec<String>,
-    /// Whether enough survivors are confirmed to prove that no acknowledged entry is lost.
+    /// Whether enough survivors have a confirmed complete log to prove that no acknowledged entry
+    /// is lost.
     pub is_proven: bool,
 }
 
 impl Survey {
-    /// Evaluates whether a plan provably loses nothing. `archived` is the end of a log archive,
-    /// which contains only committed entries.
+    /// Evaluates whether a recovery plan is certain to lose no acknowledged log entry. `archived`
+    /// is the end of a log archive, which contains only committed entries.
     #[must_use]
     pub fn proof(&self, plan: &RecoveryPlan, archived: Option<LogPosition>) -> Proof {
         let before = |reply: &InspectReply| reply.recovery_epoch < plan.recovery_epoch;
@@ -43,8 +44,8 @@ impl Survey {
         let held = held(evidence.iter().map(|(_, evidence)| *evidence));
         let ends = plan.survivors.iter().map(Survivor::position).max().unwrap_or_default();
         let lacks = |of: &&Survivor| Some(&of.position()) < held.get(&of.node_id);
-        // A node that ran continuously has lost nothing, and its records of other nodes can be
-        // trusted.
+        // A survivor's log is confirmed by a node that ran without a restart: either the survivor
+        // itself, or a node that recorded the survivor's acknowledgements.
         let is_vouched_for = |of: &&Survivor| {
             let mut confirmed = evidence.iter().filter(|(_, evidence)| evidence.confirmed);
             confirmed.any(|(by, evidence)| {
@@ -64,7 +65,8 @@ impl Survey {
                 let (whole, _, needed) = sufficient(topology, &sure);
                 whole >= needed
             }
-            // The topology from before the recovery is unavailable.
+            // Without the topology from before the recovery, the voter sets are unknown, so every
+            // survivor must be confirmed.
             None => sure.len() == plan.survivors.len(),
         };
         let behind = held.into_values().chain(archived).filter(|position| *position > ends);
@@ -78,8 +80,8 @@ impl Survey {
         }
     }
 
-    /// Returns the minimum log position of each node, according to the survivors that have not
-    /// started a new recovery epoch.
+    /// Returns, for each node, the highest log position that it is known to have acknowledged. The
+    /// records come from survivors that have not started a new recovery epoch.
     pub(super) fn held(&self) -> BTreeMap<u64, LogPosition> {
         held(self.replies().filter_map(|reply| reply.evidence.as_ref()))
     }
@@ -161,7 +163,7 @@ mod tests {
         let unknown = proof(&all, false);
         assert!(!unknown.is_proven);
         assert_eq!(unknown.doubtful, ["n-21", "n-22", "n-23"]);
-        // Older releases record no acknowledgements.
+        // Nodes of older releases do not record which entries other nodes have acknowledged.
         assert!(!proof(&survey(&[(21, 80, false, &[]), (22, 80, false, &[])]), false).is_proven);
     }
 

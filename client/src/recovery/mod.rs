@@ -41,8 +41,10 @@ impl OperatorClient {
     /// lost city.
     ///
     /// # Errors
-    /// `Answering` if a node of the lost city still responds, `NobodyLeft` if no survivor responds,
-    /// `City` if the city cannot be failed over from, or `Client`.
+    /// - `Answering` if a node of the lost city still responds.
+    /// - `NobodyLeft` if no survivor responds.
+    /// - `City` if `lost_city` is not one of the two main cities.
+    /// - `Client` if a node cannot be queried.
     pub async fn survey(&self, lost_city: &str) -> Result<Survey, PlanError> {
         let nodes = self.statuses_of_all(0).await;
         let newest = nodes
@@ -54,7 +56,8 @@ impl OperatorClient {
         let in_part = nodes.iter().filter_map(|node| node.status.as_ref().ok());
         let in_part = in_part.filter(|status| status.superseded_by_epoch == 0);
         let epochs: BTreeSet<u64> = in_part.map(|status| status.recovery_epoch).collect();
-        // An interrupted recovery may already have removed the city on some nodes.
+        // Skip this check if the nodes are in different epochs: an interrupted recovery may already
+        // have removed the city from some nodes' topology.
         if epochs.len() < 2 {
             check_city(&topology, lost_city)?;
         }
@@ -79,8 +82,9 @@ impl OperatorClient {
         if survivors.is_empty() { Err(nobody()) } else { Ok(Survey { survivors }) }
     }
 
-    /// Returns a survey of the current recovery epoch's nodes, and the plan that started that
-    /// epoch. Returns `None` if no responding node entered the epoch through a recovery.
+    /// Inspects the nodes of the current recovery epoch, and returns the results together with the
+    /// plan that started that epoch. Returns `None` if no responding node entered the epoch through
+    /// a recovery.
     ///
     /// # Errors
     /// `Client` if a node cannot be inspected.
@@ -164,7 +168,8 @@ impl OperatorClient {
         self.effect("recover", client.recover(request)).await
     }
 
-    /// Deletes the data of a node that the cluster has continued without.
+    /// Deletes the data of a node that is no longer part of the cluster, such as a node of a lost
+    /// city after a failover.
     ///
     /// # Errors
     /// `Rejected` with `NOT_WIPED` if the node still participates in the cluster or has another

@@ -8,20 +8,21 @@ use sha2::{Digest as _, Sha256};
 
 use crate::error::ClientError;
 
-/// How far a recovery raises the Raft term. It must exceed any term that a partitioned city could
-/// reach through elections.
+/// How much a recovery increases the Raft term. The new term must exceed any term that the
+/// partitioned city could reach by repeated elections.
 const TERM_STEP: u64 = 1_000;
 
 /// Why no recovery plan can be made.
 #[derive(Debug, thiserror::Error)]
 pub enum PlanError {
     /// No eligible node outside the lost city responds.
-    #[error("no eligible node outside {0} responds: start one, or list it in --endpoints")]
+    #[error("no node outside {0} that could take over is responding: start such a node, or list it \
+         in --endpoints")]
     NobodyLeft(String),
     /// Nodes of the supposedly lost city still respond.
     #[error(
         "{lost} is not lost, because these nodes still respond: {answering}. Stop every node of \
-         {lost} permanently first; if both halves continued, their ledgers would diverge"
+         {lost} permanently first; if both cities kept running, their ledgers would diverge"
     )]
     Answering {
         /// The supposedly lost city.
@@ -96,8 +97,8 @@ pub enum PlanError {
     /// Some nodes started a recovery, but the other survivors have since continued with the
     /// supposedly lost city.
     #[error(
-        "recovery epoch {recovery_epoch} was started by {begun} but never finished, and \
-         {gone_on} continued without it. Stop {begun} permanently, run this command again, and \
+        "{begun} started recovery epoch {recovery_epoch} but never finished it, and {gone_on} \
+         continued in the previous epoch. Stop {begun} permanently, run this command again, and \
          replace the stopped node later (`registryctl runbook node-replaced`)"
     )]
     GoneOn {
@@ -122,9 +123,9 @@ pub enum PlanError {
     },
     /// Another city has the right to recover.
     #[error(
-        "{own} does not have the right to recover; {holder} has it: use a sealed override that \
-         was issued to {own} in this recovery epoch (`--override FILE`, and `--with-override` \
-         for the checker)"
+        "{own} may not fail over alone, because {holder} has the right to recover: use a sealed \
+         override that was issued to {own} in this recovery epoch (`--override FILE`, and \
+         `--with-override` for the checker)"
     )]
     NoRight {
         /// The city of the survivors.
@@ -133,7 +134,7 @@ pub enum PlanError {
         holder: String,
     },
     /// The survivors belong to different clusters or recovery epochs.
-    #[error("the survivors disagree: {0}")]
+    #[error("the survivors are in different clusters or recovery epochs: {0}")]
     Disagree(String),
     /// A node could not be queried.
     #[error(transparent)]
@@ -163,8 +164,8 @@ impl Survey {
     /// position, and the other survivors follow it.
     ///
     /// # Errors
-    /// A [`PlanError`] with the obstacle, such as `TooFew` unless a loss is accepted, or
-    /// `Disagree`.
+    /// A [`PlanError`] that says why no plan is possible. For example, `TooFew` means that too few
+    /// voters survived and `accept_loss` is not set.
     pub fn plan(
         &self,
         lost_city: &str,
@@ -187,8 +188,8 @@ impl Survey {
             let (node_name, what) = (reply.node_name.clone(), reply.uncertain.join("; "));
             return Err(PlanError::Uncertain { node_name, what });
         }
-        // Nodes that were taken out of the quorum count only if the operator accepts that another
-        // city may still be running.
+        // Nodes whose city was taken out of the quorum count as survivors only with both an
+        // override and `accept_loss`, because the other city may still be running.
         let voters = match with_override && accept_loss {
             true => seated(&topology).chain(voters(&topology)).collect(),
             false => voters(&topology),
@@ -299,10 +300,10 @@ impl Survey {
             });
         }
         let needed = if there.len() < majority {
-            format!("{majority} of them must respond")
+            format!("At least {majority} of the survivors must respond")
         } else if !there.iter().any(|of| Some(of.position()) == newest) {
             let mut newest = plan.survivors.iter().filter(|of| Some(of.position()) == newest);
-            format!("{} has the newest log", names(&mut newest))
+            format!("The newest log is on {}", names(&mut newest))
         } else {
             return Ok(());
         };
@@ -315,7 +316,8 @@ impl Survey {
         })
     }
 
-    /// Returns whether a survivor is still in the state from which it can start the plan's epoch.
+    /// Returns whether a survivor can still start the plan's recovery epoch. It must be in the
+    /// previous epoch, and its log must not have changed since the plan was made.
     fn waits(&self, survivor: &Survivor, plan: &RecoveryPlan) -> bool {
         let mut replies = self.survivors.iter().map(|(_, reply)| reply);
         replies.any(|reply| {
@@ -369,17 +371,18 @@ impl Survey {
     }
 }
 
-/// Returns whether the city is definitely out of the quorum. It may still be needed until the
-/// membership change is confirmed.
+/// Returns whether the city has completely left the quorum. While the membership change is still in
+/// progress, commits may need the city's votes.
 fn is_out(topology: &Topology, city: &str) -> bool {
     let out = topology.one_city.as_ref().is_some_and(|one| one.city_out == city);
     out && topology.in_force == topology.commanded
 }
 
-/// Handles a lost city that is already out of the quorum, which needs no recovery.
+/// Checks a lost city that is already out of the quorum. Normally this needs no recovery, and the
+/// function returns `CityOut`.
 ///
-/// If the remaining voters have also lost their majority, recovery is allowed only with
-/// `accept_loss`, because the unresponsive voters may have later entries or may still be running.
+/// If the remaining voters have also lost their majority, recovery is allowed, but only with
+/// `accept_loss`. The unresponsive voters may have later entries, or may still be running.
 fn check_stopped(
     topology: &Topology,
     lost_city: &str,
@@ -410,11 +413,14 @@ fn seated(topology: &Topology) -> impl Iterator<Item = u64> {
     nodes.map(|node| node.node_id)
 }
 
-/// Returns `(survivors, voters, needed)` for the voter set that survived best.
+/// Returns `(survivors, voters, needed)` for the voter set that has enough survivors, or else for
+/// the set with the most survivors.
 ///
-/// `needed` is the number of survivors that must overlap every majority of the set, for example 2
-/// of 3. During a membership change, the desired voters are returned if they have too few
-/// survivors, and otherwise the current voters.
+/// `needed` is the number of survivors that guarantees a node in common with every majority of the
+/// set, for example 2 of 3.
+///
+/// During a membership change, the result describes the desired voters if too few of them survived.
+/// Otherwise it describes the current voters.
 pub(super) fn sufficient(topology: &Topology, survivors: &[Survivor]) -> (usize, usize, usize) {
     let alive: BTreeSet<u64> = survivors.iter().map(|of| of.node_id).collect();
     let judged = |set: &VoterSet| {

@@ -29,7 +29,7 @@ impl BankClient {
     write_calls! { CashServiceClient:
         /// Under strict controls: credits money that the bank has received for an account.
         deposit(DepositRequest) -> DepositReply;
-        /// Under strict controls: books money of an unknown owner to the suspense account.
+        /// Under strict controls: books money whose owner is unknown to the suspense account.
         deposit_to_suspense(DepositToSuspenseRequest) -> PotsReply;
         /// Under strict controls: books money that the bank has received for the reserve.
         fund_reserve(FundReserveRequest) -> PotsReply;
@@ -63,7 +63,7 @@ impl BankClient {
         redeem_voucher(RedeemVoucherRequest) -> VoucherReply;
     }
 
-    /// Lists all settlement banks. Only the caller's own bank has its figures filled in.
+    /// Lists all settlement banks. Balances are included only for the caller's own bank.
     ///
     /// # Errors
     /// Any [`ClientError`] except `Unknown`.

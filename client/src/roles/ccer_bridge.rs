@@ -18,8 +18,8 @@ role_client!(BridgeClient);
 
 impl BridgeClient {
     write_calls! { OffsetServiceClient:
-        /// Records an item that the CCER registry has frozen. Repeating the same item returns the
-        /// same offset.
+        /// Records a lot of offsets (an item) that the CCER registry has frozen. Sending the same
+        /// item again returns the existing offset record.
         receive_offset(proto::ReceiveOffsetRequest) -> proto::OffsetReply;
         /// Records the CCER registry's response to an instruction. Repeating the same response
         /// changes nothing.

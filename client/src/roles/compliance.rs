@@ -35,12 +35,13 @@ impl RegistryClient {
 
 impl FirmClient {
     write_calls! { ComplianceServiceClient:
-        /// Requests allowances from another holder for the firm's surrender.
+        /// Asks another holder to surrender allowances on the calling firm's behalf.
         ask_help(AskHelpRequest) -> SurrenderReply;
-        /// Grants a request for help: reserves the allowances until the requesting firm's province
-        /// approves.
+        /// Agrees to surrender allowances on behalf of the firm that requested them. The allowances
+        /// are set aside until that firm's province decides.
         give_help(GiveHelpRequest) -> SurrenderReply;
-        /// Declines a request for help, or withdraws the caller's own request.
+        /// Declines another firm's request to surrender allowances on its behalf, or withdraws the
+        /// caller's own request.
         decline_help(DeclineHelpRequest) -> SurrenderReply;
     }
 }

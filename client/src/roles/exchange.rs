@@ -41,7 +41,8 @@ impl ExchangeClient {
     }
 
     write_calls! { ControlServiceClient:
-        /// Proposes an exchange restriction or its removal, for a registry officer to approve.
+        /// Proposes to impose or lift an exchange restriction on an account. A registry officer
+        /// must approve the proposal.
         propose(ProposeRequest) -> ProposeReply;
         /// Withdraws the exchange's own proposal.
         withdraw(WithdrawRequest) -> ControlReply;
@@ -70,15 +71,17 @@ impl ExchangeClient {
     /// Streams chunks of trades in order, with a bounded number in flight. After a leader change,
     /// it resumes from the last acknowledged chunk.
     ///
-    /// Chunks up to the day's `chunk_count` are sent one at a time. If one differs from the chunk
-    /// already accepted under its number, the call ends before any later chunk is sent. New chunks
+    /// Chunks whose numbers the day has already accepted are sent one at a time. If such a chunk
+    /// differs from the accepted chunk, the call ends before any later chunk is sent. New chunks
     /// are pipelined, up to `in_flight` at a time.
     ///
     /// # Errors
     /// Any [`ClientError`]. A rejection has `chunk_number` in its metadata. Every chunk before that
-    /// number was accepted, and no later chunk was. Later chunks that were already in flight are
-    /// rejected too, because chunk numbers cannot have gaps. That uses up their request ids, so
-    /// correct the chunk and resume from its number with a different `run`.
+    /// number was accepted, and no later chunk was.
+    ///
+    /// Later chunks that were already in flight are rejected too, because chunk numbers cannot have
+    /// gaps. Their request ids are then used up. Correct the rejected chunk, and resume from its
+    /// number with a different `run`.
     pub async fn submit_trades(
         &self,
         date: &str,

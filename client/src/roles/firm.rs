@@ -45,7 +45,7 @@ impl FirmClient {
     }
 
     write_calls! { ControlServiceClient:
-        /// Proposes an order, for another representative of the firm to approve.
+        /// Proposes an operation of the firm, for another of its representatives to approve.
         propose(ProposeRequest) -> ProposeReply;
         /// Approves another representative's proposal, which executes it.
         approve(ApproveRequest) -> ApproveReply, signed as Approve;
@@ -72,11 +72,12 @@ impl FirmClient {
     }
 }
 
-/// A registry officer can also make these calls, except those for locks and consents, by using this
-/// client with the officer's own identity.
+/// A registry officer can also make the calls below on a firm's behalf, using this client with the
+/// officer's own identity. The calls for locks and consents are for firms only.
 impl FirmClient {
     write_calls! { CashServiceClient:
-        /// Returns to the reserve the allowances that it delivered for the account.
+        /// Gives back to the reserve the allowances that the reserve delivered on the account's
+        /// behalf.
         return_tonnes(ReturnTonnesRequest) -> ReturnTonnesReply;
     }
     write_calls! { OffsetServiceClient:
@@ -91,7 +92,8 @@ impl FirmClient {
         decline_carry_over(DeclineCarryOverRequest) -> CarryOverApplicationReply;
     }
     write_calls! { LockServiceClient:
-        /// Offers a lock to a clearing house, and sets the registered allowances aside for it.
+        /// Offers to lock registered allowances as collateral for a clearing house. The allowances
+        /// are set aside immediately.
         offer_lock(OfferLockRequest) -> LockReply;
         /// Withdraws a lock offer that the clearing house has not accepted.
         withdraw_lock(WithdrawLockRequest) -> LockReply;

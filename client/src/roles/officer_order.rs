@@ -1,4 +1,5 @@
-//! Under strict controls some requests of an officer must be proposed as an `OfficerOrder`.
+//! Requests that a registry officer may make alone under basic controls. Under strict controls, the
+//! officer must propose them as an `OfficerOrder` for a second officer to approve.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +9,8 @@ use crate::proto::{DepositRequest, OfficerOrder};
 use crate::{BankClient, ClientError, FirmClient, TwoOfficers, new_request_id};
 
 impl TwoOfficers {
-    /// Adds the banks' own clients by bank code, for a rehearsal under strict controls in which one
-    /// program plays every role.
+    /// Adds a client for each settlement bank, keyed by bank code. This is for rehearsals under
+    /// strict controls, in which one program plays every role.
     #[must_use]
     pub fn with_banks(mut self, banks: BTreeMap<u32, BankClient>) -> Self {
         self.banks = banks;
@@ -61,8 +62,11 @@ impl TwoOfficers {
         Box::pin(self.carry_out(&request_id, order)).await.map(drop)
     }
 
-    /// Books a deposit as the maker. Under strict controls a bank of [`TwoOfficers::with_banks`]
-    /// books it instead, with the request id as the reference if the request has none.
+    /// Books a deposit as the maker.
+    ///
+    /// Under strict controls only the bank may book it, so the bank's client from
+    /// [`TwoOfficers::with_banks`] is used instead. If the request has no bank reference, the
+    /// request id is used as the reference.
     ///
     /// # Errors
     /// Any [`ClientError`].
@@ -88,7 +92,8 @@ pub fn needs_second_officer(error: &ClientError) -> bool {
     matches!(error, ClientError::Rejected(why) if why.reason == "SECOND_OFFICER_NEEDED")
 }
 
-/// Clears the request id, which the request inside an order must not have.
+/// Clears the request id of the request inside an order. A request that is proposed as an order
+/// must not have its own id.
 #[must_use]
 pub fn without_request_id(mut order: Order) -> Order {
     request_id_of(&mut order).clear();

@@ -116,8 +116,11 @@ impl OperatorClient {
         nodes
     }
 
-    /// Queries the nodes that responded again, for example for the digest at a log index that all
-    /// have applied. The other nodes keep their earlier error, which avoids a second timeout.
+    /// Repeats the status query for each node that responded before, for example to get its state
+    /// digest at a given log index.
+    ///
+    /// Nodes that did not respond are skipped and keep their earlier error, which avoids a second
+    /// timeout.
     pub async fn statuses_again(&self, nodes: &[NodeStatus], at_log_index: u64) -> Vec<NodeStatus> {
         let answering = nodes.iter().filter(|node| node.status.is_ok());
         let endpoints = answering.map(|node| node.endpoint.clone());
@@ -149,8 +152,9 @@ impl OperatorClient {
     /// Bootstraps the cluster with the configured layout.
     ///
     /// Any node accepts the call. An existing cluster rejects it with `ALREADY_BOOTSTRAPPED`.
-    /// `recovery_city` is the city that may initially recover alone. If empty, it is the city of
-    /// the node that handles the call.
+    ///
+    /// `recovery_city` is the city that may continue alone if the other city is lost. If it is
+    /// empty, the city of the node that handles the call is used.
     ///
     /// # Errors
     /// Any [`ClientError`]. The call is not retried after `Unknown`: use
@@ -233,8 +237,8 @@ impl OperatorClient {
         })
     }
 
-    /// Transfers leadership to a city or to a specific node. A retry at the new leader has no
-    /// effect.
+    /// Transfers leadership to a city or to a specific node. The call is idempotent: repeating it
+    /// after the transfer changes nothing.
     ///
     /// # Errors
     /// `Rejected` with `NOT_HANDED_OVER` if no target node has caught up.
@@ -253,8 +257,9 @@ impl OperatorClient {
     }
 }
 
-/// Makes `MEMBER_UNREACHABLE` final, because only the operator can fix it. A retry at another node
-/// would fail in the same way, and would make that node the bootstrapping node.
+/// Turns `MEMBER_UNREACHABLE` into an error that is not retried, because only the operator can fix
+/// its cause. A retry at another node would fail in the same way, and would make that node the
+/// bootstrapping node.
 fn make_unreachable_final(status: Status) -> Status {
     let reason = status.get_details_error_info().map(|info| info.reason);
     if reason.as_deref() != Some("MEMBER_UNREACHABLE") {

@@ -44,9 +44,10 @@ impl PlatformClient {
 
     /// Opens any number of personal accounts, 8,192 per request.
     ///
-    /// Repeating the call with the same `run` opens no account twice, and requires the same
-    /// persons. Several requests are in flight at a time, so account ids follow the persons' order
-    /// only within each request. `on_progress` receives the number of accounts opened so far.
+    /// The call can safely be repeated with the same `run` and the same `owners`: no account is
+    /// opened twice. Several requests are in flight at a time, so account ids follow the order of
+    /// `owners` only within each request. `on_progress` receives the number of accounts opened so
+    /// far.
     ///
     /// # Errors
     /// Any [`ClientError`]. The accounts already reported to `on_progress` are open.
@@ -77,8 +78,8 @@ impl PlatformClient {
 
     /// Credits any number of lines in batches of 8,192, numbered from `first_batch`.
     ///
-    /// Repeating the call with the same `run` and `first_batch` credits no line twice, and requires
-    /// the same lines. `on_progress` receives the number of lines credited so far.
+    /// The call can safely be repeated with the same `run`, `first_batch` and `lines`: no line is
+    /// credited twice. `on_progress` receives the number of lines credited so far.
     ///
     /// # Errors
     /// Any [`ClientError`]. The lines already reported to `on_progress` are credited.
@@ -94,8 +95,9 @@ impl PlatformClient {
         let batches = (first_batch..).zip(lines.chunks(INCLUSIVE_LINES_PER_REQUEST));
         for (part, (number, few)) in batches.enumerate() {
             let mut request = credit_request(platform, number, few)?;
-            // The id uses the position within the run, so that repeating a run with other batch
-            // numbers is rejected instead of being credited again.
+            // The request id contains the batch's position in the run, not its batch number. If a
+            // run is repeated with other batch numbers, it is then rejected instead of being
+            // credited twice.
             request.request_id = format!("inclusive:{run}:credit:{part}");
             self.credit_inclusive(request).await?;
             credited += few.len();
@@ -126,7 +128,7 @@ pub fn credit_request(
     lines: &[(OwnerId, i64)],
 ) -> Result<CreditInclusiveRequest, ClientError> {
     let total = lines.iter().try_fold(0_i64, |sum, (_, grams)| sum.checked_add(*grams));
-    let too_many = || ClientError::Setup("the total grams of a batch overflow 64 bits".to_owned());
+    let too_many = || ClientError::Setup("the batch's total in grams is too large for a 64-bit integer".to_owned());
     let line = |(owner, grams): &(OwnerId, i64)| CreditLine {
         owner_id: owner.to_vec().into(),
         quantity_grams: *grams,

@@ -125,8 +125,8 @@ impl ReadClient {
     }
 
     read_calls! { ParameterServiceClient:
-        /// Returns the dated parameters: the values in force on a day, and all rows. Requires
-        /// version 7 of the rules.
+        /// Returns the market parameters in force on a day, and every value with the date from
+        /// which it applies. Requires version 7 of the rules.
         list_parameters(ListParametersRequest) -> ListParametersReply;
     }
 
@@ -141,7 +141,7 @@ impl ReadClient {
     }
 
     read_calls! { QueryServiceClient:
-        /// Returns an overview of everything that currently concerns one account.
+        /// Returns an overview of one account and its open business.
         get_overview(GetOverviewRequest) -> GetOverviewReply;
         /// Returns an account's balances at an earlier point in its history.
         get_balances_at(GetBalancesAtRequest) -> GetBalancesAtReply;
@@ -197,9 +197,9 @@ impl ReadClient {
     ///
     /// A broken stream is reopened at another node, and no event is missed or delivered twice.
     ///
-    /// Replies without events are heartbeats, sent at least every 5 s. Their stamp shows the node's
-    /// progress. Its `stale_ms` is an upper bound on how out of date the node may be, so check it
-    /// before concluding that nothing has happened.
+    /// Replies without events are heartbeats, sent at least every 5 s. The field `stale_ms` in a
+    /// reply's `stamp` is an upper bound on how out of date the node may be. Check it before
+    /// concluding that nothing has happened.
     ///
     /// # Errors
     /// Any [`ClientError`] except `Unknown`. `Unavailable` if no node opens the stream within the
@@ -323,8 +323,8 @@ impl ReadClient {
         instructions::read(&self.connector, request).await
     }
 
-    /// Fetches the bank reconciliation with the claims of all pages. The other fields come from the
-    /// last page. The request's cursor is ignored.
+    /// Fetches all pages of the bank reconciliation. The claims of all pages are combined, and the
+    /// other fields come from the last page. The request's cursor is ignored.
     ///
     /// # Errors
     /// Same as [`ReadClient::get_reconciliation`].
@@ -440,7 +440,8 @@ impl ReadClient {
         list_offset_instructions(ListOffsetInstructionsRequest) -> ListOffsetInstructionsReply;
     }
     read_calls! { CarryOverServiceClient:
-        /// Returns a firm's carry-over limit and the registry's figures for it.
+        /// Returns how many allowances a firm may carry over, and the figures from which the
+        /// registry computed that limit.
         get_carry_over_limit(GetCarryOverLimitRequest) -> GetCarryOverLimitReply;
         /// Returns one page of carry-over applications.
         list_carry_over_applications(ListCarryOverApplicationsRequest) -> ListCarryOverApplicationsReply;
@@ -454,9 +455,10 @@ impl ReadClient {
         list_locks(ListLocksRequest) -> ListLocksReply;
     }
     read_calls! { ConsentServiceClient:
-        /// Returns one page of consents.
+        /// Returns one page of the consents with which firms allow banks to see their emissions.
         list_consents(ListConsentsRequest) -> ListConsentsReply;
-        /// Returns the obligations that a firm has allowed the bank to see.
+        /// Returns a firm's surrender obligations, if the firm has allowed the calling bank to see
+        /// them.
         get_consented_obligations(GetConsentedObligationsRequest) -> GetConsentedObligationsReply;
     }
     read_calls! { PublicationServiceClient:

@@ -51,7 +51,7 @@ impl RegistryClient {
         request_withdrawal(RequestWithdrawalRequest) -> WithdrawalReply;
         /// Charges a fee to an account.
         charge_fee(ChargeFeeRequest) -> ChargeFeeReply;
-        /// Books money of an unknown owner to the suspense account.
+        /// Books money whose owner is unknown to the suspense account.
         deposit_to_suspense(DepositToSuspenseRequest) -> PotsReply;
         /// Credits money from the suspense account to its owner.
         allocate_suspense(AllocateSuspenseRequest) -> AllocateSuspenseReply;
@@ -92,7 +92,7 @@ impl RegistryClient {
         clear_day(DayRequest) -> ClearingReply;
         /// Retries the delivery of held trades.
         retry_held(HeldTradesRequest) -> TradeResultsReply;
-        /// Fails the trades that are still held after the top-up deadline.
+        /// Marks the trades that are still held after the top-up deadline as failed.
         fail_held(HeldTradesRequest) -> TradeResultsReply;
         /// Issues the day's statements.
         issue_statements(DayRequest) -> DayReply;
@@ -121,8 +121,8 @@ impl RegistryClient {
 
 impl RegistryClient {
     write_calls! { CashServiceClient:
-        /// Charges the fees for an account's trades up to and including a final day. Each day is
-        /// charged only once.
+        /// Charges the fees for an account's trades up to and including a given finalized
+        /// settlement day. Each day is charged only once.
         charge_trading_fees(ChargeTradingFeesRequest) -> ChargeTradingFeesReply;
     }
 }

@@ -17,15 +17,15 @@ use crate::error::ClientError;
 use crate::roles::registry::RegistryClient;
 use registry_core::ids::{MAX_REQUEST_ID_BYTES, new_request_id};
 
-/// Maximum length of a shared request id. Each officer's request id is derived from it by adding a
-/// suffix.
+/// Maximum length of the request id that maker and checker share. It leaves room for the suffix
+/// that each officer's request adds.
 pub const MAX_SHARED_ID_BYTES: usize = MAX_REQUEST_ID_BYTES - ":propose".len();
 
-/// A maker and a checker, for jobs that are trusted with both officers' identities, such as
-/// populating a test registry.
+/// A maker and a checker in one client, for programs that are trusted with both officers'
+/// identities, such as a job that populates a test registry.
 ///
-/// People instead call [`RegistryClient::propose`] and [`RegistryClient::approve`], each with their
-/// own identity.
+/// In normal operation, two people call [`RegistryClient::propose`] and
+/// [`RegistryClient::approve`], each with their own identity.
 #[derive(Clone, Debug)]
 pub struct TwoOfficers {
     maker: RegistryClient,
@@ -60,7 +60,8 @@ impl TwoOfficers {
     /// withdrawn, so that no other officer can approve it later.
     ///
     /// # Errors
-    /// Any [`ClientError`]. `Unknown` contains the shared id, and a retry with that id resolves it.
+    /// Any [`ClientError`]. `Unknown` contains the request id of the whole operation. Retry with
+    /// that id to get the result.
     pub async fn carry_out(
         &self,
         request_id: &str,
@@ -75,7 +76,8 @@ impl TwoOfficers {
                 )));
             }
         };
-        // A retry with the id of one step would begin a second pair of steps.
+        // Report the shared id, not the id of the failed step. A retry with a step's id would
+        // propose and approve the command a second time.
         let with_shared_id = |error: ClientError| match error {
             ClientError::Unknown { call, cause, .. } => {
                 ClientError::Unknown { call, request_id: id.clone(), cause }
@@ -83,8 +85,8 @@ impl TwoOfficers {
             other => other,
         };
         let content = ControlledCommand { command: Some(command) }.encode_to_vec();
-        // Computed locally instead of taken from the response, so that the checker approves exactly
-        // this content.
+        // Compute the hash locally instead of trusting the node's response, so that the checker
+        // approves exactly this content.
         let content_sha256 = Sha256::digest(&content).to_vec();
         let propose = ProposeRequest {
             request_id: format!("{id}:propose"),

@@ -35,8 +35,11 @@ impl AuctionFigures {
         })
     }
 
-    /// Generates bids at the two prices next to the average, which together match the amount
-    /// exactly. No price band or size threshold applies, so any valid average price can be matched.
+    /// Generates winning bids at the two prices on either side of the average, so that their total
+    /// equals the published amount exactly.
+    ///
+    /// Auctions have no price limits and no minimum size, so any valid average price can be
+    /// reached.
     pub(super) fn fills(self, random: &mut Random) -> Result<Vec<Fill>, GenerateError> {
         self.check()?;
         let Some(price_fen) = self.amount_fen.checked_div(self.quantity_tco2e) else {
@@ -64,8 +67,8 @@ impl AuctionFigures {
             return Ok(());
         }
         Err(GenerateError::Contradiction(vec![format!(
-            "auction_yuan {} is not a possible amount for {quantity} t at a price from 0.01 to \
-             {}",
+            "auction_yuan {} is not a possible amount for {quantity} t, because the price must \
+             be between 0.01 and {} yuan per tonne",
             yuan(amount),
             yuan(MAX_PRICE_FEN.into()),
         )]))

@@ -1,7 +1,7 @@
 //! Generates the quantities and prices of a day's block trades.
 //!
-//! From 300,000 t upwards the search is not exhaustive, so barely feasible figures could in
-//! principle be refused. That did not happen in 40,000 random days.
+//! For a daily total of 300,000 t or more, the search is not exhaustive. It could therefore refuse
+//! figures that have very few solutions. That did not happen in 40,000 random days.
 
 use super::figures::DayFigures;
 use super::fill::{Bounds, Fill, fit, split};
@@ -10,12 +10,14 @@ use super::money::yuan;
 use super::rules::BLOCK_MIN_TCO2E;
 use registry_core::random::Random;
 
-/// Mean size of a block trade, if the exact total allows.
+/// Preferred mean size of a block trade. Trades are larger if the published totals cannot be
+/// matched otherwise.
 const MEAN_TCO2E: i64 = 175_000;
 const ROUND_TO_TCO2E: i64 = 1_000;
 /// Spread of block prices around the average, in percent. Prices also stay within the limits.
 const SPREAD_PERCENT: i64 = 5;
-/// Number of random attempts, each with fewer trades, before the systematic searches.
+/// Number of random attempts to match the totals before the systematic searches start. Later
+/// attempts use fewer trades.
 const ATTEMPTS: usize = 24;
 /// Maximum number of price pairs that a search examines. This takes about a second, and covers all
 /// pairs up to a price of about 100 yuan.
@@ -59,7 +61,8 @@ fn draw(figures: &DayFigures, count: usize, bounds: &Bounds, random: &mut Random
     let quantity = figures.block_quantity_tco2e;
     let average = figures.block_amount_fen / quantity;
     let (low, high) = (*bounds.price_fen.start(), *bounds.price_fen.end());
-    // The spread is symmetric, because fitting would otherwise pile prices up at a limit.
+    // Keep the spread symmetric around the average. Otherwise `fit` would push many prices to a
+    // price limit.
     let spread = (average * SPREAD_PERCENT / 100).min(average - low).min(high - average).max(0);
     split(quantity, count, bounds.quantity_tco2e.clone(), ROUND_TO_TCO2E, random)
         .into_iter()
@@ -91,7 +94,8 @@ impl Target {
         }
         let mut looked_at = 0;
         for (lower, above) in self.lower_prices() {
-            // `above` = quantity at the upper price x (upper price - lower price).
+            // The excess amount `above` equals the quantity at the upper price x the difference
+            // between the two prices.
             let nearest = ceil_div(above, most).max(1);
             let farthest = (above / least).min(i128::from(self.high - lower));
             for distance in nearest..=farthest {
@@ -127,8 +131,9 @@ impl Target {
                 if looked_at > SEARCH_LIMIT {
                     return None;
                 }
-                // `both` tonnes at lower + distance and one tick above it:
-                // above = both x distance + tonnes one tick above.
+                // First try one trade at `lower`, and two at `lower + distance` and one tick
+                // higher. The excess amount `above` equals the two upper trades' tonnes x
+                // `distance`, plus the tonnes at the highest price.
                 let from = ceil_div(above + least, distance + 1).max(2 * least);
                 let to =
                     (above - least).checked_div(distance).unwrap_or(quantity).min(quantity - least);
@@ -140,8 +145,8 @@ impl Target {
                         (upper, lower + distance + 1),
                     ]);
                 }
-                // `top` tonnes at lower + distance + 1, the others at lower
-                // and one tick above it.
+                // Then try `top` tonnes at `lower + distance + 1`, with the remaining tonnes split
+                // between `lower` and one tick higher.
                 let from = (above - quantity + least)
                     .checked_div(distance)
                     .map_or(least, |top| top.max(least));
@@ -161,8 +166,8 @@ impl Target {
         None
     }
 
-    /// Iterates over prices from the average downwards, each with the excess of the total amount
-    /// over quantity x price.
+    /// Iterates over candidates for the lower price, from the average downwards. Each comes with
+    /// the amount that would be left over if the whole quantity traded at that price.
     fn lower_prices(&self) -> impl Iterator<Item = (i64, i128)> {
         let average = i64::try_from(self.total / i128::from(self.quantity)).unwrap_or(self.high);
         (self.low..=average.min(self.high))

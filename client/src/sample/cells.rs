@@ -138,7 +138,9 @@ impl Values for Row<'_> {
 pub fn credit_code<'r>(row: &'r Row<'_>, column: &str) -> Result<&'r str, Fault> {
     let code = row.text(column);
     let checked = uscc::validate(code);
-    // One in 31 codes that were rounded to trailing zeros has a correct check character by chance.
+    // A spreadsheet may have rounded the code, which turns its last digits into zeros. One in 31
+    // such codes still has a correct final check character, so the inner check character is
+    // verified too.
     let body = code.get(8..16).and_then(uscc::organisation_check_character);
     let is_whole = checked.is_ok() && body == code.chars().nth(16);
     if !is_whole && registry_tables::looks_rounded(code) {

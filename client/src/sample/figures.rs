@@ -41,8 +41,8 @@ pub struct DayFigures {
     pub previous_close_fen: i64,
     /// Open, high and low of the listed trades. `None` on a day without listed trades.
     pub session: Option<SessionPrices>,
-    /// Closing price: the volume-weighted average of the listed trades, or
-    /// the previous close on a day without one.
+    /// Closing price: the volume-weighted average price of the listed trades. On a day without
+    /// listed trades, it is the previous close.
     pub close_fen: i64,
     /// Total quantity of the listed trades (挂牌协议交易).
     pub listed_quantity_tco2e: i64,
@@ -145,7 +145,7 @@ pub fn read_figure_table<R: Read>(input: R) -> Result<Table<DayFigures>, Fault> 
         let figures = read_row(row)?;
         if !dates.insert(figures.date) {
             return Err(
-                row.refuse("date", "give every day one row; this day already appears above")
+                row.refuse("date", "give every day only one row; this day already appears in an earlier row")
             );
         }
         Ok(figures)
@@ -175,12 +175,12 @@ pub(super) fn read_new_row(
     if !seen.insert((figures.date, instrument.clone())) {
         let remedy = match row.text("instrument") {
             "" => {
-                "give every day one row, or add the column instrument; this day already appears \
-                 above"
+                "give every day only one row, or add the column instrument; this day already \
+                 appears in an earlier row"
             }
             _ => {
-                "give every day one row for each instrument; this day and instrument already \
-                 appear above"
+                "give every day only one row for each instrument; this day and instrument \
+                 already appear in an earlier row"
             }
         };
         return Err(row.refuse("date", remedy));
@@ -207,13 +207,13 @@ fn read_row(row: &Row<'_>) -> Result<DayFigures, Fault> {
     let close_fen = row.price_fen("close_yuan")?;
     let listed_amount_fen = row.amount_fen("listed_yuan")?;
     if (listed_amount_fen == 0) != (listed_quantity_tco2e == 0) {
-        let remedy = format!("write the amount of the {listed_quantity_tco2e} listed tonnes");
+        let remedy = format!("write the amount in yuan that matches the listed volume of {listed_quantity_tco2e} t");
         return Err(row.refuse("listed_yuan", remedy));
     }
     let block_quantity_tco2e = row.quantity_tco2e("block_tco2e")?;
     let block_amount_fen = row.amount_fen("block_yuan")?;
     if (block_amount_fen == 0) != (block_quantity_tco2e == 0) {
-        let remedy = format!("write the amount of the {block_quantity_tco2e} block tonnes");
+        let remedy = format!("write the amount in yuan that matches the block volume of {block_quantity_tco2e} t");
         return Err(row.refuse("block_yuan", remedy));
     }
     Ok(DayFigures {
@@ -232,7 +232,7 @@ fn read_session(row: &Row<'_>, listed_quantity_tco2e: i64) -> Result<Option<Sess
     if listed_quantity_tco2e == 0 {
         for column in ["open_yuan", "high_yuan", "low_yuan"] {
             if !row.text(column).is_empty() {
-                return Err(row.refuse(column, "leave it empty on a day without listed trades"));
+                return Err(row.refuse(column, "leave this cell empty on a day without listed trades"));
             }
         }
         return Ok(None);
@@ -242,10 +242,10 @@ fn read_session(row: &Row<'_>, listed_quantity_tco2e: i64) -> Result<Option<Sess
     let low_fen = row.price_fen("low_yuan")?;
     let (low, high) = (yuan(low_fen.into()), yuan(high_fen.into()));
     if low_fen > high_fen {
-        return Err(row.refuse("low_yuan", format!("write at most the high of {high}")));
+        return Err(row.refuse("low_yuan", format!("write a price no higher than the day's high of {high}")));
     }
     if !(low_fen..=high_fen).contains(&open_fen) {
-        let remedy = format!("write a price from the low of {low} to the high of {high}");
+        let remedy = format!("write a price between the day's low of {low} and its high of {high}");
         return Err(row.refuse("open_yuan", remedy));
     }
     Ok(Some(SessionPrices { open_fen, high_fen, low_fen }))

@@ -62,8 +62,8 @@ pub(super) fn split(
     parts
 }
 
-/// Distributes the remainder left by rounding and by the upper bound among the parts that are below
-/// the bound, starting at a random part.
+/// Adds the remaining quantity `left` to the parts, starting at a random part. No part grows beyond
+/// `most`.
 fn give_out(mut left: i64, parts: &mut [i64], most: i64, random: &mut Random) {
     let count = parts.len();
     let start = random.below(count);
@@ -90,8 +90,8 @@ pub(super) fn fit(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> bool 
     move_tonnes(fills, missing, bounds)
 }
 
-/// Shifts all non-fixed prices by the same number of ticks, within the bounds, as high as possible
-/// without exceeding the total. Returns the remaining shortfall.
+/// Shifts all adjustable prices by the same number of ticks, so that the fills' value comes as
+/// close to `total_fen` as possible without exceeding it. Returns the amount still missing.
 fn shift_all(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> Option<i128> {
     let (low, high) = (*bounds.price_fen.start(), *bounds.price_fen.end());
     let shifted = |fill: &Fill, ticks: i64| {
@@ -124,8 +124,8 @@ fn shift_all(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> Option<i12
     Some(missing)
 }
 
-/// Raises non-fixed fills by one tick, largest first, without exceeding the total. Returns the
-/// remaining shortfall.
+/// Raises the prices of adjustable fills by one tick, largest fill first, as long as their value
+/// stays within the target total. Returns the amount still missing.
 fn raise_some(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> i128 {
     let mut order: Vec<usize> = (0..fills.len()).collect();
     order.sort_by_key(|index| std::cmp::Reverse(fills[*index].quantity_tco2e));
@@ -140,7 +140,8 @@ fn raise_some(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> i128 {
     missing
 }
 
-/// Moves quantity from cheaper to more expensive fills until the shortfall is zero.
+/// Moves quantity from cheaper to more expensive fills until their value has risen by exactly
+/// `missing` fen. Returns whether it succeeded.
 fn move_tonnes(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> bool {
     // Each iteration removes most of the shortfall. The bound is only a safeguard.
     for _ in 0..128 {
@@ -158,11 +159,11 @@ fn move_tonnes(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> bool {
     missing == 0
 }
 
-/// Finds the move that reduces the shortfall most, between adjacent prices or between the lowest
-/// and the highest price.
+/// Finds the transfer of quantity between two fills that adds the most value without exceeding
+/// `missing`.
 ///
-/// Quantity moves from the largest fill at the lower price to the smallest fill at the higher
-/// price.
+/// It considers adjacent prices, and the lowest and the highest price. Quantity moves from the
+/// largest fill at the lower price to the smallest fill at the higher price.
 fn best_move(fills: &[Fill], missing: i128, bounds: &Bounds) -> Option<(usize, usize, i64)> {
     let mut levels: BTreeMap<i64, (usize, usize)> = BTreeMap::new();
     for (index, fill) in fills.iter().enumerate() {

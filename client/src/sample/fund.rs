@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, HashSet};
 use super::population::Population;
 use super::trade::{DayTrade, Method, SampleTrade};
 
-/// The maximum number of trades to be held for lack of allowances or cash. A day with too few
-/// suitable trades has fewer.
+/// How many trades of a sample day should be held for lack of allowances or cash. Fewer are held if
+/// the day has too few suitable trades.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HeldPlan {
     /// Number of trades whose seller is short of allowances.
@@ -69,7 +69,8 @@ pub enum FundError {
     },
     /// The trade settles through a bank other than the firm's.
     #[error(
-        "trade {trade_number} settles at bank {bank_id}, but account {account_id} has its money at {firm_bank_id}"
+        "trade {trade_number} settles at bank {bank_id}, but account {account_id} has its money \
+         at bank {firm_bank_id}"
     )]
     WrongBank {
         /// The trade's number.
@@ -89,15 +90,15 @@ pub enum FundError {
     Overflow(u64),
 }
 
-/// Sets holdings and cash so that all trades are delivered when settled in order, each atomically,
-/// except the few that `plan` requires to be held.
+/// Sets the firms' holdings and cash so that the trades can be delivered one by one in order. The
+/// exceptions are the few trades that `plan` requires to be held.
 ///
-/// - A firm keeps its existing balances if they suffice. Only the short side of a held trade can
-///   end up with less.
-/// - Proceeds of sales fund later purchases of the same day. Allowances bought cannot be sold on
-///   the same day.
-/// - Held trades do not affect other trades: the short side does not trade afterwards, and no firm
-///   depends on the proceeds of a held trade.
+/// - A firm keeps its existing balances if they are sufficient. Balances are reduced only for a
+///   firm that must be short in a held trade.
+/// - Proceeds of sales pay for later purchases on the same day. Allowances cannot be sold on the
+///   day they were bought.
+/// - A held trade does not affect other trades. The firm that is short does not trade again, and no
+///   firm depends on the held trade's proceeds.
 /// - After their top-ups, the held trades can be delivered in any order.
 ///
 /// # Errors
@@ -110,7 +111,8 @@ pub fn fund(
     fund_day(population, &DayTrade::all_of(trades), plan)
 }
 
-/// Like [`fund`], but for trades of any method. Auction trades are never left short.
+/// Funds the firms like [`fund`], but also accepts auction trades. An auction trade is never chosen
+/// to be held.
 ///
 /// # Errors
 /// Same as [`fund`].
@@ -177,8 +179,10 @@ struct Held {
 }
 
 impl Held {
-    /// Picks the latest listed trades, then block trades, that are the short side's last trade of
-    /// the day and that share no party.
+    /// Chooses the trades to be held, preferring late trades, and listed trades over block trades.
+    ///
+    /// Each chosen trade is the last trade of the day for the firm that will be short. No firm is a
+    /// party to two chosen trades.
     fn choose(trades: &[DayTrade], plan: HeldPlan) -> Self {
         let mut last_trade = BTreeMap::new();
         for (place, trade) in trades.iter().enumerate() {
@@ -248,8 +252,11 @@ struct Need {
 }
 
 impl Needs {
-    /// Computes the allowances for all sales, and the cash for each purchase at its time. A held
-    /// trade's payment is funded, so that it can be retried, but its seller gets no proceeds.
+    /// Computes the opening allowances that each account needs for its sales, and the opening cash
+    /// that it needs for its purchases.
+    ///
+    /// The buyer in a held trade is funded, so that the trade can be retried. The seller's proceeds
+    /// from a held trade are not counted.
     fn without_proceeds_of(trades: &[DayTrade], held: &Held, accounts: usize) -> Self {
         let mut needs = vec![Need::default(); accounts];
         for (place, trade) in trades.iter().enumerate() {
@@ -267,8 +274,11 @@ impl Needs {
         Self { accounts: needs }
     }
 
-    /// Leaves each short side short by about half of the held trade, or half of the amount that can
-    /// be withheld without affecting earlier trades.
+    /// Reduces opening balances so that the chosen trades are held, and returns the top-ups that
+    /// allow their delivery.
+    ///
+    /// A seller is left short by about half of the trade's quantity. A buyer is left short by half
+    /// of the cash that its earlier trades do not need.
     fn leave_short(&mut self, trades: &[DayTrade], held: &Held) -> Vec<TopUp> {
         let mut top_ups = Vec::new();
         for place in &held.goods_short {

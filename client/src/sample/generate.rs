@@ -48,7 +48,8 @@ pub enum GenerateError {
     Contradiction(Vec<String>),
     /// The quantity is too small for one trade at each of open, high and low.
     #[error(
-        "listed_tco2e {listed_tco2e} contradicts open, high and low: {prices} different prices need a tonne each"
+        "listed_tco2e {listed_tco2e} is too small for the open, high and low prices: at least \
+         one tonne must trade at each of these {prices} different prices"
     )]
     TooFewTonnes {
         /// Published listed quantity.
@@ -56,10 +57,12 @@ pub enum GenerateError {
         /// Number of distinct prices among open, high and low.
         prices: usize,
     },
-    /// The amount cannot come from trades within low and high that include
-    /// the open, the high and the low.
+    /// The published amount is impossible, given that all trades lie between the low and the high,
+    /// and that the open, the high and the low were each traded.
     #[error(
-        "listed_yuan {listed_yuan} contradicts open, high and low: with a tonne at each of them the listed tonnes are worth {least_yuan} to {most_yuan}"
+        "listed_yuan {listed_yuan} contradicts the open, high and low prices: with at least one \
+         tonne traded at each of these prices, the amount must be between {least_yuan} and \
+         {most_yuan}"
     )]
     ListedAmount {
         /// Published listed amount.
@@ -69,9 +72,11 @@ pub enum GenerateError {
         /// Largest possible amount.
         most_yuan: String,
     },
-    /// No block trades add up to both totals.
+    /// No combination of block trades matches both the published quantity and the published amount.
     #[error(
-        "block_yuan {block_yuan} contradicts block_tco2e {block_tco2e}: no trades of 100000 t or more at prices from {low_yuan} to {high_yuan} were found that add up to both"
+        "block_yuan {block_yuan} contradicts block_tco2e {block_tco2e}: no combination of block \
+         trades was found that matches both totals; each trade must be at least 100000 t, at a \
+         price from {low_yuan} to {high_yuan}"
     )]
     BlockAmount {
         /// Published block quantity.
@@ -85,7 +90,8 @@ pub enum GenerateError {
     },
     /// Fewer listed trades were requested than the figures need.
     #[error(
-        "{requested} listed trades are too few: these figures need {at_least}, each under 100000 t"
+        "{requested} listed trades are too few: these figures need at least {at_least}, because \
+         each listed trade must be under 100000 t"
     )]
     TooFewTrades {
         /// The requested number of trades.
@@ -95,7 +101,8 @@ pub enum GenerateError {
     },
     /// More listed trades were requested, or are needed, than can be generated.
     #[error(
-        "{requested} listed trades are too many: at most {at_most} can be made, a tonne or more each"
+        "{requested} listed trades are too many: at most {at_most} can be generated, and each \
+         must be at least one tonne"
     )]
     TooManyTrades {
         /// The requested or needed number of trades.
@@ -104,7 +111,7 @@ pub enum GenerateError {
         at_most: u64,
     },
     /// A trade needs two firms.
-    #[error("{0} firms are too few to trade with each other")]
+    #[error("trading needs at least two firms, but the number of firms is {0}")]
     TooFewFirms(usize),
     /// The named figure exceeds the maximum that a figures file allows.
     #[error("{0} exceeds the allowed maximum")]
@@ -211,8 +218,8 @@ pub(super) fn at_times<Kind: Copy>(
     times.into_iter().zip(fills).map(|(time, fill)| (time, kind, fill)).collect()
 }
 
-/// Picks the trading parties. A few firms trade often and most trade rarely. A quarter of all sides
-/// are firms of the largest group.
+/// Picks the buyer and the seller of each trade. A few firms trade often, and most trade rarely. A
+/// quarter of the picks come from the largest corporate group.
 struct Parties {
     by_activity: Vec<usize>,
     greatest_group: Vec<usize>,
@@ -242,7 +249,8 @@ impl Parties {
             return self.greatest_group[self.random.below(self.greatest_group.len())];
         }
         let count = self.by_activity.len();
-        // The minimum of two draws favours low ranks without using floating point.
+        // Taking the smaller of two random numbers favours the most active firms, without using
+        // floating point.
         let rank = self.random.below(count).min(self.random.below(count));
         self.by_activity[rank]
     }

@@ -13,8 +13,8 @@ const ROUND_TO_TCO2E: i64 = 10;
 /// Number of random attempts before falling back to `PlainDay`.
 const ATTEMPTS: usize = 8;
 
-/// Generates the listed trades in chronological order. The first is at the open, at least one each
-/// is at the high and the low, and together they match the published amount.
+/// Generates the listed trades in chronological order. The first trade is at the opening price, and
+/// the high and the low are each traded at least once. The trades add up to the published amount.
 pub(super) fn listed_fills(
     figures: &DayFigures,
     wanted: Option<u64>,
@@ -68,8 +68,8 @@ fn two_significant_digits(number: u64) -> u64 {
     number / unit * unit
 }
 
-/// Draws a random day with the correct quantity, open, high and low. Its amount still has to be
-/// fitted.
+/// Generates random trades that match the published quantity, open, high and low. The caller must
+/// still adjust them to match the published amount.
 fn draw(
     figures: &DayFigures,
     session: SessionPrices,
@@ -104,7 +104,8 @@ fn draw(
     fills
 }
 
-/// Returns index 0 and `wanted - 1` other distinct indexes (at most two).
+/// Returns `wanted` distinct indexes below `count`, at most three. The first index is always 0, and
+/// the others are random.
 fn distinct_places(count: usize, wanted: usize, random: &mut Random) -> Vec<usize> {
     let mut places = vec![0];
     if wanted > 1 && count > 1 {
@@ -117,8 +118,11 @@ fn distinct_places(count: usize, wanted: usize, random: &mut Random) -> Vec<usiz
     places
 }
 
-/// Generates prices that start at the open, move to the close during the first fifth of the day and
-/// then fluctuate around it, with an excursion to each marked price.
+/// Generates a price for each trade. Prices start at the open, move to the close during the first
+/// fifth of the day, and then fluctuate around the close.
+///
+/// Near each index in `marked`, they swing towards the price given for that index, such as the
+/// day's high.
 fn walk(
     count: usize,
     session: SessionPrices,
@@ -147,13 +151,13 @@ fn walk(
         .collect()
 }
 
-/// The simplest possible day: one tonne at each of open, high and low, and the rest at two adjacent
-/// prices.
+/// The simplest day that matches the figures: one tonne each at the open, the high and the low, and
+/// the rest at two adjacent prices.
 ///
-/// It exists whenever any solution does. It therefore decides whether the figures are feasible, and
-/// is the fallback when no random day fits.
+/// If any trades can match the figures, this day can. It therefore decides whether the figures are
+/// feasible, and is the fallback when no random day fits.
 struct PlainDay {
-    /// Open, then high and low where they differ from it.
+    /// The prices that must be traded: the open, then the high and the low, without duplicates.
     marks: Vec<i64>,
     lower_price_fen: i64,
     at_lower_tco2e: i64,
@@ -217,8 +221,8 @@ impl PlainDay {
             return parts.into_iter().map(|quantity| Fill::new(quantity, self.marks[0])).collect();
         }
         let rest = (count - self.marks.len()) as i64;
-        // Proportional to the quantities, within the number of parts that each side can be split
-        // into.
+        // Divide the trades between the two prices in proportion to their quantities, while keeping
+        // every trade within the size limits.
         let proportional =
             i128::from(rest) * i128::from(self.at_upper_tco2e) / i128::from(all.max(1));
         let upper_count = i64::try_from(proportional)

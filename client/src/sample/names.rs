@@ -31,7 +31,8 @@ const fn bank(bank_id: u32, name: &'static str, chinese_name: &'static str) -> S
 /// Name of the one corporate group that is far larger than the others.
 pub(super) const GREAT_GROUP: &str = "Shuangjiang";
 
-/// The other groups' names consist of a first and a second syllable.
+/// First syllables of the names of the smaller corporate groups. Each name adds a syllable from
+/// `SECOND_SYLLABLES`.
 pub(super) const FIRST_SYLLABLES: [&str; 16] = [
     "An", "Bei", "Chun", "Dan", "Gui", "Hui", "Jing", "Lan", "Meng", "Ning", "Qi", "Rui", "Song",
     "Wan", "Xun", "Yan",
@@ -42,7 +43,8 @@ pub(super) const SECOND_SYLLABLES: [&str; 10] =
 pub(super) const BUSINESSES: [&str; 5] =
     ["Power", "Power", "Thermal Power", "Heat and Power", "Captive Power"];
 
-/// First two digits of the administrative division (GB/T 2260) and name.
+/// The provinces, each with the first two digits of its administrative division code (GB/T 2260)
+/// and its name.
 pub(super) const PROVINCES: [(&str, &str); 31] = [
     ("11", "Beijing"),
     ("12", "Tianjin"),

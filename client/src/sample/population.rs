@@ -16,10 +16,11 @@ use registry_core::random::Random;
 /// Number of firms in the national market that sample days are made for.
 pub const DEFAULT_FIRM_COUNT: usize = 3_768;
 
-/// Number of firms in the largest group out of `DEFAULT_FIRM_COUNT`. It scales proportionally for
-/// other counts.
+/// Number of firms in the largest corporate group when there are `DEFAULT_FIRM_COUNT` firms. The
+/// group's size scales with the total number of firms.
 const GREAT_GROUP_FIRMS: usize = 100;
-/// Minimum number of firms whose names share a first word for them to count as a group.
+/// Minimum size of a corporate group. Firms belong to the same group if their names start with the
+/// same word.
 const LEAST_GROUP: usize = 10;
 /// Maximum length of a name in bytes.
 const LONGEST_NAME: usize = 200;
@@ -132,7 +133,8 @@ impl Population {
             let firm = read_row(row, next_id)?;
             if !codes.insert(firm.uscc.clone()) {
                 return Err(
-                    row.refuse("uscc", "give every firm one row; this firm already appears above")
+                    row.refuse("uscc", "give every firm only one row; this firm already appears in an earlier \
+                         row")
                 );
             }
             Ok(firm)
@@ -201,8 +203,8 @@ fn group_of(index: usize, random: &mut Random) -> String {
     format!("{first}{second}")
 }
 
-/// Generates organisation codes that are distinct by construction: a stride that is coprime to 31^8
-/// visits every 8-character body once.
+/// Generates distinct 8-character organisation codes. It steps through the 31^8 possible codes with
+/// a stride that is coprime to 31^8, so no code repeats.
 struct OrganisationCodes {
     position: u64,
     stride: u64,
@@ -216,7 +218,7 @@ impl OrganisationCodes {
             random.below(usize::try_from(bound).unwrap_or(usize::MAX)) as u64
         };
         let position = below(random, Self::BODIES);
-        // Never a multiple of 31, which is prime.
+        // The stride is never a multiple of the prime 31, so it is coprime to 31^8.
         let stride = below(random, Self::BODIES / 31) * 31 + 1 + below(random, 30);
         Self { position, stride }
     }

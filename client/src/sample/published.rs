@@ -43,8 +43,8 @@ impl PublishedDay {
     /// auction in which a single firm sells. For `listed_trades`, see [`DayOptions`].
     ///
     /// # Errors
-    /// Same as [`generate_day`]. Also fails if the auctions' amount does not give a valid price for
-    /// their quantity.
+    /// Same as [`generate_day`]. Also fails if the auctions' amount divided by their quantity is
+    /// not a valid price.
     pub fn generate(
         &self,
         population: &Population,
@@ -75,7 +75,7 @@ impl PublishedDay {
                 traded_at_ms: midnight_ms(self.figures.date) + time_of_day_ms,
             });
         }
-        // The sort is stable, so the first listed trade remains the open.
+        // The sort is stable, so the trade at the opening price remains the first listed trade.
         trades.sort_by_key(|trade| trade.traded_at_ms);
         for (trade, number) in trades.iter_mut().zip(1..) {
             trade.trade_number = number;
@@ -107,7 +107,7 @@ fn read_auctions(row: &Row<'_>) -> Result<AuctionFigures, Fault> {
         _ => row.amount_fen("auction_yuan")?,
     };
     if (amount_fen == 0) != (quantity_tco2e == 0) {
-        let remedy = format!("write the amount of the {quantity_tco2e} auctioned tonnes");
+        let remedy = format!("write the amount in yuan that matches the auction volume of {quantity_tco2e} t");
         return Err(row.refuse("auction_yuan", remedy));
     }
     Ok(AuctionFigures { quantity_tco2e, amount_fen })

@@ -48,7 +48,8 @@ pub fn contradictions(figures: &DayFigures) -> Vec<String> {
     match &figures.session {
         Some(session) => check_listed(figures, session, &mut found),
         None if figures.close_fen != figures.previous_close_fen => found.push(format!(
-            "close_yuan {} is not the previous close {}, as it must be without a listed trade",
+            "close_yuan {} is not the previous close {}, but the two must be equal on a day \
+             without listed trades",
             yuan(figures.close_fen.into()),
             yuan(figures.previous_close_fen.into()),
         )),
@@ -58,13 +59,14 @@ pub fn contradictions(figures: &DayFigures) -> Vec<String> {
         || figures.listed_quantity_tco2e < 0
     {
         found.push(format!(
-            "listed_tco2e {} is inconsistent with open, high and low",
+            "listed_tco2e {} is inconsistent with the open, high and low prices, which must be \
+             given if and only if the listed volume is positive",
             figures.listed_quantity_tco2e
         ));
     }
     if figures.session.is_none() && figures.listed_amount_fen != 0 {
         found.push(format!(
-            "listed_yuan {} is not 0.00, as it must be without a listed trade",
+            "listed_yuan {} is not 0.00, although the day has no listed trades",
             yuan(figures.listed_amount_fen.into())
         ));
     }
@@ -89,7 +91,7 @@ fn check_listed(figures: &DayFigures, session: &SessionPrices, found: &mut Vec<S
     }
     if !(session.low_fen..=session.high_fen).contains(&session.open_fen) {
         found.push(format!(
-            "open_yuan {} is not within low_yuan and high_yuan",
+            "open_yuan {} is not between low_yuan and high_yuan",
             yuan(session.open_fen.into())
         ));
     }
@@ -99,7 +101,8 @@ fn check_listed(figures: &DayFigures, session: &SessionPrices, found: &mut Vec<S
     let most = quantity * i128::from(session.high_fen);
     if !(least..=most).contains(&amount) {
         found.push(format!(
-            "listed_yuan {} is not within {} and {}: {quantity} t at low_yuan and at high_yuan",
+            "listed_yuan {} is not within {} and {}, which are the values of {quantity} t at \
+             low_yuan and at high_yuan",
             yuan(amount),
             yuan(least),
             yuan(most),
@@ -109,7 +112,8 @@ fn check_listed(figures: &DayFigures, session: &SessionPrices, found: &mut Vec<S
         volume_weighted_average_fen(figures.listed_amount_fen, figures.listed_quantity_tco2e);
     if let Some(average) = average.filter(|average| *average != figures.close_fen) {
         found.push(format!(
-            "close_yuan {} is not {}, the listed trades' average {} / {quantity} t rounded half up to 0.01",
+            "close_yuan {} is not {}, the listed trades' average price ({} yuan / {quantity} t, \
+             rounded half up to 0.01)",
             yuan(figures.close_fen.into()),
             yuan(average.into()),
             yuan(amount),
@@ -123,7 +127,7 @@ fn check_block(figures: &DayFigures, found: &mut Vec<String>) {
     if quantity == 0 {
         if amount != 0 {
             found.push(format!(
-                "block_yuan {} is not 0.00, as it must be without block tonnes",
+                "block_yuan {} is not 0.00, although the day has no block trades",
                 yuan(amount)
             ));
         }
@@ -131,7 +135,8 @@ fn check_block(figures: &DayFigures, found: &mut Vec<String>) {
     }
     if quantity < i128::from(BLOCK_MIN_TCO2E) {
         found.push(format!(
-            "block_tco2e {quantity} is less than one block trade, {BLOCK_MIN_TCO2E} t"
+            "block_tco2e {quantity} is less than the minimum size of a block trade, \
+             {BLOCK_MIN_TCO2E} t"
         ));
     }
     let (low_limit, high_limit) = figures.block_limits_fen();
@@ -139,7 +144,8 @@ fn check_block(figures: &DayFigures, found: &mut Vec<String>) {
     let most = quantity * i128::from(high_limit);
     if !(least..=most).contains(&amount) {
         found.push(format!(
-            "block_yuan {} is not within {} and {}: {quantity} t at {} and {}, the {BLOCK_LIMIT_PERCENT} % limits of the previous close {}",
+            "block_yuan {} is not within {} and {}, which are the values of {quantity} t at {} \
+             and {}, the {BLOCK_LIMIT_PERCENT} % limits of the previous close {}",
             yuan(amount),
             yuan(least),
             yuan(most),

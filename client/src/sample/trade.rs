@@ -57,8 +57,8 @@ pub enum Method {
 
 /// A listed trade or a block trade.
 pub type SampleTrade = TradeOf<TradeKind>;
-/// A trade of any method. Each function that takes a [`SampleTrade`] has a counterpart for this
-/// type, with `day` in its name.
+/// A listed, block or auction trade. Each function that takes a [`SampleTrade`] has a counterpart
+/// for this type, with `day` in its name.
 pub type DayTrade = TradeOf<Method>;
 
 /// One trade as the exchange would send it.

@@ -1,10 +1,15 @@
 //! Unified social credit codes (统一社会信用代码) of legal entities.
 //!
-//! GB 32100-2015: 18 characters. 1: registering department, 2: category,
-//! 3-8: administrative division, 9-17: organisation code (GB 11714, the last
-//! being its own check character), 18: check character over the first 17.
+//! GB 32100-2015 defines a code of 18 characters:
+//!
+//! - Character 1 is the registering department, and character 2 is the category.
+//! - Characters 3 to 8 are the administrative division.
+//! - Characters 9 to 17 are the organisation code (GB 11714), which ends with its own check
+//!   character.
+//! - Character 18 is the check character for the first 17.
 
-/// The 31 characters in the order of their values: no I, O, S, V, Z.
+/// The 31 characters that a credit code may contain, in the order of their numeric values. The
+/// letters I, O, S, V and Z are not used.
 pub const ALPHABET: &[u8; 31] = b"0123456789ABCDEFGHJKLMNPQRTUWXY";
 
 /// Why a text is not a valid unified social credit code.
@@ -15,7 +20,8 @@ pub enum UsccError {
     Length(usize),
     /// A character outside the alphabet.
     #[error(
-        "character {position} of a unified social credit code cannot be {found:?} (digits and capitals without I, O, S, V, Z)"
+        "character {position} of a unified social credit code cannot be {found:?}: only digits \
+         and capital letters other than I, O, S, V and Z are allowed"
     )]
     Character {
         /// Position of the character, starting at 1.
@@ -23,12 +29,13 @@ pub enum UsccError {
         /// The invalid character.
         found: char,
     },
-    /// The last character does not match the check character of the first 17.
+    /// The last character differs from the check character computed from the first 17 characters.
     #[error(
-        "the check character of this unified social credit code is {expected:?}, not {found:?}"
+        "the last character (the check character) of this unified social credit code should be \
+         {expected:?}, not {found:?}"
     )]
     Check {
-        /// The check character of the first 17.
+        /// The check character computed from the first 17 characters.
         expected: char,
         /// The actual last character.
         found: char,

@@ -38,7 +38,8 @@ pub(crate) async fn deliver_day(
     mut on_results: impl FnMut(&DeliverDayReply),
 ) -> Result<DeliveryReport, ClientError> {
     let mut report = DeliveryReport { through_sequence: after_sequence, ..Default::default() };
-    // The day's delivery cursor makes the call idempotent.
+    // Retrying is safe without a request id, because the ledger records how far the day's delivery
+    // has progressed.
     let mut attempts = Attempts::new(connector, Call::idempotent("deliver_day"), Route::Leader);
     loop {
         let attempt = attempts.next().await?;
@@ -98,12 +99,14 @@ async fn run_stream(
 }
 
 impl DeliveryReport {
-    /// Counts each result once. Fails unless the sequence numbers continue from the previous reply.
+    /// Adds a reply's results to the report. Fails if their sequence numbers do not directly follow
+    /// the previous reply, so that no result is skipped or counted twice.
     fn take(&mut self, reply: &DeliverDayReply) -> Result<(), String> {
         let count = reply.results.len() as u64;
         if reply.through_sequence != self.through_sequence + count {
             return Err(format!(
-                "{count} results ending at sequence {} do not follow sequence {}",
+                "the delivery results are not consecutive: {count} results ending at sequence \
+                 {} do not follow sequence {}",
                 reply.through_sequence, self.through_sequence
             ));
         }

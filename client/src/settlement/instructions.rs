@@ -15,7 +15,8 @@ use crate::transport::leader::Call;
 /// The amounts that one bank pays and receives for the delivered trades of a day.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PaymentInstructions {
-    /// The date, bank, totals, hash and response metadata. Its own `lines` are empty.
+    /// The date, bank, totals, hash and response metadata. The `lines` inside this reply are empty:
+    /// use the field `lines` below.
     pub totals: GetPaymentInstructionsReply,
     /// All payment lines, in ascending order of account.
     pub lines: Vec<PaymentLine>,
@@ -51,8 +52,8 @@ impl PaymentInstructions {
         self.totals = reply;
     }
 
-    /// Checks that all lines have arrived. The error makes the call retry a stream that ended
-    /// early.
+    /// Checks that all payment lines have arrived. If the stream ended early, returns an error that
+    /// makes the caller retry.
     fn is_whole(&self) -> Result<(), Status> {
         if self.totals.stamp.is_some() && self.lines.len() as u64 == self.totals.line_count {
             return Ok(());
@@ -70,7 +71,7 @@ impl PaymentInstructions {
             let net = parse_signed_fen(&line.net_yuan).map_err(|error| error.to_string())?;
             hasher.add(line.account_id, net);
             let sum = if net < 0 { &mut paid } else { &mut received };
-            *sum = sum.checked_add(net.saturating_abs()).ok_or("the lines' sum is out of range")?;
+            *sum = sum.checked_add(net.saturating_abs()).ok_or("the sum of the payment lines is out of range")?;
         }
         if !self.lines.is_sorted_by(|a, b| a.account_id < b.account_id) {
             return Err("payment lines are out of order".to_owned());

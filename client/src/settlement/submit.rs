@@ -1,11 +1,11 @@
 //! Submits a day's trades as a stream of numbered chunks.
 //!
-//! A window of unacknowledged chunks bounds memory on both sides. After a broken stream, the window
-//! is resent with the same bytes and request ids, so a chunk that was already accepted gets its
-//! original response.
+//! Only a limited window of chunks is unacknowledged at a time, which bounds memory on both sides.
+//! After a broken stream, the window is resent with the same bytes and request ids. A chunk that
+//! was already accepted then gets its original response.
 //!
-//! Chunks that the day already has are sent one at a time. If one differs from the accepted chunk,
-//! the stream must stop before a new chunk follows it.
+//! Chunks whose numbers the day has already accepted are sent one at a time. If such a chunk
+//! differs from the accepted chunk, the submission must stop before any new chunk is sent.
 
 use std::collections::VecDeque;
 use std::iter::Fuse;
@@ -27,7 +27,8 @@ use crate::transport::leader::{Attempt, Attempts, Call};
 use crate::transport::write_tracker::TrackedWrite;
 use registry_core::ids::{is_valid_request_id, new_request_id};
 
-/// Maximum number of times that the window gets new request ids. See [`Window::renew_ids`].
+/// How many times one submission may give its unacknowledged chunks new request ids. See
+/// [`Window::renew_ids`].
 const MAX_RENEWALS: u32 = 3;
 const LONGEST_RUN: usize = 24;
 
@@ -35,14 +36,15 @@ const LONGEST_RUN: usize = 24;
 #[derive(Clone, Debug)]
 pub struct SubmitOptions {
     /// Prefix of the chunks' request ids, at most 24 characters. If empty, a random prefix is used.
-    /// A process that restarts with the same run and chunks gets the same responses.
+    /// A restarted process that uses the same prefix and the same chunks gets the same responses.
     pub run: String,
     /// Maximum number of unacknowledged chunks.
     pub in_flight: usize,
-    /// Number of the first chunk supplied. Use a number above 1 to continue a started day.
+    /// Number of the first chunk that the caller supplies. Use a number above 1 to continue a
+    /// partly submitted day.
     ///
-    /// It is also safe to supply all chunks again: the registry compares those that it already has,
-    /// and does not accept them twice.
+    /// It is also safe to supply all chunks again. The registry compares them with the chunks that
+    /// it has accepted, and does not accept a chunk twice.
     pub first_chunk: u32,
 }
 
@@ -117,8 +119,8 @@ async fn send_window<I: Iterator<Item = Vec<Trade>>>(
             Err(Broken::Silent) => attempts.silent(&attempt),
             Err(Broken::Protocol(message)) => return Err(ClientError::Protocol(message)),
             Err(Broken::Status(status)) => match attempts.failed(&attempt, &status) {
-                // No earlier chunk is missing, so this rejection is the stored response to an
-                // earlier attempt.
+                // All earlier chunks have been accepted, so this `CHUNK_GAP` is the stored response
+                // to an earlier attempt. Retry with new request ids.
                 Err(error)
                     if error.is_rejected_with("CHUNK_GAP")
                         && (report.resumptions > 0 || window.follows_the_day) =>
@@ -135,8 +137,8 @@ async fn send_window<I: Iterator<Item = Vec<Trade>>>(
     Ok(report)
 }
 
-/// Returns the number of chunks that the day has. Returns 0 if the query is rejected, because the
-/// chunks will then be rejected for the same reason.
+/// Returns the number of chunks that the registry has accepted for the day. Returns 0 if the query
+/// is rejected, because the chunks will then be rejected for the same reason.
 async fn chunks_accepted(connector: &Connector, date: &str) -> Result<u32, ClientError> {
     let consistency = Consistency::Linearizable.into();
     let request = GetDayRequest { date: date.to_owned(), consistency };
@@ -170,7 +172,7 @@ async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
     mut on_ack: impl FnMut(&SubmitTradesReply, Unacknowledged<'_>),
 ) -> Result<(), Broken> {
     let stall = connector.stream_stall_timeout();
-    // The window never holds more than the channel, so sending cannot block.
+    // The channel's capacity equals the window's limit, so `try_send` always finds free space.
     let (sender, receiver) = mpsc::channel(window.limit);
     for request in &window.unanswered {
         let _ = sender.try_send(request.clone());
@@ -224,7 +226,8 @@ pub(crate) struct Window<I> {
     limit: usize,
     /// Number of the last chunk that is sent on its own, without pipelining.
     alone_through: u32,
-    /// Whether the first supplied chunk is one that the day already has, or the next one.
+    /// Whether the first supplied chunk leaves no gap: the registry has either accepted it already
+    /// or expects it next.
     follows_the_day: bool,
     chunks: Fuse<I>,
     next_number: u32,
@@ -236,12 +239,13 @@ pub(crate) struct Window<I> {
 impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
     pub(crate) fn new(date: &str, chunks: I, options: &SubmitOptions) -> Result<Self, ClientError> {
         let run = match options.run.as_str() {
-            // 24 of 32 digits still leave 96 random bits.
+            // Keeping 24 of the 32 hexadecimal digits still leaves 96 random bits.
             "" => new_request_id()?[..LONGEST_RUN].to_owned(),
             run if run.len() <= LONGEST_RUN && is_valid_request_id(run) => run.to_owned(),
             run => {
                 return Err(ClientError::Setup(format!(
-                    "run {run:?} must be at most {LONGEST_RUN} characters of [A-Za-z0-9._:-]"
+                    "run name {run:?} must be at most {LONGEST_RUN} characters of \
+                     [A-Za-z0-9._:-]"
                 )));
             }
         };
@@ -257,7 +261,8 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
             unanswered: VecDeque::new(),
             in_doubt: 0,
         };
-        // This takes only one chunk, because the day's chunk count is not known yet.
+        // This adds only the first chunk, because it is not yet known how many chunks the registry
+        // has accepted.
         window.fill();
         Ok(window)
     }
@@ -332,9 +337,9 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
 
     /// Gives the unacknowledged chunks new request ids.
     ///
-    /// If a leader lost a chunk and then logged a later one, the later chunk's id keeps returning
-    /// `CHUNK_GAP`. Once the gap is filled, the remaining chunks need new ids. Chunk numbers still
-    /// prevent any chunk from being accepted twice.
+    /// If a leader lost one chunk and logged a later chunk, the later chunk was rejected with
+    /// `CHUNK_GAP`. Its request id returns that stored rejection even after the gap is filled, so
+    /// it needs a new id. Chunk numbers still prevent any chunk from being accepted twice.
     fn renew_ids(&mut self) -> Result<(), ()> {
         if self.renewals >= MAX_RENEWALS {
             return Err(());
@@ -349,8 +354,8 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
         Ok(())
     }
 
-    /// Adds the chunk number to a rejection. Responses arrive in order, so it concerns the first
-    /// unacknowledged chunk.
+    /// Adds the number of the rejected chunk to the error's metadata. Responses arrive in order, so
+    /// the rejected chunk is the first unacknowledged chunk.
     fn locate(&self, mut error: ClientError) -> ClientError {
         if let ClientError::Rejected(rejected) = &mut error {
             rejected.metadata.insert("chunk_number".to_owned(), self.front_number().to_string());

@@ -35,8 +35,8 @@ macro_rules! write_calls {
     };
 }
 
-/// Adds the signature header. The unused `$operation` makes the macro expand only for signed
-/// operations.
+/// Adds the signature header to a request. `$operation` is unused: it is passed only so that
+/// `write_calls!` repeats this call for signed operations alone.
 macro_rules! signed {
     ($operation:ident, $message:ident, $signature:expr) => {
         crate::identity::signer::with_header($message, $signature.as_ref())

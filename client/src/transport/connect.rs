@@ -42,10 +42,14 @@ const SESSIONS: usize = 8;
 /// | `call_timeout` | 30 s | The call fails with [`ClientError::Unavailable`], or with [`ClientError::Unknown`] for a write that may have reached a node. |
 /// | `stream_stall_timeout` | 10 s | A stream delivered nothing. It is reopened at another node and resumes where it stopped. |
 ///
-/// A read that has no response after 0.3 s is also sent to a second node, and the first response is
-/// used. Writes are never hedged in this way. A node that was slow to respond is tried last for the
-/// next 10 s, unless all other nodes name it as the leader. A silent connection is pinged every 2
-/// s, even when idle, and is closed if the ping is not acknowledged within 3 s.
+/// If a read has no response after 0.3 s, it is also sent to a second node, and the first response
+/// is used. A write is never sent to two nodes concurrently.
+///
+/// A node that was slow to respond is tried last for the next 10 s, unless all other nodes name it
+/// as the leader.
+///
+/// A connection without traffic is pinged every 2 s, and is closed if a ping is not acknowledged
+/// within 3 s.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     /// Client addresses as `host:port`, the nearest first.
@@ -149,7 +153,7 @@ pub(crate) enum Route {
 impl Connector {
     fn new(cluster: &Cluster, credentials: Credentials) -> Result<Self, ClientError> {
         if cluster.endpoints.is_empty() {
-            return Err(ClientError::Setup("no endpoint given".to_owned()));
+            return Err(ClientError::Setup("no node address (endpoint) was given".to_owned()));
         }
         let shared = Shared {
             credentials: RwLock::new(Arc::new(credentials)),
@@ -340,7 +344,8 @@ impl Connector {
         self.nodes(|nodes| {
             let guess = guess % nodes.len();
             let index = match route {
-                // Other nodes may name a node as the leader even though it was recently slow.
+                // Use the presumed leader even if it was recently slow, because no other node
+                // accepts writes.
                 Route::Leader => guess,
                 Route::Any if self.shared.hanging.has(guess) => {
                     let next = self.shared.hanging.after(guess, nodes.len());
@@ -372,8 +377,9 @@ impl Connector {
         }
     }
 
-    /// Moves the guess away from `failed`: to `leader_address` if a node named one, otherwise to
-    /// the next node. Returns whether that leader hint was followed.
+    /// Chooses the node for the next attempt after the node `failed` has failed. That is the node
+    /// at `leader_address` if given, and otherwise the next node. Returns whether `leader_address`
+    /// was used.
     pub(crate) fn turn(&self, route: Route, failed: usize, leader_address: Option<&str>) -> bool {
         let named = leader_address.and_then(|address| self.shared.index_of(address));
         let next = match named {
@@ -402,7 +408,8 @@ impl Shared {
         }
     }
 
-    /// Changes the guess only if it is still `from`, so that concurrent failures move it only once.
+    /// Changes the route's current node from `from` to `to`. Does nothing if another call has
+    /// already changed it, so that concurrent failures do not skip nodes.
     fn turn_guess(&self, route: Route, from: usize, to: usize) {
         let guess = self.guess(route);
         let _ = guess.compare_exchange(from, to, Ordering::Relaxed, Ordering::Relaxed);
@@ -412,8 +419,8 @@ impl Shared {
         Arc::clone(&self.credentials.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Returns the index of the node at `address`. An unknown address is added if learning is
-    /// enabled and the limit allows it.
+    /// Returns the index of the node at `address`. An unknown address is added if `learns_nodes` is
+    /// set and fewer than `MAX_NODES` nodes are known.
     fn index_of(&self, address: &str) -> Option<usize> {
         let mut nodes = self.nodes.write().unwrap_or_else(PoisonError::into_inner);
         if let Some(index) = nodes.iter().position(|node| node.address == address) {
@@ -439,7 +446,7 @@ impl Shared {
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
         if endpoint.uri().port().is_none() {
-            return Err(setup(&"must be host:port"));
+            return Err(setup(&"the address must have the form host:port"));
         }
         let tls = self.credentials().tls.clone().map(|(mut config, name)| {
             // Each node needs its own session cache: all nodes share one server name, but each can

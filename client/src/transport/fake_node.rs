@@ -35,14 +35,15 @@ type Replies = BoxStream<'static, Result<Bytes, Status>>;
 pub(crate) struct Script {
     pub(crate) open_account: By<OpenAccountRequest, OpenAccountReply>,
     pub(crate) submit_chunk: By<SubmitTradesRequest, SubmitTradesReply>,
-    /// An error ends the stream.
+    /// Computes the response to each trade on a stream. Returning an error ends the stream.
     pub(crate) settle_trade: By<SettleTradeRequest, SettleTradesReply>,
     pub(crate) deliver_day: AllBy<DeliverDayRequest, DeliverDayReply>,
     pub(crate) get_day: By<GetDayRequest, DayReply>,
     pub(crate) approve: By<ApproveRequest, ApproveReply>,
     pub(crate) list_accounts: By<ListAccountsRequest, ListAccountsReply>,
     pub(crate) list_events: By<ListEventsRequest, ListEventsReply>,
-    /// Only an error ends the stream; without one it stays open.
+    /// Computes the responses to a watch. The stream stays open afterwards, unless a response is an
+    /// error.
     pub(crate) watch_events: AllBy<WatchEventsRequest, WatchEventsReply>,
     /// Whether the node responds to `GetStatus`, with an empty status.
     pub(crate) tells_status: bool,
@@ -83,7 +84,7 @@ impl Default for Script {
     }
 }
 
-/// A reserved address at which nothing listens until this value is dropped.
+/// An address that refuses connections. Its port stays reserved until this value is dropped.
 pub(crate) struct Nobody {
     pub(crate) address: String,
     _port: TcpSocket,
@@ -155,8 +156,8 @@ impl FakeNode {
         self.meant.lock().expect("no panic while held").clone()
     }
 
-    /// Returns the request ids, cursors and names of unscripted calls in order of arrival. Scripted
-    /// reads are not recorded.
+    /// Returns one line per recorded request, in order of arrival. The line is a write's request
+    /// id, a stream's cursor, or the name of an unscripted RPC. Scripted reads are not recorded.
     pub(crate) fn asked(&self) -> Vec<String> {
         self.asked.lock().expect("no panic while held").clone()
     }

@@ -1,4 +1,4 @@
-//! Hedged reads, so that one hanging node does not delay callers for long.
+//! Hedged reads, which keep one unresponsive node from delaying callers for long.
 //!
 //! A read that gets no prompt response is also sent to a second node, and the slow node is tried
 //! last for a while. Writes go to one node at a time.
@@ -24,11 +24,11 @@ pub(crate) const HEDGE_DELAY: Duration = Duration::from_millis(300);
 /// Maximum number of concurrent hedged reads per connector. When all nodes are slow, doubling the
 /// reads would slow them further.
 const CONCURRENT_HEDGES_LIMIT: usize = 16;
-/// How long a slow node is tried last.
+/// How long a node is tried last after it was slow to respond.
 const SLOW_NODE_PENALTY_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Sends one attempt and returns the response metadata. The closure stores the response itself for
-/// its caller.
+/// A closure that sends one attempt and returns the response metadata. It stores the response body
+/// itself, so that the retry loop need not know the body's type.
 pub(crate) type SendAttempt<'a> =
     dyn Fn(Attempt) -> BoxFuture<'a, Result<MetadataMap, Status>> + Send + Sync + 'a;
 
@@ -36,7 +36,8 @@ pub(crate) type SendAttempt<'a> =
 #[derive(Debug)]
 pub(crate) struct SlowNodes {
     since: Mutex<BTreeMap<usize, Instant>>,
-    /// Whether any node is listed. Lets responses skip the lock in the common case.
+    /// Whether any node is marked as slow. In the common case no node is, and this flag avoids
+    /// taking the lock.
     any: AtomicBool,
     turns: Semaphore,
 }
@@ -55,7 +56,7 @@ impl SlowNodes {
         self.any.store(true, Ordering::Release);
     }
 
-    /// Removes the mark of a node that has responded.
+    /// Stops treating a node as slow, because it has responded.
     pub(crate) fn clear(&self, node: usize) {
         if self.any.load(Ordering::Acquire) {
             let mut since = self.since();
@@ -64,7 +65,7 @@ impl SlowNodes {
         }
     }
 
-    /// Returns whether a node is currently tried last.
+    /// Returns whether a node was recently slow, and should therefore be tried last.
     pub(crate) fn has(&self, node: usize) -> bool {
         self.any.load(Ordering::Acquire)
             && self

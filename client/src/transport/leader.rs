@@ -33,7 +33,7 @@ pub(crate) struct Call {
     request_id: Option<String>,
     /// Whether the call must not be retried once it may have been applied.
     once: bool,
-    /// The call has an effect but needs no request id, because repeating it is harmless.
+    /// Whether the call changes state but needs no request id, because repeating it is harmless.
     is_idempotent: bool,
 }
 
@@ -83,11 +83,12 @@ impl Attempt {
     pub(crate) fn stream<M>(&self, message: M) -> tonic::Request<M> {
         let mut request = tonic::Request::new(message);
         if let Some(cluster_id) = &self.cluster_id {
-            // A restored cluster must not be mistaken for the cluster that it was copied from.
+            // Send the cluster id, so that a cluster restored from a backup cannot be mistaken for
+            // the original cluster.
             request.metadata_mut().insert(CLUSTER_ID, cluster_id.clone());
         }
         if self.recovery_epoch > 0 {
-            // Nodes of an earlier recovery epoch must refuse the request.
+            // Send the recovery epoch, so that nodes of an earlier epoch refuse the request.
             request.metadata_mut().insert(RECOVERY_EPOCH, self.recovery_epoch.into());
         }
         request
@@ -97,7 +98,8 @@ impl Attempt {
 /// Minimum remaining time for starting another attempt. A shorter attempt would probably time out,
 /// and turn a write that no node accepted into an unknown outcome.
 const MIN_ATTEMPT_TIMEOUT: Duration = Duration::from_millis(100);
-/// How long leader hints are distrusted if they name a node that was just unable to lead.
+/// After a node has failed to act as leader, how long the client distrusts other nodes that still
+/// name it as the leader.
 const LEADER_HINT_DISTRUST_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Retry state across all attempts of one call.
@@ -130,15 +132,15 @@ struct FailedAttempt {
     cause: String,
 }
 
-/// How a leader hint in a response is treated.
+/// How the client treats a leader hint, which is the leader's address as reported by another node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum LeaderHint {
     Followed,
-    /// The named node timed out but may only have been slow. The other nodes are asked for their
-    /// hints first.
+    /// The hinted leader recently timed out, but may only have been slow. The client first asks the
+    /// other nodes whether they name the same leader.
     Checked,
-    /// The named node is down or partitioned. The responding node does not know that yet, or is in
-    /// the same partition.
+    /// The hinted leader is down or has no quorum, so the hint is ignored. The node that sent the
+    /// hint does not know that yet, or is in the same network partition.
     Doubted,
 }
 
@@ -221,8 +223,10 @@ impl<'a> Attempts<'a> {
         }
     }
 
-    /// The error of a call whose last attempt was refused. A refusal before the log does not
-    /// decide an earlier attempt that may be in the log, so the outcome then stays unknown.
+    /// Returns the error for a call whose last attempt was rejected.
+    ///
+    /// If an earlier attempt may have reached the Raft log and this rejection says nothing about
+    /// that attempt, the error is `Unknown`.
     fn final_error(&mut self, attempt: &Attempt, refusal: ClientError) -> ClientError {
         let is_in_doubt = self.outcome_unknown && self.call.request_id.is_some();
         if !is_in_doubt || holds_for_earlier_attempts(&refusal) {
@@ -240,8 +244,9 @@ impl<'a> Attempts<'a> {
         self.deadline_error()
     }
 
-    /// Fails if no endpoint can serve the call: at least one has a TLS certificate mismatch, and
-    /// the others have a mismatch too or are unreachable.
+    /// Fails immediately if retrying cannot help because of TLS certificates. That is the case if
+    /// at least one endpoint had a certificate error, and every other endpoint had such an error
+    /// too or was unreachable.
     fn fail_if_certificates_mismatch(&self) -> Result<(), ClientError> {
         let met = || self.met.values();
         let is_passed_over =
@@ -285,7 +290,8 @@ impl<'a> Attempts<'a> {
             true => (Reach::Nothing, "connection"),
             false => (Reach::Node, "answer"),
         };
-        // An earlier attempt's connection error is more informative than this attempt's timeout.
+        // If an earlier attempt failed to connect to this node, keep that error. It is more
+        // informative than this timeout.
         let found = self.met.get(&attempt.node).filter(|met| not_applied && met.reach == reach);
         let cause = found
             .map(|met| met.cause.clone())
@@ -319,7 +325,8 @@ impl<'a> Attempts<'a> {
         self.backoff = Backoff::new();
         self.wait = Duration::ZERO;
         self.followed = false;
-        // The next request is for a different item.
+        // The next request is for a different item, so forget which nodes did not know the previous
+        // item.
         self.met.values_mut().for_each(|met| met.lacked_it = false);
         self.call.request_id = request_id.map(str::to_owned);
     }
@@ -336,8 +343,8 @@ impl<'a> Attempts<'a> {
         let hint = leader.map(|address| self.evaluate_hint(address));
         let leader = leader.filter(|_| hint == Some(LeaderHint::Followed));
         let named = !retry.same_node && self.connector.turn(self.route, attempt.node, leader);
-        // The first hint is followed immediately, but two nodes that name each other cause a
-        // back-off. After a TLS certificate error, every node is tried once without a delay.
+        // Follow a leader hint without delay, but back off on a second hint in a row, in case two
+        // nodes name each other. After a TLS certificate error, try the next node without delay.
         let at_once = (named && !self.followed)
             || hint == Some(LeaderHint::Checked)
             || reach == Reach::OtherCertificates;
@@ -418,8 +425,8 @@ impl Connector {
                 *answer.lock().unwrap_or_else(PoisonError::into_inner) = Some(reply);
                 Ok(metadata)
             };
-            // An `async` block would reserve space for the inner future twice, which costs several
-            // kilobytes.
+            // Use `map` instead of an `async` block, which would reserve space for the inner future
+            // twice and waste several kilobytes.
             Box::pin(send(attempt).map(keep))
         };
         let tracked = TrackedWrite::begin(call.request_id.as_deref().unwrap_or_default()).await;

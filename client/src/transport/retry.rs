@@ -7,7 +7,8 @@ const LONGEST: Duration = Duration::from_millis(200);
 
 /// Exponential back-off that doubles from 20 ms to at most 200 ms.
 ///
-/// It has no jitter, because calls share the leader guess and so do not stampede one node.
+/// It needs no jitter. All calls share one presumed leader, so they do not each search for the
+/// leader and overload a node.
 #[derive(Debug, Clone)]
 pub(crate) struct Backoff {
     next: Duration,

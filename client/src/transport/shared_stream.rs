@@ -1,5 +1,7 @@
-//! One stream per node, shared by all callers of a connector, so that a request costs two messages
-//! instead of a whole call. Each request still has its own response and its own retries.
+//! One stream per node, shared by all callers of a connector.
+//!
+//! A request on a shared stream costs only two messages, which is much cheaper than a separate RPC.
+//! Each request still has its own response and its own retries.
 
 use std::collections::{HashMap, VecDeque};
 use std::mem::take;
@@ -21,8 +23,9 @@ use crate::transport::ticket::{AttemptChannel, Ticket};
 
 /// Maximum number of requests queued for one stream.
 const QUEUE: usize = 4_096;
-/// How long a stream accepts new requests. It is limited because a node checks the TLS certificate,
-/// cluster id and recovery epoch when a stream is opened.
+/// How long a stream accepts new requests before a new stream replaces it. A node checks the TLS
+/// certificate, cluster id and recovery epoch when a stream opens, so replacing the stream repeats
+/// those checks.
 const STREAM_RENEWAL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A stream of requests. It is a newtype because, with a bare trait object, the compiler cannot
@@ -104,8 +107,8 @@ impl<Q: StreamedRequest> SharedStreams<Q> {
     ) -> Result<Response<Q::Reply>, Status> {
         let (answer, answered) = oneshot::channel();
         let asked = QueuedRequest { request, answer, ticket: attempt.channel.ticket().clone() };
-        // A stream that just broke may have sent the request. The retry with the same request id
-        // resolves the outcome.
+        // If the stream breaks, the request may already have been sent. The caller finds out by
+        // retrying with the same request id.
         let broken = || Status::unavailable("the stream to the node broke");
         self.stream_to(&attempt).send(asked).await.map_err(|_| broken())?;
         answered.await.map_err(|_| broken())?
@@ -166,13 +169,14 @@ async fn run<Q: StreamedRequest>(attempt: Attempt, asked: mpsc::Receiver<QueuedR
     }
 }
 
-/// Converts a stream's failure into the status for each waiting caller.
+/// Converts a stream's failure into the status that each waiting caller receives.
 ///
-/// Another caller's request may have caused the failure, so it is not a response. It only indicates
-/// that the request should be retried, and whether the node was reached.
+/// Another caller's request may have caused the failure, so the status must not look like a
+/// rejection. It says only that the request should be retried, and whether the node was reached.
 fn broken(failure: Status) -> Status {
     match failure.code() {
-        // A caller that may not open the stream may not make the request either.
+        // Pass access errors through: a caller that is not allowed to open the stream is not
+        // allowed to make the request either.
         Code::Unavailable | Code::Unauthenticated | Code::PermissionDenied => failure,
         _ if of_other_cluster(&failure) => failure,
         _ => Status::unavailable(format!("the stream to the node broke: {}", failure.message())),
@@ -190,8 +194,8 @@ fn lock<Q: StreamedRequest>(
 }
 
 impl<Q: StreamedRequest> PendingRequests<Q> {
-    /// Closes the queue and returns all waiting callers. The stream's failure determines whether
-    /// their requests may have been sent. Later requests open a new stream.
+    /// Closes the queue, and returns the response channels of all waiting callers, whether or not
+    /// their requests were sent. Later requests open a new stream.
     fn close(&mut self) -> Vec<ResponseSender<Q>> {
         self.asked.close();
         let mut waiting: Vec<_> = self.unanswered.drain(..).collect();
@@ -226,7 +230,8 @@ async fn receive<Q: StreamedRequest>(
         };
         // The first response carries the node's cluster id and recovery epoch to the connector.
         let told = |reply| Response::from_parts(take(&mut metadata), reply, Extensions::new());
-        // A caller that gave up has retried elsewhere, or will.
+        // The send fails if the caller has stopped waiting. That is harmless, because the caller
+        // retries the request itself.
         drop(answer.send(Q::reply(reply).map(told)));
     }
 }

@@ -18,8 +18,8 @@ const WAITING: u8 = 0;
 const SENT: u8 = 1;
 const GIVEN_UP: u8 = 2;
 
-/// The send state of one request, shared by the sender and the waiting caller. Whichever acts first
-/// decides the state.
+/// Records whether a request was sent or abandoned. The sending task and the waiting caller share
+/// it, and only the first of the two to set it succeeds.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ticket(Arc<AtomicU8>);
 

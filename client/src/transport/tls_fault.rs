@@ -36,7 +36,8 @@ pub(crate) fn is_certificate_failure(status: &Status, told: &str) -> bool {
         }
         source = error.source();
     }
-    // For a broken stream, HTTP/2 preserves only the alert's text.
+    // When a stream breaks, the HTTP/2 library keeps only the text of the TLS alert, so search the
+    // error text too.
     LASTING_ALERTS.iter().any(|alert| says(told, *alert))
 }
 
@@ -49,7 +50,8 @@ pub(crate) fn advice(told: &str, credentials: &Credentials) -> Option<String> {
     let issuer = || credentials.holder.as_ref().map_or("somebody", |holder| holder.issuer.as_str());
     let foreign = [
         AlertDescription::UnknownCA,
-        // Sent for a certificate from a CA with the same name as the nodes' CA but a different key.
+        // A node sends this alert if the certificate's CA has the same name as the node's trusted
+        // CA, but a different key.
         AlertDescription::DecryptError,
         AlertDescription::BadCertificate,
     ];
@@ -57,12 +59,12 @@ pub(crate) fn advice(told: &str, credentials: &Credentials) -> Option<String> {
         let end = credentials.holder.as_ref().map_or(0, |holder| holder.expires_at_ms / 1_000);
         return Some(match end <= OffsetDateTime::now_utc().unix_timestamp() {
             true => format!(
-                "{ENDED} {}: have a new one issued (`registryctl runbook certificates`)",
+                "{ENDED} {}: have a new certificate issued (`registryctl runbook certificates`)",
                 utc(end)
             ),
             false => format!(
-                "the certificate is valid until {}, but the nodes consider it expired or not \
-                 yet valid: compare their clocks with this machine's",
+                "your certificate is valid until {}, but the nodes consider it expired or not \
+                 yet valid: compare the nodes' clocks with this machine's clock",
                 utc(end)
             ),
         });
@@ -75,8 +77,8 @@ pub(crate) fn advice(told: &str, credentials: &Credentials) -> Option<String> {
         ));
     }
     if told.contains("invalid peer certificate: certificate expired") {
-        let told = "a node's certificate has expired: its operators must renew it (`registryctl \
-             runbook certificates`)";
+        let told = "a node's certificate has expired: the registry's operators must renew it \
+             (`registryctl runbook certificates`)";
         return Some(told.to_owned());
     }
     if told.contains(&TlsError::from(CertificateError::Revoked).to_string()) {
@@ -102,7 +104,7 @@ fn tls_error<'e>(error: &'e (dyn StdError + 'static)) -> Option<&'e TlsError> {
     if let Some(found) = error.downcast_ref() {
         return Some(found);
     }
-    // An `io::Error` hides what it wraps from `source`.
+    // `io::Error::source` skips the wrapped error, so get that error with `get_ref`.
     let wrapped = error.downcast_ref::<std::io::Error>()?.get_ref()?;
     tls_error(wrapped)
 }

@@ -14,12 +14,13 @@ tokio::task_local! {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WriteSummary {
-    /// The request ids of the writes whose outcome is unknown. For a stream of trade chunks, this
-    /// has the first unacknowledged chunk.
+    /// The request ids of the writes whose outcome is unknown. For a stream of trade chunks, only
+    /// the id of the first unacknowledged chunk is included.
     pub unresolved: BTreeSet<String>,
     /// The request id of the write that was acknowledged last.
     pub last_applied: Option<String>,
-    /// Whether the log rejected a write, which is final for its request id.
+    /// Whether any write got a rejection that is recorded in the Raft log. A retry with the same
+    /// request id gets the same rejection.
     pub has_final_rejection: bool,
 }
 
@@ -45,7 +46,7 @@ impl WriteTracker {
         self.state().summary.clone()
     }
 
-    /// Returns the writes so far, and makes every later call of a write wait indefinitely. The
+    /// Returns the summary of the writes so far, and blocks all later writes indefinitely. The
     /// summary therefore stays complete while the program reports it and exits.
     #[must_use]
     pub fn stop(&self) -> WriteSummary {
@@ -68,11 +69,13 @@ impl WriteTracker {
     }
 }
 
-/// One write of a tracked job. If it is dropped before its end, the write stays unresolved.
+/// One write of a tracked job. If it is dropped before `end` is called, the write's outcome stays
+/// recorded as unknown.
 pub(crate) struct TrackedWrite(Option<(WriteTracker, String)>);
 
 impl TrackedWrite {
-    /// Call this before the first attempt. A call without a request id is not recorded.
+    /// Records that a write is starting. Call this before the first attempt. A call without a
+    /// request id is not recorded.
     pub(crate) async fn begin(request_id: &str) -> Self {
         let tracker = CURRENT.try_with(WriteTracker::clone).ok();
         let Some(tracker) = tracker.filter(|_| !request_id.is_empty()) else { return Self(None) };

@@ -1,4 +1,5 @@
-//! Derives auction notices for auctions of which only the trades are known.
+//! Derives auction notices from auction trades, for days on which only the trades are known. The
+//! registry requires a notice before it accepts an auction trade.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,10 +17,11 @@ const REFERENCE: &str = "from-trades:";
 
 /// Records the notices that a day's auction trades need.
 ///
-/// Each notice covers the whole day, with exactly the quantity and price range of its trades. An
-/// instrument that already has a notice from the exchange or a regulator gets no derived notice,
-/// and its trades must comply with the existing one. No request is sent if there are no auction
-/// trades.
+/// Each notice covers the whole day, with exactly the quantity and price range of its trades.
+///
+/// If an instrument already has a real notice from the exchange or a regulator, no notice is
+/// derived, and its trades must comply with the real notice. No request is sent if there are no
+/// auction trades.
 ///
 /// # Errors
 /// Fails if a price is invalid or a notice is rejected. The call is safe to repeat.
@@ -46,7 +48,8 @@ pub async fn announce_auctions(
 }
 
 fn is_lacking(notice: &AuctionNotice, entered: &[AuctionNotice]) -> bool {
-    // Ignore the hours, because the registry stores "the whole day" in its own form.
+    // Compare without the hours, because the registry stores a whole-day notice with different
+    // hours than were sent.
     let is_same = |other: &AuctionNotice| {
         *notice == AuctionNotice { hours: notice.hours.clone(), ..other.clone() }
     };
@@ -54,8 +57,10 @@ fn is_lacking(notice: &AuctionNotice, entered: &[AuctionNotice]) -> bool {
     !others.any(|other| other.reference != notice.reference || is_same(other))
 }
 
-/// Derives the notices. For each instrument, the side with fewer accounts is taken as the
-/// applicant. Notices on the same side never conflict.
+/// Derives one notice per instrument and auction applicant.
+///
+/// The applicants are assumed to be the buyers or the sellers, depending on which side has fewer
+/// accounts. All notices of an instrument are then on the same side, so they cannot conflict.
 fn notices(date: &str, trades: &[Trade]) -> Result<Vec<AuctionNotice>, AmountError> {
     let mut by_instrument: BTreeMap<&str, Vec<&Trade>> = BTreeMap::new();
     for trade in trades.iter().filter(|trade| trade.kind() == TradeKind::Auction) {

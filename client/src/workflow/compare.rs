@@ -1,4 +1,5 @@
-//! Checks that a day in the registry has the same trades and totals as the plan.
+//! Checks that a settlement day in the registry has the same trades and totals as the `DayPlan`
+//! that the job is settling.
 
 use registry_proto::registry::{Day, DayState};
 use time::OffsetDateTime;
@@ -30,7 +31,8 @@ impl<'p> PlanBooks<'p> {
             let traded_on = beijing_date(trade.traded_at_ms);
             if traded_on != plan.date {
                 return Err(WorkflowError::Plan(format!(
-                    "trade {} was made on {traded_on} in Beijing, the plan is for {}",
+                    "trade {} was made on {traded_on} (Beijing time), but the day being settled \
+                     is {}",
                     trade.trade_number, plan.date
                 )));
             }
@@ -52,7 +54,7 @@ impl<'p> PlanBooks<'p> {
     pub(super) fn must_match(&self, day: &Day) -> Result<(), WorkflowError> {
         match day.state() {
             DayState::Open => self.must_begin_with_chunks(day),
-            DayState::Closed => self.must_total(day, self.totals, "the plan"),
+            DayState::Closed => self.must_total(day, self.totals, "the supplied trades"),
             DayState::Cleared if day.clearing_sha256 != self.clearing_sha256.as_slice() => {
                 Err(WorkflowError::ClearingDiffers {
                     date: self.plan.date.clone(),
@@ -61,26 +63,27 @@ impl<'p> PlanBooks<'p> {
                 })
             }
             DayState::Cleared | DayState::Confirmed | DayState::Delivered | DayState::Final => {
-                self.must_total(day, self.totals, "the plan")?;
+                self.must_total(day, self.totals, "the supplied trades")?;
                 if day.clearing_sha256 == self.clearing_sha256.as_slice() {
                     return Ok(());
                 }
                 Err(self.other_trades(
                     day,
                     format!(
-                        "its clearing hash is {}, the plan's is {}",
+                        "the day's clearing hash is {}, but the supplied trades give {}",
                         hex(&day.clearing_sha256),
                         hex(&self.clearing_sha256)
                     ),
                 ))
             }
-            // The job does not change a day in these states.
+            // No comparison is needed, because the job never changes a day in these states.
             DayState::Disputed | DayState::Suspended | DayState::Unspecified => Ok(()),
         }
     }
 
-    /// Checks that an open day has exactly the totals of the plan's first chunks. The registry
-    /// compares their content when they are resent.
+    /// Checks that the chunks accepted so far for an open day have the same totals as the
+    /// corresponding chunks of the plan. The registry compares the chunks' content when they are
+    /// resent.
     fn must_begin_with_chunks(&self, day: &Day) -> Result<(), WorkflowError> {
         let mut taken = TradesHasher::new(&self.plan.date)?;
         let chunk_count = usize::try_from(day.chunk_count).unwrap_or(usize::MAX);
@@ -92,10 +95,10 @@ impl<'p> PlanBooks<'p> {
             }
         }
         if chunks < chunk_count {
-            let difference = format!("it has {chunk_count} chunks, but the plan has {chunks}");
+            let difference = format!("the day has {chunk_count} chunks, but the supplied trades fill only {chunks}");
             return Err(self.other_trades(day, difference));
         }
-        self.must_total(day, taken.totals(), &format!("the plan's first {chunks} chunks"))
+        self.must_total(day, taken.totals(), &format!("the first {chunks} chunks of the supplied trades"))
     }
 
     fn must_total(&self, day: &Day, own: TradeTotals, whose: &str) -> Result<(), WorkflowError> {
@@ -108,7 +111,7 @@ impl<'p> PlanBooks<'p> {
             return Ok(());
         }
         let difference =
-            format!("it has {}, compared with {whose} at {}", told(registry), told(own));
+            format!("the day has {}, but {whose} have {}", told(registry), told(own));
         Err(self.other_trades(day, difference))
     }
 

@@ -34,8 +34,9 @@ pub enum TopUps {
     Leave,
     /// Makes these top-ups, then retries every held trade.
     Given(Vec<TopUp>),
-    /// Deposits the buyers' missing money and moves the sellers' missing allowances from their
-    /// registered position, then retries. In production, the entities are asked to do this.
+    /// Deposits the money that the buyers are short of, moves the allowances that the sellers are
+    /// short of from their registered position, and then retries. In production, the firms make
+    /// these top-ups themselves.
     CoverShortfall,
 }
 
@@ -213,7 +214,8 @@ pub(super) async fn retry(
     let mut results = Vec::with_capacity(held.len());
     for part in held.chunks(RETRY_LIMIT) {
         let request = HeldTradesRequest {
-            // A new id each time, so that the stored response to an earlier retry is not returned.
+            // An empty request id gets a new random id, so that the stored response to an earlier
+            // retry is not returned.
             request_id: String::new(),
             date: date.to_owned(),
             trade_numbers: part.iter().map(|held| held.trade.trade_number).collect(),

@@ -24,17 +24,18 @@ const LONGEST_RUN: usize = 24;
 /// Options for loading a population.
 #[derive(Clone, Debug)]
 pub struct LoadOptions {
-    /// Part of every request id, at most 24 characters of `[A-Za-z0-9._:-]`. Loading again with the
-    /// same run repeats no change, and resumes where the earlier load stopped.
+    /// A name for this load, which becomes part of every request id. It has at most 24 characters
+    /// of `[A-Za-z0-9._:-]`. Loading again with the same name resumes where the earlier load
+    /// stopped, and applies nothing twice.
     pub run: String,
     /// The instrument that the firms hold.
     pub instrument: String,
-    /// Base of the first day's price limits, fen per tonne.
+    /// The price on which the first day's price limits are based, in fen per tonne.
     pub reference_price_fen: i64,
     /// Number of firms loaded concurrently.
     pub in_flight: usize,
-    /// Whether to open all accounts first, in file order, so that the registry's account numbers
-    /// equal the file's. The load fails if they cannot.
+    /// Whether to open all accounts first, in file order, so that the registry assigns the same
+    /// account numbers as the file. The load fails if any number would differ.
     pub keep_numbers: bool,
     /// Additional tonnes that are issued but stay in the registered position (登记可用), by the file's
     /// account number.
@@ -56,14 +57,14 @@ impl LoadOptions {
         }
     }
 
-    /// Issues to each seller's registered position the quantity that its trading position is short
+    /// Adds to each seller's registered position the allowances that its trading position is short
     /// of for the day's sales. A held sale can then be topped up by a move (划转), as on a real day.
     #[must_use]
     pub fn with_reserves_for(self, population: &Population, trades: &[SampleTrade]) -> Self {
         self.with_reserves_for_day(population, &DayTrade::all_of(trades))
     }
 
-    /// Like `with_reserves_for`, but for trades of any method.
+    /// Works like `with_reserves_for`, but also accepts auction trades.
     #[must_use]
     pub fn with_reserves_for_day(mut self, population: &Population, trades: &[DayTrade]) -> Self {
         let mut sold: BTreeMap<u64, i64> = BTreeMap::new();
@@ -133,7 +134,7 @@ impl AccountNumbers {
         let number = |firm: &Firm| match by_code.get(firm.uscc.as_str()) {
             Some(assigned) => Ok((firm.account_id, *assigned)),
             None => Err(WorkflowError::Plan(format!(
-                "{} ({}) has no account; load the population first",
+                "{} ({}) has no account; load the population file with the firms first",
                 firm.name, firm.uscc
             ))),
         };
@@ -180,12 +181,14 @@ impl AccountNumbers {
     }
 }
 
-/// Loads a population.
+/// Loads the sample banks, the instrument and a population's firms into the registry, with the
+/// firms' allowances and money.
 ///
 /// # Errors
-/// `ExistsOtherwise`, before any firm is loaded, if a bank exists under another name or the
-/// instrument's price differs from the reference price. Otherwise the error of the first failed
-/// step. Running the load again with the same `run` resumes where it stopped.
+/// - `ExistsOtherwise` if a bank already exists under another name, or if the instrument's price
+///   differs from the reference price. No firm has been loaded in that case.
+/// - Otherwise the error of the first failed step. Running the load again with the same `run`
+///   resumes where it stopped.
 pub async fn load_population(
     officers: &TwoOfficers,
     population: &Population,
@@ -194,7 +197,7 @@ pub async fn load_population(
 ) -> Result<LoadReport, WorkflowError> {
     if options.run.len() > LONGEST_RUN || !is_valid_request_id(&options.run) {
         return Err(WorkflowError::Plan(format!(
-            "run {:?} must be 1 to {LONGEST_RUN} characters of [A-Za-z0-9._:-]",
+            "run name {:?} must be 1 to {LONGEST_RUN} characters of [A-Za-z0-9._:-]",
             options.run
         )));
     }
@@ -276,7 +279,7 @@ async fn register_instrument(
         officers.order(Order::InstrumentRegistration(request)).await,
         "INSTRUMENT_EXISTS",
     )
-    .during(|| format!("register {}", options.instrument))?
+    .during(|| format!("register instrument {}", options.instrument))?
     {
         return Ok(());
     }
@@ -382,7 +385,7 @@ async fn fund(
         officers
             .issue(&request_id("issue"), units)
             .await
-            .during(|| format!("issue to account {account_id}"))?;
+            .during(|| format!("issue allowances to account {account_id}"))?;
     }
     if firm.holding_tco2e > 0 {
         let to_trading = MoveHoldingRequest {

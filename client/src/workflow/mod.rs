@@ -33,20 +33,20 @@ pub enum WorkflowError {
     Call {
         /// The step that the job was performing.
         step: String,
-        /// Why it failed.
+        /// The error of the failed call.
         cause: ClientError,
     },
     /// A trade cannot be hashed or summed.
     #[error(transparent)]
     Format(#[from] FormatError),
     /// A response contains an invalid amount.
-    #[error("in the registry's response: {0}")]
+    #[error("invalid amount in the registry's response: {0}")]
     Amount(#[from] AmountError),
     /// The registry's clearing differs from the exchange's. Nothing was confirmed.
     #[error(
         "day {date}: the registry's clearing hash {registry_sha256} differs from the exchange's \
-         {own_sha256}; `day confirm` with the same file shows the first row that differs, and \
-         disputes the clearing only on request"
+         {own_sha256}; run `day confirm` with the same file to see the first row that differs; \
+         that command disputes the clearing only if you ask it to"
     )]
     ClearingDiffers {
         /// Settlement day, YYYY-MM-DD.
@@ -57,7 +57,7 @@ pub enum WorkflowError {
         registry_sha256: String,
     },
     /// The day's trades differ from the plan's, so the job stopped.
-    #[error("day {date} is {state} and its trades differ from the plan's: {difference}")]
+    #[error("day {date} is {state} and its trades differ from the supplied trades: {difference}")]
     OtherTrades {
         /// Settlement day, YYYY-MM-DD.
         date: String,
@@ -79,7 +79,8 @@ pub enum WorkflowError {
     /// The registry's number for an account differs from the number in the population file.
     #[error(
         "{name} ({uscc}) got account {assigned}, but the file says {expected}: the registry \
-         already has accounts that are not in the file; load into an empty registry or renumber"
+         already has accounts that are not in the file; load the file into an empty registry, \
+         or renumber its accounts"
     )]
     AccountNumber {
         /// Credit code.

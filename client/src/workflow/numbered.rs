@@ -11,8 +11,10 @@ use crate::sample::Firm;
 /// Number of accounts per request. Even with the longest names, they fit into one message.
 const ACCOUNTS_PER_REQUEST: usize = 2_000;
 
-/// Opens the firms' accounts, without allowances or money. It first checks that all will get the
-/// file's numbers, provided that no other caller opens accounts.
+/// Opens the firms' accounts, without allowances or money.
+///
+/// It first checks that every account will get the same number as in the file. That check assumes
+/// that no other caller opens accounts concurrently.
 pub(super) async fn open_accounts(
     officers: &TwoOfficers,
     firms: &[Firm],
@@ -37,8 +39,8 @@ pub(super) async fn open_accounts(
                     numbers.assign(firm, assigned, true)?;
                 }
             }
-            // An interrupted load opened these accounts one by one. Repeating its requests returns
-            // their numbers.
+            // An earlier, interrupted load opened these accounts one by one. Repeat its requests to
+            // get their account numbers.
             Err(error) if error.is_rejected_with("ACCOUNT_EXISTS") => {
                 for firm in part {
                     numbers.assign(firm, open_account(officers, firm, options).await?, true)?;
@@ -46,14 +48,15 @@ pub(super) async fn open_accounts(
             }
             Err(error) => {
                 return Err(error)
-                    .during(|| format!("open {} accounts starting at {first}", part.len()));
+                    .during(|| format!("open {} accounts starting at number {first}", part.len()));
             }
         }
     }
     Ok(numbers)
 }
 
-/// Checks that each firm already has the file's account number, or would get it next.
+/// Checks that each firm's account number equals its number in the file, or will equal it when the
+/// remaining accounts are opened in order.
 async fn check_numbers(officers: &TwoOfficers, firms: &[Firm]) -> Result<(), WorkflowError> {
     let reads = officers.maker().reads();
     let accounts = reads.all_accounts(Consistency::Linearizable).await;

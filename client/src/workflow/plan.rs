@@ -52,11 +52,11 @@ pub enum Stage {
     Open,
     /// The exchange streams chunks of trades.
     Submit,
-    /// The exchange closes the stream.
+    /// The exchange submits the manifest, which closes the day's trade stream.
     Manifest,
     /// The registry computes obligations.
     Clear,
-    /// The exchange compares and confirms.
+    /// The exchange compares the clearing result with its own books, and confirms it.
     Confirm,
     /// Delivery versus payment, trade by trade.
     Deliver,

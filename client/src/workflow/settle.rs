@@ -18,7 +18,8 @@ use super::{During as _, WorkflowError};
 use crate::amount::format_fen;
 use crate::{ExchangeClient, RegistryClient, SubmitOptions, TwoOfficers};
 
-/// Reason codes for a step that the day has already passed.
+/// Reason codes with which the registry rejects a step because the day has already moved past that
+/// step.
 const STEP_PASSED: [&str; 3] = ["DAY_STATE", "DAY_CLOSED", "DAY_ORDER"];
 
 /// Settles one day, from opening it to making it final.
@@ -91,7 +92,7 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
         progress: P,
     ) -> Result<Self, WorkflowError> {
         if plan.run.is_empty() {
-            return Err(WorkflowError::Plan("the plan's run must not be empty".to_owned()));
+            return Err(WorkflowError::Plan("the run name, which is the prefix of the request ids, must not be empty".to_owned()));
         }
         Ok(Self {
             officers: None,
@@ -117,7 +118,8 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
             if !STEP_PASSED.iter().any(|reason| cause.is_rejected_with(reason)) {
                 return outcome;
             }
-            // The last write of an interrupted run can commit after this run has read the day.
+            // Read the day again: the last write of an interrupted earlier run may have committed
+            // after this run first read the day.
             day = self.find_day().await?;
             if position(day.as_ref()) == self.position {
                 return outcome;
@@ -147,10 +149,10 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
                         return Err(self.stuck(&day, "amend the trades and send a new manifest"));
                     }
                     DayState::Suspended => {
-                        return Err(self.stuck(&day, "two registry officers must resume it"));
+                        return Err(self.stuck(&day, "two registry officers must resume the day"));
                     }
                     DayState::Unspecified => {
-                        return Err(self.stuck(&day, "this client does not know the state"));
+                        return Err(self.stuck(&day, "this version of the client does not recognise that state"));
                     }
                 },
             };
@@ -261,7 +263,7 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
                 });
             })
             .await
-            .during(|| format!("deliver day {}", self.plan.date))?;
+            .during(|| format!("deliver the trades of day {}", self.plan.date))?;
         self.resumptions += delivered.resumptions;
         self.done(Stage::Deliver, started);
         self.reread().await
@@ -309,8 +311,8 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
             TopUps::Given(topups) => topups.clone(),
             TopUps::CoverShortfall => held::shortfalls(self.registry, &held).await?,
         };
-        // A repeated run computes only the shortfalls that remain. Each is therefore sent as a
-        // list of its own, so that its request id does not depend on the others.
+        // Send each computed top-up in a separate list. Its request id depends on its index in the
+        // list, and a repeated run computes a shorter list with only the remaining shortfalls.
         let list_length = match self.plan.topups {
             TopUps::CoverShortfall => 1,
             TopUps::Leave | TopUps::Given(_) => usize::MAX,
@@ -337,7 +339,8 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
             .get_clearing(request)
             .await
             .during(|| format!("read the clearing of {}", self.plan.date))?;
-        // The retry changed the counts of a day that stays DELIVERED.
+        // Read the day again if held trades were retried, because that changed its counts of held
+        // and delivered trades.
         let day = if self.topups.is_empty() { day } else { self.reread().await? };
         Ok(SettleReport {
             date: self.plan.date.clone(),
@@ -359,12 +362,13 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
 
     fn day_of(&self, reply: DayReply) -> Result<Day, WorkflowError> {
         reply.day.ok_or_else(|| {
-            WorkflowError::Plan(format!("the response for day {} contains no day", self.plan.date))
+            WorkflowError::Plan(format!("the response to the query for day {} is empty", self.plan.date))
         })
     }
 
     fn day_request(&self) -> DayRequest {
-        // A new id, so that the stored rejection of an earlier run is not returned.
+        // An empty request id gets a new random id, so that the stored rejection of an earlier run
+        // is not returned.
         DayRequest { request_id: String::new(), date: self.plan.date.clone() }
     }
 

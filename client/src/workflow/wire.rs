@@ -18,7 +18,7 @@ pub fn renumber(
     renumber_day(trades, accounts)
 }
 
-/// Like [`renumber`], but for trades of any method.
+/// Works like [`renumber`], but also accepts auction trades.
 ///
 /// # Errors
 /// Same as [`renumber`].
@@ -29,7 +29,7 @@ pub fn renumber_day<Kind: Clone>(
     let assigned = |trade: &TradeOf<Kind>, account_id: u64| {
         accounts.assigned(account_id).ok_or_else(|| {
             WorkflowError::Plan(format!(
-                "trade {}: account {account_id} is not in the population",
+                "trade {}: account {account_id} is not in the population file",
                 trade.trade_number
             ))
         })
@@ -57,7 +57,7 @@ pub fn wire_trades(
     Ok(renumber(trades, accounts)?.iter().map(wire_trade).collect())
 }
 
-/// Like [`wire_trades`], but for trades of any method.
+/// Works like [`wire_trades`], but also accepts auction trades.
 ///
 /// # Errors
 /// Same as [`renumber`].
@@ -74,7 +74,7 @@ pub fn wire_trade(trade: &SampleTrade) -> Trade {
     wire_day_trade(&trade.into())
 }
 
-/// Like [`wire_trade`], but for a trade of any method.
+/// Works like [`wire_trade`], but also accepts an auction trade.
 #[must_use]
 pub fn wire_day_trade(trade: &DayTrade) -> Trade {
     Trade {

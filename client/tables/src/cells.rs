@@ -1,8 +1,8 @@
 //! Splits rows of text into cells.
 //!
-//! The `csv` crate reads `"a" b` as `a b`, and does not report the starting line of a row that
-//! follows blank lines. Both matter here, so this module has its own parser. Its tests compare it
-//! with that crate on input that both accept.
+//! This module has its own parser because the `csv` crate has two shortcomings. It silently reads
+//! the malformed cell `"a" b` as `a b`, and it does not report the starting line of a row that
+//! follows blank lines. The tests compare both parsers on valid input.
 
 /// One row as it appears in the file.
 #[derive(Debug, Default)]

@@ -24,8 +24,8 @@ pub(crate) fn typed(cell: &str) -> String {
     inner.unwrap_or(text).to_owned()
 }
 
-/// Returns the comparison key of a heading or word, which ignores case, width, blanks and
-/// punctuation.
+/// Returns a normalized form of a heading or word for comparison. It ignores case, full-width
+/// forms, blanks and punctuation.
 pub(crate) fn key(text: &str) -> String {
     let is_mark = |c: &char| is_blank(*c) || "_-*:/()[]【】".contains(*c);
     let letters = text.chars().map(half_width).filter(|c| !is_mark(c));

@@ -6,8 +6,8 @@ use encoding_rs::{Decoder, DecoderResult, Encoding, GB18030, UTF_8};
 
 use crate::fault::Problem;
 
-/// Number of bytes read at a time. The first piece with a non-ASCII character determines the
-/// encoding, so pieces must not be small.
+/// Number of bytes read at a time. The encoding is detected from the first block that has a
+/// non-ASCII character, so the block must be large enough for a reliable guess.
 const PIECE_BYTES: u64 = 1 << 18;
 
 /// Decodes a file piece by piece.
@@ -75,11 +75,14 @@ fn encoding_of(bytes: &[u8]) -> Result<&'static Encoding, Problem> {
 
 /// Decides whether text that is valid UTF-8 is actually GB18030.
 ///
-/// A few Chinese characters are valid UTF-8 by chance: 同煤 has the same bytes as `ͬú`. Adjacent
-/// characters that form no word of another language are therefore taken as Chinese. If they form a
-/// word in a non-Latin alphabet, the encoding is ambiguous.
+/// The GB18030 bytes of a few Chinese characters are valid UTF-8 by chance: 同煤 has the same bytes
+/// as `ͬú`.
+///
+/// A run of non-ASCII characters that is not a word of another language is therefore treated as
+/// Chinese. If the run is a word in a non-Latin alphabet, the encoding is ambiguous.
 fn of_valid_utf_8(text: &str) -> Result<&'static Encoding, Problem> {
-    // In GB18030 a hanzi has two bytes, and those used in names have a second byte of A1 or above.
+    // In GB18030 a Chinese character has two bytes. For the characters used in names, the second
+    // byte is 0xA1 or above.
     let may_be_hanzi = |c: char| c.len_utf8() == 2 && u32::from(c) & 0x3f >= 0x21;
     if text.chars().any(|c| !c.is_ascii() && !may_be_hanzi(c)) {
         return Ok(UTF_8);
@@ -94,8 +97,8 @@ fn of_valid_utf_8(text: &str) -> Result<&'static Encoding, Problem> {
         let is_in_word = before.ends_with(|c: char| c.is_ascii_lowercase())
             || behind.starts_with(|c: char| c.is_ascii_lowercase());
         match run.chars().count() {
-            // A lone character, as in `Société` or `·`, is not Chinese: real files have no isolated
-            // hanzi.
+            // A single non-ASCII character, as in `Société` or `·`, is not Chinese: real files have
+            // no isolated Chinese characters.
             1 => {}
             _ if is_in_word && run.chars().all(is_latin) => {}
             _ if is_word(run) => is_foreign = true,
@@ -137,8 +140,9 @@ fn is_damaged(bytes: &[u8]) -> bool {
     text.chars().filter(|c| *c >= '\u{800}').count() > 2 * wrong
 }
 
-/// Returns whether the bytes contain a level-1 character of GB 2312. Every Chinese text does, and
-/// Western text in a single-byte encoding (`Société`) does not have such byte pairs.
+/// Returns whether the bytes contain a common Chinese character (level 1 of GB 2312). Any real
+/// Chinese text has such a character. Western text in a single-byte encoding, such as `Société`,
+/// does not.
 fn has_common_hanzi(bytes: &[u8]) -> bool {
     bytes.windows(2).any(|pair| (0xb0..=0xd7).contains(&pair[0]) && pair[1] >= 0xa1)
 }

@@ -45,16 +45,17 @@ pub enum Problem {
     #[error("the file cannot be read")]
     Read(#[from] io::Error),
     /// The bytes are not text in any supported encoding.
-    #[error("this is not text in UTF-8, UTF-16 or GB18030")]
+    #[error("the file is not text in UTF-8, UTF-16 or GB18030")]
     Encoding,
     /// The bytes are valid in two encodings, which give different names.
-    #[error("this can be read as UTF-8 or as GB18030, and the names differ between the two")]
+    #[error("the file's encoding is ambiguous: it can be read as UTF-8 or as GB18030, and the two \
+         give different names")]
     TwoEncodings,
     /// The file is an xls workbook or is password-protected.
     #[error("this workbook is in the old xls format or is password-protected")]
     OldWorkbook,
     /// The file is a zip archive that is not an xlsx workbook, or is a damaged workbook.
-    #[error("this is not a readable xlsx workbook: {0}")]
+    #[error("the file is not a readable xlsx workbook: {0}")]
     Workbook(String),
     /// The workbook exceeds the size limit.
     #[error("the workbook exceeds the limit of {} MB, or of {} MB unpacked", MAX_FILE_BYTES / MEGABYTE, MAX_UNPACKED_BYTES / MEGABYTE)]
@@ -102,7 +103,8 @@ pub enum Problem {
         expected: usize,
     },
     /// Cells are missing, and a number may have been split at a thousands separator.
-    #[error("the row has fewer cells than the header, and two of them may be one number: {0}")]
+    #[error("the row has fewer cells than the header, and a comma may have split one number into \
+         two cells: {0}")]
     SplitNumber(String),
     /// The last row is truncated.
     #[error("the file ends within its last row")]
@@ -148,7 +150,8 @@ pub enum Problem {
     #[error("the number is written with an exponent, so digits may be lost")]
     Exponent,
     /// A spreadsheet rounded an identifier, such as a credit code shown as `9.13301E+17`.
-    #[error("a spreadsheet treated this as a number and rounded it: its last characters are lost")]
+    #[error("a spreadsheet treated this identifier as a number and rounded it: its last characters \
+         are lost")]
     Rounded,
     /// A date does not start with the year, such as `01/02/2024`.
     #[error("the year does not come first, so day and month cannot be told apart")]
@@ -226,16 +229,17 @@ impl Problem {
                 "check that the file exists, is complete and is readable by you".to_owned()
             }
             Self::Encoding | Self::Workbook(_) => {
-                "open it in the program that made it, and save it as xlsx or as CSV in UTF-8"
+                "open the file in the program that made it, and save it as xlsx or as CSV in \
+                 UTF-8"
                     .to_owned()
             }
             Self::TwoEncodings => {
-                "save it as xlsx, or as UTF-8 CSV from a spreadsheet, which adds a byte order \
-                 mark"
+                "in a spreadsheet, save the file as xlsx or as UTF-8 CSV; both formats record \
+                 the encoding"
                     .to_owned()
             }
             Self::OldWorkbook => {
-                "open it in a spreadsheet, remove any password, and save it as xlsx".to_owned()
+                "open the file in a spreadsheet, remove any password, and save it as xlsx".to_owned()
             }
             Self::LargeWorkbook => {
                 "save the sheet as CSV in UTF-8, to which this limit does not apply".to_owned()
@@ -244,7 +248,7 @@ impl Problem {
                 format!("give every column its name in the first row: {expected}")
             }
             Self::NoRows => "check that this is the right file".to_owned(),
-            Self::SameMeaning { .. } => "remove one of them from the file".to_owned(),
+            Self::SameMeaning { .. } => "remove one of the two columns from the file".to_owned(),
             Self::OpenQuote | Self::StrayQuote => {
                 "remove the quotation mark, or double it and put the whole cell in quotation \
                  marks: \"the \"\"Green\"\" company\""
@@ -257,11 +261,12 @@ impl Problem {
                     .to_owned()
             }
             Self::SplitNumber(_) => {
-                "write numbers without commas, and a comma for every empty cell at the end"
+                "write numbers without commas, and write a comma for every empty cell at the \
+                 end of the row"
                     .to_owned()
             }
             Self::CutOff => "get the complete file: its end is missing".to_owned(),
-            Self::Total => "remove the row: totals are recalculated".to_owned(),
+            Self::Total => "remove the row: totals are computed automatically".to_owned(),
             Self::RowOfUnits => {
                 "remove the row: numbers are read as yuan, tonnes and grams".to_owned()
             }
@@ -279,7 +284,7 @@ impl Problem {
                     .to_owned()
             }
             Self::DecimalComma => {
-                "write a point before decimals, and no commas: 21825.50".to_owned()
+                "write a point before decimals and use no commas, as in 21825.50".to_owned()
             }
             Self::PointOrThousands => {
                 "write the number without thousands separators, and with at most two decimals"
@@ -294,10 +299,10 @@ impl Problem {
                 "copy the column again from its original source, into cells formatted as Text"
                     .to_owned()
             }
-            Self::YearNotFirst => "write the year first: 2021-07-21".to_owned(),
+            Self::YearNotFirst => "write the year first, as in 2021-07-21".to_owned(),
             Self::DayCount => {
-                "write the date itself, 2021-07-21; in a spreadsheet, format the column as a \
-                 date before you save it"
+                "write the date itself, such as 2021-07-21; in a spreadsheet, format the column \
+                 as a date before you save it"
                     .to_owned()
             }
             Self::Empty { remedy } | Self::Value { remedy } => remedy.clone(),

@@ -20,25 +20,26 @@ pub(crate) struct Header {
     pub(crate) headings: Vec<String>,
     /// Headings that match no column.
     pub(crate) left_out: Vec<String>,
-    /// Indexes of the cells that state the unit of their row.
+    /// Indexes of the file's unit columns, such as 单位, in which each row states the unit of its
+    /// numbers.
     pub(crate) units: Vec<usize>,
 }
 
 /// Searches for the header row by row.
 pub(crate) struct Search {
     columns: &'static [Column],
-    /// The key of each accepted heading, with the index of its column.
+    /// Every accepted heading in normalized form, with the index of its column.
     names: Vec<(String, usize)>,
     /// The sheet being searched.
     sheet: Option<String>,
     rows: usize,
-    /// The best partial match so far: its number of columns, and the fault that lists the missing
-    /// columns.
+    /// The row that has matched the most column names so far. Holds the number of matches, and the
+    /// error that lists the columns missing from that row.
     nearest: Option<(usize, Fault)>,
-    /// The fault for the first earlier row that declares a scaled unit. `unit_of_row` holds this
-    /// for the current row, and is ignored if that row is the header, whose other columns may have
-    /// any unit.
+    /// The error to report if a row above the header declares a scaled unit, such as 10,000 t.
     unit: Option<Fault>,
+    /// The error for a scaled unit in the current row. It is discarded if this row is the header,
+    /// because the header's unused columns may have any unit.
     unit_of_row: Option<Fault>,
 }
 
@@ -73,14 +74,15 @@ impl Search {
         Fault::in_line(problem, line).in_sheet(self.sheet.as_ref())
     }
 
-    /// Records a scaled unit that a text above the header declares.
+    /// Checks a text above the header for a scaled unit, such as 万元, and stores the error to report
+    /// if it has such a unit.
     pub(crate) fn record_unit(&mut self, text: &str, line: u64) {
         if self.unit_of_row.is_none() && units::is_multiple(text) {
             self.unit_of_row = Some(self.fault(Problem::Unit, line).finding(text));
         }
     }
 
-    /// Returns the header if this row is one.
+    /// Checks whether a row is the header. If it is, returns the mapping of its cells to columns.
     pub(crate) fn look(&mut self, record: &Record) -> Result<Option<Header>, Fault> {
         let headings: Vec<String> =
             record.cells().map(|cell| shortened(cell.trim_matches(is_blank))).collect();
@@ -99,8 +101,8 @@ impl Search {
         let found = places.iter().flatten().count();
         let lacking = self.columns.iter().zip(&places).filter(|(_, place)| place.is_none());
         let missing = names(lacking.map(|(column, _)| column));
-        // A single column name is not enough, because it may also appear in a title above the
-        // header.
+        // Report duplicate headings only if the row matches at least two columns. A title above the
+        // header may contain a single column name.
         if missing.is_empty() || (found > 1 && twice.is_some()) {
             if let Some((first, second)) = twice {
                 let [first, second] = [first, second].map(|place| headings[place].clone());

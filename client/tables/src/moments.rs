@@ -31,8 +31,8 @@ pub(crate) fn date(cell: &str, count: Option<DayCount>, to: &mut String) -> Resu
     let text = counted(typed(cell), count)?;
     match day(&text)? {
         Some((day, "")) => write_to(to, format_args!("{day}")),
-        // A spreadsheet stores a date as midnight, which in another time zone may fall on the
-        // previous day.
+        // A spreadsheet may export a date as a timestamp at midnight. Convert it to Beijing time
+        // first, because in another time zone it may show the previous day.
         Some((day, rest)) => match moment(day, rest).filter(|at| at.time() == Time::MIDNIGHT) {
             Some(midnight) => write_to(to, format_args!("{}", midnight.date())),
             None => to.push_str(&text),
@@ -79,10 +79,10 @@ pub(crate) fn of_workbook(moment: ExcelDateTime) -> String {
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}.{milli:03}")
 }
 
-/// Converts a serial day number to a timestamp.
+/// Converts a spreadsheet's serial day number to a timestamp, and returns any other text unchanged.
 ///
-/// This works only in a workbook, which specifies its epoch. A date cell that has one of the
-/// Chinese date formats is read as a plain serial number.
+/// This works only for a workbook, because only a workbook says from which date it counts. It is
+/// needed because a cell with a Chinese date format is read as a plain number.
 fn counted(text: String, count: Option<DayCount>) -> Result<String, Problem> {
     let is_count = |days: &f64| DAY_COUNTS.contains(days);
     let Some(days) = text.parse::<f64>().ok().filter(is_count) else { return Ok(text) };

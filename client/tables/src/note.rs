@@ -9,7 +9,7 @@ pub enum Note {
     /// These columns of the file are not used by the table.
     #[error("unneeded columns were ignored: {0}")]
     LeftOut(String),
-    /// All long numbers of a column end in zeros.
+    /// All long numbers in a column end in zeros, which suggests that a spreadsheet rounded them.
     #[error(
         "all long numbers in column {heading} end in zeros, such as {found} in line {line}: \
          compare them with their source, because a spreadsheet may have rounded them"

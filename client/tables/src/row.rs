@@ -47,9 +47,10 @@ pub(crate) struct Head {
 pub(crate) struct NormalizedCells {
     text: String,
     ends: Vec<usize>,
-    /// The column after the one that was last requested.
+    /// The index of the column after the most recently requested column. The next lookup starts
+    /// there.
     next: Cell<usize>,
-    /// Whether long numbers may have been rounded, judged over all rows.
+    /// Whether the long identifiers in all rows so far look as if a spreadsheet rounded them.
     pub(crate) rounded: Rounded,
 }
 
@@ -150,7 +151,8 @@ impl Head {
                 Some(_) => Err(Problem::NoResult),
                 None => self.normalize_cell(&column.holds, record.cell(of_row), &mut cells.text),
             };
-            // In a row of totals, report the row itself instead of its empty or non-numeric cells.
+            // If this is a row of totals, report that fact instead of an error about its empty or
+            // non-numeric cells.
             if let Err(problem) = spelled {
                 return Err(self
                     .total(record, true)
@@ -170,7 +172,7 @@ impl Head {
         }
         match lacking {
             Some(place) => {
-                let remedy = "fill it in, or remove the row".to_owned();
+                let remedy = "fill in the cell, or remove the row".to_owned();
                 Err(self.fault(record, place, Problem::Empty { remedy }))
             }
             None => Ok(()),
@@ -198,7 +200,7 @@ impl Head {
     /// Returns a fault if this row is not data, but a Markdown fence or a row of units.
     pub(crate) fn no_values(&self, record: &Record) -> Option<Fault> {
         let filled = || record.cells().map(str::trim).filter(|cell| !cell.is_empty());
-        // Most rows begin with a number or a long code.
+        // Fast path: a row that starts with a digit is data, as most rows are.
         let first =
             filled().next().filter(|first| !first.starts_with(|c: char| c.is_ascii_digit()))?;
         if (first.starts_with("```") || first.starts_with("~~~")) && filled().count() == 1 {
@@ -213,18 +215,20 @@ impl Head {
             return None;
         }
         let unit = of_numbers.map(|(_, place)| record.cell(*place)).find(|cell| is_unit(cell))?;
-        // Report a scaled unit first: if the user only removed a row of 万吨, every number would be
-        // misread.
+        // Report a scaled unit such as 万吨 first. If the user were only told to remove the row of
+        // units, every number would then be misread.
         Some(match filled().find(|cell| units::is_multiple(cell)) {
             Some(multiple) => self.in_row(record, Problem::Unit).finding(multiple),
             None => self.in_row(record, Problem::RowOfUnits).finding(unit),
         })
     }
 
-    /// Returns a fault if this row is a total. Its first non-empty cell must say so, and either
-    /// that cell is not in a name column or the row is incomplete.
+    /// Returns a fault if this row is a total of other rows.
+    ///
+    /// The first non-empty cell must be a word such as 合计. If that cell is in a name column, it
+    /// could be a real name, so the row must also be incomplete.
     fn total(&self, record: &Record, is_lacking: bool) -> Option<Fault> {
-        // Most rows begin with a number or a long code.
+        // Fast path: most rows start with a digit or a long code, and so cannot be a total.
         let first = record.cell(0);
         if first.len() > LONGEST_TOTAL || first.starts_with(|c: char| c.is_ascii_digit()) {
             return None;
@@ -240,7 +244,8 @@ impl Head {
         (is_lacking || !is_name).then(fault)
     }
 
-    /// Records whether a long number looks as if a spreadsheet rounded it.
+    /// Checks whether a long identifier looks as if a spreadsheet rounded it, and updates
+    /// `rounded`.
     fn watch(&self, record: &Record, place: usize, number: &str, rounded: &mut Rounded) {
         if number.len() <= 15 || matches!(rounded, Rounded::No) {
             return;

@@ -1,6 +1,6 @@
-//! Detects scaled units above a table or next to its numbers, such as 单位：万元.
+//! Detects scaled units, such as 单位：万元 (unit: 10,000 yuan), above a table or next to its numbers.
 //!
-//! Overlooking that example would make every amount 10,000 times too small.
+//! If that unit were overlooked, every amount would be read as 10,000 times too small.
 
 use crate::characters::{half_width, is_blank, key};
 
@@ -94,13 +94,13 @@ fn is_chinese_multiple(word: &str, is_about_units: bool) -> bool {
     let is_lone = before.is_empty() || BEFORE.iter().any(|lead| before.ends_with(lead));
     match before.len() < number.len() {
         true => is_lone || is_about_units,
-        // For example 单位：1000元.
+        // The multiple may be written in digits, as in 单位：1000元.
         false => is_about_units && is_power_of_ten(number),
     }
 }
 
-/// Returns whether the digits are a power of ten. Only the zeros may remain if `10,000` was split
-/// at its comma.
+/// Returns whether the digits are a power of ten. Zeros alone count too, because `10,000` may have
+/// been split at its comma.
 fn is_power_of_ten(word: &str) -> bool {
     let zeros = word.strip_prefix('1').unwrap_or(word);
     !zeros.is_empty() && zeros.bytes().all(|byte| byte == b'0')

@@ -70,7 +70,8 @@ fn broken(error: XlsxError) -> Fault {
 
 /// Iterates over a sheet's rows that have cells.
 struct Rows<'b> {
-    /// The cell reader, or `None` after the last cell, because it must not be called again.
+    /// The cell reader. It is set to `None` after the last cell, because the reader must not be
+    /// called past its end.
     cells: Option<XlsxCellReader<'b, Cursor<Vec<u8>>>>,
     /// The first cell of the next row.
     ahead: Option<Cell<'b>>,

@@ -9,7 +9,7 @@ use crate::words::looks_like_formula;
 
 /// Number of significant digits that a spreadsheet preserves.
 const KEPT_DIGITS: usize = 15;
-/// Maximum column width in characters. Below it, a column is as wide as its longest cell.
+/// Maximum column width in characters. Up to this limit, a column is as wide as its longest cell.
 const WIDEST: usize = 48;
 
 /// A cell's value, typed by how a spreadsheet should treat it.
@@ -58,8 +58,8 @@ pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
                     (_, Some(number)) => {
                         page.write_number(line, column, number)?;
                     }
-                    // Reading removes one leading apostrophe, so an apostrophe that is part of the
-                    // text is doubled.
+                    // The reader removes one apostrophe before text that looks like a formula. Add
+                    // an extra apostrophe, so that the text is read back unchanged.
                     (Cell::Text(text), None)
                         if text.starts_with('\'') && looks_like_formula(text) =>
                     {

@@ -31,11 +31,11 @@ pub fn create_private_folder(folder: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(PRIVATE_FOLDER_MODE).create(folder)
 }
 
-/// Gives `file` the mode of its predecessor, and also its owner and group where this process may
-/// set them.
+/// Copies the mode of the file that `predecessor` describes to `file`. Also copies the owner and
+/// the group, if this process is allowed to set them.
 ///
-/// If the group cannot be set, the file's own group gets no access: the predecessor's group bits
-/// were meant for other people.
+/// If the group cannot be copied, `file` gives its group no access, because the copied permissions
+/// were meant for a different group.
 ///
 /// # Errors
 /// Fails if the mode cannot be changed.
@@ -49,7 +49,8 @@ pub fn inherit_access(file: &File, predecessor: &Metadata) -> io::Result<()> {
         file.set_permissions(Permissions::from_mode(mode))?;
     }
     if own.uid() != predecessor.uid() {
-        // Only root may give a file away. Any other user becomes the owner of the new file.
+        // Only root may change a file's owner. For any other user this call fails, and that user
+        // stays the owner.
         let _ = fchown(file, Some(predecessor.uid()), None);
     }
     Ok(())

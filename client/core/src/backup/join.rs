@@ -40,11 +40,12 @@ pub fn verify_join(
     let (index, term, leader_node_id) = (backup.log_index, backup.term, backup.leader_node_id);
     let last = EntryId { index, term, leader_node_id };
     if report.looked_up.is_some_and(|archived| archived != last) {
-        let why = format!("its entry {index} differs from the backup's last entry");
+        let why = format!("entry {index} of the archive differs from the backup's last entry");
         return Err(broken(archive, why));
     }
     if report.first.is_some_and(|first| first.index == behind && first.term < term) {
-        let why = format!("its entry {behind} is older than the backup's last one");
+        let why = format!("entry {behind} of the archive is from an earlier Raft term than the backup's last \
+             entry");
         return Err(broken(archive, why));
     }
     Ok(report)

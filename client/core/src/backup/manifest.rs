@@ -67,7 +67,7 @@ pub fn decode_manifest(
         if !is_plain(&file.name) || !names.insert(file.name.as_str()) {
             return Err(broken(
                 path,
-                format!("it lists an invalid or duplicate file name {:?}", file.name),
+                format!("the manifest lists an invalid or duplicate file name {:?}", file.name),
             ));
         }
     }
@@ -96,7 +96,7 @@ pub fn signer_of(
             return Ok(signer);
         }
         let why =
-            format!("it belongs to node {}, not to node {}", signer.node_id, manifest.node_id);
+            format!("the certificate belongs to node {}, not to node {}", signer.node_id, manifest.node_id);
         Err(SignedError::Certificate(why))
     });
     signer.map_err(|cause| BackupError::Signed { path: path.to_owned(), cause })
@@ -140,11 +140,11 @@ pub fn verify_file(
     let path = folder.join(&file.name);
     let (length_bytes, sha256) = hash(&path, on_bytes)?;
     if length_bytes != file.length_bytes {
-        let why = format!("it has {length_bytes} bytes, the manifest says {}", file.length_bytes);
+        let why = format!("the file has {length_bytes} bytes, but the manifest says {}", file.length_bytes);
         return Err(broken(&path, why));
     }
     if sha256[..] != file.sha256[..] {
-        return Err(broken(&path, "its SHA-256 does not match the manifest"));
+        return Err(broken(&path, "the file's SHA-256 does not match the manifest"));
     }
     Ok(())
 }

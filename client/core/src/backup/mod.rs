@@ -23,15 +23,18 @@ use crate::signed::SignedError;
 
 /// File name of the signed manifest in a backup's folder.
 pub const BACKUP_MANIFEST: &str = "backup.manifest";
-/// Signature purpose of a manifest.
+/// The purpose label in a manifest's signature. It prevents the signature from being reused for
+/// another kind of document.
 pub const MANIFEST_PURPOSE: &str = "backup-manifest";
 /// The manifest format that this release reads.
 pub const MANIFEST_FORMAT: u32 = 1;
 
-/// Why an unknown file in a backup is refused. RocksDB might read it if the backup is served.
+/// Error text for a file in a backup that the manifest does not list. Such a file is refused
+/// because RocksDB might read it when it opens the backup.
 const NOT_IN_MANIFEST: &str =
-    "the manifest does not list it, and a backup must contain only listed files";
-/// Why an unknown file in an archive is refused. It might be a segment that was renamed.
+    "the manifest does not list this file, and a backup must contain only listed files";
+/// Error text for an unknown file in an archive. Such a file is refused because it might be a
+/// renamed segment.
 const NOT_A_SEGMENT: &str = "an archive folder must contain only segments";
 
 /// Why a backup or an archive could not be created, read or verified.
@@ -48,7 +51,7 @@ pub enum BackupError {
     InUse(PathBuf),
     /// The disk does not have enough free space.
     #[error(
-        "{} has {free_bytes} bytes free, {needed_bytes} are needed; nothing was fetched",
+        "{} has {free_bytes} bytes free, but {needed_bytes} are needed; nothing was downloaded",
         path.display()
     )]
     NoSpace {
@@ -64,9 +67,9 @@ pub enum BackupError {
     File {
         /// The operation that failed, such as `open`.
         what: &'static str,
-        /// The file or folder on which it failed.
+        /// The file or folder on which the operation failed.
         path: PathBuf,
-        /// Why it failed.
+        /// The underlying I/O error.
         cause: io::Error,
     },
     /// Data is missing or corrupt.
@@ -86,7 +89,7 @@ pub enum BackupError {
         cause: SignedError,
     },
     /// The file's format is unsupported, typically because a newer release wrote it.
-    #[error("{} has format {found}, this version reads format {reads}", path.display())]
+    #[error("{} has format version {found}, but this release reads only version {reads}", path.display())]
     OtherFormat {
         /// The file that this version cannot read.
         path: PathBuf,
@@ -115,14 +118,15 @@ pub enum BackupError {
     },
     /// The cluster has moved to another recovery epoch, so its log does not continue this archive.
     #[error(
-        "{} ends permanently before log entry {next_index}: cluster {cluster_id} was recovered \
-         and is in recovery epoch {epoch}, but the archive belongs to epoch {archived_epoch}",
+        "the archive {} cannot be continued from log entry {next_index}: cluster {cluster_id} \
+         was recovered and is in recovery epoch {epoch}, but the archive belongs to epoch \
+         {archived_epoch}",
         path.display()
     )]
     Recovered {
         /// The archive's folder.
         path: PathBuf,
-        /// Id of the cluster, which is the same in the archive.
+        /// Id of the cluster. A recovery does not change this id.
         cluster_id: String,
         /// Recovery epoch of the archive, or of the backup that the archive was to continue.
         archived_epoch: u64,

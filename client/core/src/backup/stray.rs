@@ -2,7 +2,8 @@
 
 use std::ffi::OsStr;
 
-/// Names in lower case. Windows shares and FAT disks do not always preserve the case.
+/// Names of files and folders that operating systems create automatically. They are compared in
+/// lower case, because Windows shares and FAT disks do not always preserve the case.
 const STRAY_NAMES: [&str; 12] = [
     "lost+found",
     "thumbs.db",
@@ -19,13 +20,15 @@ const STRAY_NAMES: [&str; 12] = [
     "#snapshot",
 ];
 
-/// Windows marks downloaded files with this stream, which becomes a separate file on Linux.
+/// Suffix of the metadata stream with which Windows marks a downloaded file. When copied to Linux,
+/// the stream becomes a separate file.
 const DOWNLOAD_MARK_SUFFIX: &str = ":zone.identifier";
 
-/// Returns whether an entry in a backup or an archive is such a file, and is to be ignored.
+/// Returns whether a file in a backup or archive folder was added by the operating system or a
+/// storage server, and should be ignored.
 ///
-/// Every hidden name counts, for example `.DS_Store`, `._CURRENT` and `.Trash-1000`. Ignoring
-/// these entries is safe, because neither RocksDB nor the archive reader opens such a name.
+/// All hidden files are ignored, for example `.DS_Store`, `._CURRENT` and `.Trash-1000`. This is
+/// safe, because neither RocksDB nor the archive reader opens files with these names.
 #[must_use]
 pub fn is_stray(name: &OsStr) -> bool {
     let name = name.to_string_lossy().to_ascii_lowercase();

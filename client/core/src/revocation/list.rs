@@ -24,7 +24,7 @@ const PEM_LINE_BYTES: usize = 48;
 
 /// The bytes are not one or more complete revocation lists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("it is not a complete revocation list in PEM or DER format")]
+#[error("the data is not a complete revocation list in PEM or DER format")]
 pub struct InvalidList;
 
 /// A parsed revocation list. Parsing does not verify the signature: see
@@ -36,8 +36,8 @@ pub struct RevocationList {
     /// The issuer's name in DER.
     issuer: Vec<u8>,
     issuer_name: String,
-    /// The extensions that tell apart several series of lists with the same issuer name: the
-    /// CA's key identifier, the distribution point, and the base of a delta list.
+    /// The X.509 extensions that distinguish independent series of lists under one issuer name.
+    /// They are the CA's key identifier, the distribution point, and the base of a delta list.
     series: [Option<Vec<u8>>; 3],
     number: Option<BigUint>,
     issued_at_s: i64,
@@ -108,8 +108,8 @@ impl RevocationList {
         [PEM_BEGIN, &lines.join("\n"), PEM_END, ""].join("\n")
     }
 
-    /// Returns the SHA-256 of the signed part. It excludes the signature, because anybody can turn
-    /// a valid ECDSA signature into a second valid one.
+    /// Returns the SHA-256 of the list's signed content. The hash excludes the signature, because
+    /// anybody can derive a second valid ECDSA signature from an existing signature.
     #[must_use]
     pub fn id(&self) -> [u8; 32] {
         self.id
@@ -121,8 +121,8 @@ impl RevocationList {
         &self.issuer_name
     }
 
-    /// Returns the public key of the CA among `authorities` that signed this list and may sign
-    /// lists.
+    /// Finds the CA in `authorities` that signed this list, and returns its public key. Ignores a
+    /// CA whose key usage does not allow it to sign revocation lists.
     #[must_use]
     pub fn signer(&self, authorities: &[CertificateDer<'_>]) -> Option<Vec<u8>> {
         let (_, list) = CertificateRevocationList::from_der(&self.der).ok()?;
@@ -160,8 +160,8 @@ impl RevocationList {
             }
     }
 
-    /// Whether this list adds nothing to `lists`: they revoke every certificate that it revokes,
-    /// or one of them supersedes it.
+    /// Returns whether this list is redundant. It is redundant if a list in `lists` supersedes it,
+    /// or if `lists` already revoke every certificate that it revokes.
     #[must_use]
     pub fn is_covered_by(&self, lists: &[Arc<Self>]) -> bool {
         let is_listed = |serial| lists.iter().any(|list| list.revokes(&self.issuer, serial));

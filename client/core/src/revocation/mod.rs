@@ -1,7 +1,7 @@
 //! X.509 certificate revocation lists (CRLs), as nodes and clients enforce them.
 //!
-//! A list stays in force after its `nextUpdate` time. A late list must neither lock everybody out
-//! nor let a revoked holder back in.
+//! A list stays in force after its `nextUpdate` time. Otherwise a delayed update would either lock
+//! out all users or let the holders of revoked certificates connect again.
 
 mod list;
 mod revoked;

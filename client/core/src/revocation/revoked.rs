@@ -11,17 +11,20 @@ use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use super::{RevocationList, is_signed_by};
 
-/// The cache of verdicts is cleared at this size, which is above the number of a node's callers.
+/// Size at which the cache of revocation results is cleared. It is larger than the expected number
+/// of callers of one node.
 const CACHED_VERDICTS_LIMIT: usize = 100_000;
 
 /// The certificates that a set of revocation lists revokes.
 #[derive(Debug, Default)]
 pub struct Revoked {
     lists: Vec<Arc<RevocationList>>,
-    /// The names and public keys of the trusted CAs that are revoked. TLS ends a chain at any
-    /// trusted CA, so the other end need not send the certificate of a revoked issuing CA.
+    /// The names and public keys of trusted CAs that have been revoked. They are stored because TLS
+    /// verification stops at the first trusted CA, so a peer may leave a revoked CA out of the
+    /// chain that it sends.
     authorities: BTreeSet<(Vec<u8>, Vec<u8>)>,
-    /// Verdicts by the hash of a certificate. Every call is checked, and parsing takes 10 µs.
+    /// Cached results of the revocation check, keyed by certificate hash. The check runs on every
+    /// call, and parsing a certificate takes 10 µs.
     verdicts: RwLock<BTreeMap<[u8; 32], bool>>,
 }
 
@@ -41,7 +44,8 @@ impl Revoked {
         let mut revoked = Self { lists, ..Self::default() };
         let parsed = authorities.iter().filter_map(|der| X509Certificate::from_der(der).ok());
         let mut valid: Vec<_> = parsed.map(|(_, authority)| authority).collect();
-        // A revoked CA also revokes the trusted CAs below it, in whatever order the file has them.
+        // Revoking a CA also revokes every trusted CA that it issued. The loop finds them
+        // regardless of their order in the CA file.
         while let Some(index) = valid.iter().position(|authority| revoked.revokes(authority)) {
             let authority = valid.swap_remove(index);
             let name = authority.subject().as_raw().to_vec();
@@ -62,7 +66,7 @@ impl Revoked {
         if let Some(verdict) = cached {
             return verdict;
         }
-        // A certificate that cannot be parsed cannot be shown to be valid.
+        // Treat a certificate that cannot be parsed as revoked.
         let verdict = X509Certificate::from_der(der).ok().is_none_or(|(_, it)| self.revokes(&it));
         let mut verdicts = self.verdicts.write().unwrap_or_else(PoisonError::into_inner);
         if verdicts.len() >= CACHED_VERDICTS_LIMIT {
@@ -74,7 +78,8 @@ impl Revoked {
 
     fn revokes(&self, certificate: &X509Certificate<'_>) -> bool {
         let (issuer, signed) = (certificate.issuer().as_raw(), &certificate.tbs_certificate);
-        // The signature decides, because a replacement CA may have the name of the revoked CA.
+        // Check the signature as well as the issuer name, because a replacement CA may have the
+        // same name as the revoked CA.
         let is_issued_by = |(name, key): &(Vec<u8>, Vec<u8>)| {
             name == issuer && is_signed_by(key, signed.as_ref(), &certificate.signature_value.data)
         };

@@ -40,10 +40,11 @@ pub struct ArchiveReport {
     pub segments: u64,
     /// Total size of all entries in bytes.
     pub bytes: u64,
-    /// The entry at the requested `look_up` index, if the archive contains it.
+    /// The entry at the log index that the caller passed as `look_up`, if the archive contains that
+    /// entry.
     pub looked_up: Option<EntryId>,
-    /// Whether the archive ends with a partial record of entry `next_index`. The partial record is
-    /// ignored: its writer was interrupted and will fetch the entry again.
+    /// Whether the archive ends with an incomplete record for entry `next_index`, left by an
+    /// interrupted write. Readers ignore that record, and the writer fetches the entry again.
     pub ends_within_record: bool,
 }
 
@@ -137,7 +138,7 @@ fn read(
         let mut from = BufReader::with_capacity(1 << 20, file);
         let head = Head::read(&mut from, path)?;
         if head.first_index != *named_index {
-            return Err(broken(path, format!("it begins with entry {}", head.first_index)));
+            return Err(broken(path, format!("the segment begins with entry {}, which does not match its file name", head.first_index)));
         }
         let report = match &mut report {
             Some(report) => {
@@ -174,7 +175,7 @@ fn read(
 fn begin(head: Head, path: &Path) -> Result<ArchiveReport, BackupError> {
     let first = Head::first(&head.cluster_id, head.recovery_epoch, head.first_index);
     if first.chain != head.chain {
-        let why = "it is not the archive's first segment, and the earlier segments are missing";
+        let why = "this file is not the archive's first segment, and the earlier segments are missing";
         return Err(broken(path, why));
     }
     Ok(ArchiveReport {
@@ -206,11 +207,11 @@ fn follows(report: &ArchiveReport, head: &Head, path: &Path) -> Result<(), Backu
         return Err(BackupError::Gap {
             from_index: report.next_index,
             begins_at: head.first_index,
-            why: format!("{} begins after them", path.display()),
+            why: format!("the next segment, {}, begins after the missing entries", path.display()),
         });
     }
     if head.first_index < report.next_index || head.chain != report.chain_sha256 {
-        return Err(broken(path, "it does not continue from the end of the previous segment"));
+        return Err(broken(path, "this segment does not continue from the end of the previous segment"));
     }
     Ok(())
 }

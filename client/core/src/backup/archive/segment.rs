@@ -1,8 +1,8 @@
 //! Format of one archive file (a segment): a header followed by records.
 //!
-//! The format is released and cannot change. It is encoded by hand because `binrw` 0.15 would add
-//! four crates to replace 12 lines, and the reader would still have to distinguish truncation from
-//! corruption.
+//! The format is released and cannot change. It is encoded by hand, because the `binrw` 0.15
+//! library would add four crates to save only 12 lines. Even with `binrw`, this code would have to
+//! distinguish a truncated file from a corrupt file.
 
 use std::fs;
 use std::io::{self, Read};
@@ -62,7 +62,7 @@ impl Head {
 
     pub(super) fn read(from: &mut impl Read, path: &Path) -> Result<Self, BackupError> {
         let mut magic = [0; MAGIC.len() + 1];
-        let head = |e: io::Error| short(path, "its header", e);
+        let head = |e: io::Error| short(path, "the segment header", e);
         from.read_exact(&mut magic).map_err(head)?;
         match magic.strip_prefix(MAGIC) {
             Some([FORMAT]) => {}
@@ -70,7 +70,7 @@ impl Head {
                 let (found, reads) = (u32::from(*found), u32::from(FORMAT));
                 return Err(BackupError::OtherFormat { path: path.to_owned(), found, reads });
             }
-            _ => return Err(broken(path, "it is not an archive segment")),
+            _ => return Err(broken(path, "the file is not an archive segment")),
         }
         let name_bytes = u32::from_be_bytes(array(from).map_err(head)?);
         if name_bytes > LONGEST_NAME_BYTES {
@@ -79,7 +79,7 @@ impl Head {
         let mut name = vec![0; name_bytes as usize];
         from.read_exact(&mut name).map_err(head)?;
         let cluster_id = String::from_utf8(name)
-            .map_err(|_| broken(path, "its cluster id is not valid UTF-8"))?;
+            .map_err(|_| broken(path, "the cluster id in the segment header is not valid UTF-8"))?;
         Ok(Self {
             cluster_id,
             recovery_epoch: u64::from_be_bytes(array(from).map_err(head)?),
@@ -94,8 +94,8 @@ impl Head {
     }
 }
 
-/// Returns whether a record that seems to extend past the end of its file is complete, but has one
-/// flipped bit in its length field. That means corruption, not an interrupted write.
+/// Returns whether a record only appears truncated because one bit of its length field has flipped.
+/// Such a record is corrupt, and must not be treated as an interrupted write.
 #[must_use]
 pub fn has_rotted_length(chain: &[u8; 32], length: u32, told: &[u8], rest: &[u8]) -> bool {
     let lengths = (0..u32::BITS).map(|bit| (length ^ (1 << bit)) as usize);
@@ -170,7 +170,8 @@ pub(super) fn next(
     }
 }
 
-/// Minimum number of trailing zeros that count as unwritten. A real record may end in fewer zeros.
+/// Minimum number of zero bytes at the end of a file that indicate an unfinished write. Fewer zeros
+/// can be the end of a valid record.
 const UNWRITTEN_BYTES: usize = 8;
 
 /// Returns whether the file contains only zeros from some point in this record to its end.
@@ -268,7 +269,7 @@ fn fill(from: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
 
 fn short(path: &Path, what: &str, error: io::Error) -> BackupError {
     match error.kind() {
-        io::ErrorKind::UnexpectedEof => broken(path, format!("it is truncated within {what}")),
+        io::ErrorKind::UnexpectedEof => broken(path, format!("the file ends in the middle of {what}")),
         _ => failed("read", path)(error),
     }
 }

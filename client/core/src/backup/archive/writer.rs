@@ -41,8 +41,9 @@ impl ArchiveWriter {
             return Ok(None);
         }
         let lock = lock(folder)?;
-        // A note that somebody left in an archive must not stop the archiving. A folder that has
-        // unknown files and no segment is probably the wrong folder, and is refused.
+        // An unrelated file, such as an operator's note, must not stop the archiving. But a folder
+        // that has only unrelated files and no segment is probably the wrong folder, so it is
+        // refused.
         let Some((named_index, path)) = Listing::read(folder)?.segments.pop() else {
             return segment::list(folder).map(|_| None);
         };
@@ -50,7 +51,7 @@ impl ArchiveWriter {
         let mut from = BufReader::with_capacity(1 << 20, file);
         let head = Head::read(&mut from, &path)?;
         if head.first_index != named_index {
-            return Err(broken(&path, format!("it begins with entry {}", head.first_index)));
+            return Err(broken(&path, format!("the segment begins with entry {}, which does not match its file name", head.first_index)));
         }
         let segment = OpenOptions::new().append(true).open(&path).map_err(failed("open", &path))?;
         let mut writer = Self {
@@ -206,8 +207,10 @@ impl ArchiveWriter {
     }
 }
 
-/// Creates a segment, which gets its name only when its head is on the disk. The first segment is
-/// private. Later segments inherit the access that the operator gave to the previous segment.
+/// Creates a segment file, which gets its final name only after its header is on disk.
+///
+/// Only the owner can access the first segment. Each later segment inherits the permissions of the
+/// previous segment, so that an operator's changes carry over.
 fn begin_segment(
     folder: &Path,
     head: &Head,
