@@ -29,8 +29,9 @@ impl fmt::Display for Payload {
 }
 
 openraft::declare_raft_types!(
-    /// The membership holds node ids only. Addresses come from the configuration, because openraft
-    /// cannot change a node's metadata under a permanent joint membership.
+    /// The Raft membership holds only node ids, and addresses are looked up separately. openraft
+    /// could not update an address in the membership, because ours is permanently joint (one voter
+    /// set per city).
     pub(crate) TypeConfig:
         D = Payload,
         R = Vec<Answer>,

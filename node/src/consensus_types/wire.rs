@@ -110,7 +110,8 @@ pub(crate) fn stored_membership_in(
 ) -> Result<StoredMembership, Malformed> {
     let Some(stored) = stored else { return Ok(StoredMembership::default()) };
     let membership = stored.membership.ok_or(malformed("stored membership", "empty"))?;
-    // There are no voter sets before the first membership entry, and `new` rejects that.
+    // Before the first membership entry, there are no voter sets. Return the default, because
+    // `Membership::new` would reject the empty list.
     if membership.voter_sets.is_empty() {
         return Ok(StoredMembership::default());
     }

@@ -13,8 +13,8 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tonic::transport::server::{Connected, TcpConnectInfo, TcpIncoming};
 
-/// Detects a remote machine that disappears before it starts HTTP/2. After that, HTTP/2 pings
-/// detect it.
+/// TCP keepalive time. It detects a remote machine that disappears before HTTP/2 has started. Once
+/// HTTP/2 has started, its pings take over this job.
 const TCP_KEEP_ALIVE: Duration = Duration::from_secs(60);
 
 /// A stream of accepted connections.

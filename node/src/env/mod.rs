@@ -1,12 +1,13 @@
 //! The node's environment: network, clock and threads.
 //!
-//! These are real unless a simulation owns the current thread. In a simulation, one seed determines
-//! all of them and every node of the cluster runs on that thread. Every source of nondeterminism
-//! must go through this module or `registry_core::ids::random_bytes`.
+//! In production, the node uses the real network, clock and threads. In a simulation, every node of
+//! the cluster runs on one thread, and one random seed determines the whole run. Every source of
+//! nondeterminism must therefore go through this module or `registry_core::ids::random_bytes`.
 //!
-//! The log's disk is replaced through the trait in `storage::log::disk`. A simulated disk can lose
-//! unsynced writes, corrupt data, fill up, fail or be slow. The ledger's records stay in RocksDB.
-//! Compaction is disabled in a simulation, so that its background threads cannot affect the run.
+//! A simulation replaces the log's disk through the trait in `storage::log::disk`. A simulated disk
+//! can lose unsynced writes, corrupt data, fill up, fail or be slow. The ledger's records stay in
+//! RocksDB. Compaction is disabled in a simulation, so that RocksDB's background threads cannot
+//! affect the run.
 
 mod connection;
 pub(crate) mod open_files;
@@ -108,8 +109,8 @@ pub(crate) fn in_place<T>(work: impl FnOnce() -> T) -> T {
     if simulation().is_some() { work() } else { block_in_place(work) }
 }
 
-/// Occasionally sleeps in a simulation, where work takes no time. This lets other tasks interleave
-/// as they would on real threads.
+/// Sleeps briefly at random in a simulation, and does nothing otherwise. Simulated work takes no
+/// time, so other tasks could not interleave with it without this pause.
 pub(crate) async fn take_time() {
     let drawn = simulation().and_then(|_| random_bytes().ok());
     if let Some([drawn @ 0..8]) = drawn {

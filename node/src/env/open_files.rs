@@ -1,12 +1,13 @@
-//! The process's limit of open files, and how it is shared.
+//! Divides the process's limit of open files between connections and storage.
 //!
-//! RocksDB stops the node if it cannot open a file, so connections never get all descriptors.
-//! Clients get half of the limit, and unfinished TLS handshakes get a sixteenth on each port.
-//! The remaining three eighths are reserved for storage, peers and monitoring.
+//! The node stops if RocksDB cannot open a file, so connections must never use up all file
+//! descriptors. Clients get half of the limit. Unfinished TLS handshakes get a sixteenth on each of
+//! the two ports. The remaining three eighths are reserved for storage, peers and monitoring.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Linux refuses a higher limit by default (`fs.nr_open`).
+/// The highest limit of open files to request. By default, Linux refuses a higher limit
+/// (`fs.nr_open`).
 const HIGHEST_LIMIT: u64 = 1 << 20;
 const MAX_HANDSHAKES: u64 = 1_024;
 
@@ -31,7 +32,8 @@ pub(crate) fn for_handshakes() -> usize {
     usize::try_from((limit() / 16).clamp(1, MAX_HANDSHAKES)).unwrap_or(usize::MAX)
 }
 
-/// Reads the limit each time, because an operator can change it with `prlimit`.
+/// Returns the current limit of open files. The limit is not cached, because an operator can change
+/// it with `prlimit`.
 fn limit() -> u64 {
     if super::simulation().is_some() {
         return HIGHEST_LIMIT;

@@ -13,7 +13,8 @@ use crate::storage::LedgerStore;
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// The node is idle if it appends at most this many log bytes between two checks.
 const IDLE_THRESHOLD_BYTES: u64 = 64 << 10;
-/// Minimum number of bytes written since the last release. Less is not worth a flush to new files.
+/// Memory is released only if at least this many log bytes were written since the last release. A
+/// smaller amount is not worth flushing to new files.
 const MIN_FLUSH_BYTES: u64 = 4 << 20;
 
 /// Checks periodically for idleness until the node stops. Does nothing in a simulation, where
@@ -44,7 +45,8 @@ pub(super) async fn run(consensus: Consensus, store: LedgerStore) {
     }
 }
 
-/// The total log bytes written as of the last check and as of the last memory release.
+/// Decides when to release memory. It remembers how many log bytes had been written at the last
+/// check, and how many at the last release.
 #[derive(Default)]
 struct IdleTracker {
     at_last_look: u64,

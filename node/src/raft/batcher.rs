@@ -22,17 +22,18 @@ use crate::raft::Raft;
 
 /// Maximum number of queued commands.
 const QUEUE: usize = 16_384;
-/// Maximum size of the queued commands. Beyond it, callers must retry, which protects the node's
-/// memory.
+/// Maximum total size of the queued commands, which bounds the queue's memory. When the queue is
+/// full, callers must retry.
 const QUEUE_BYTES: usize = 128 << 20;
-/// Limits of one entry. A single submission that exceeds them gets an entry of its own.
+/// Maximum number of commands and of bytes in one log entry. A single submission that exceeds a
+/// limit gets an entry of its own.
 const BATCH_COMMANDS: usize = 2_048;
 const BATCH_BYTES: usize = 256 << 10;
-/// An entry smaller than this takes `SMALL_ENTRY_PERMITS` permits, so that few small entries are in
-/// flight.
+/// An entry smaller than this counts as `SMALL_ENTRY_PERMITS` entries towards the limit of
+/// in-flight entries.
 ///
-/// Every entry has a fixed cost on every node, however little it holds. A lone command is still
-/// proposed immediately.
+/// This encourages batching, because every entry has a fixed cost on every node, however little it
+/// holds. A lone command is still proposed immediately.
 const SMALL_BYTES: usize = 32 << 10;
 const SMALL_ENTRY_PERMITS: usize = 4;
 
@@ -81,7 +82,7 @@ struct QueueReservation {
 impl QueueReservation {
     fn take(taken: &Arc<AtomicUsize>, bytes: usize) -> Option<Self> {
         let before = taken.fetch_add(bytes, Ordering::Relaxed);
-        // An oversized submission is admitted if the queue is empty.
+        // A submission that is larger than the whole queue is admitted if the queue is empty.
         let fits = before == 0 || before.saturating_add(bytes) <= QUEUE_BYTES;
         let room = Self { bytes, taken: taken.clone() };
         fits.then_some(room)
@@ -104,7 +105,8 @@ pub(super) struct Batcher {
 }
 
 impl Batcher {
-    /// Starts the task; at most `max_in_flight` entries are proposed and not yet applied.
+    /// Starts the batching task. At most `max_in_flight` entries are in flight (proposed but not
+    /// yet applied) at a time.
     pub(super) fn start(raft: Raft, max_in_flight: usize, clock: Arc<ComparedClock>) -> Self {
         let (queue, waiting) = mpsc::channel(QUEUE);
         let proposals = Arc::new(AtomicU64::new(0));
@@ -124,7 +126,8 @@ impl Batcher {
             drop(answer.send(Ok(Vec::new())));
             return Ok(receiver);
         }
-        // Charge each command a minimum size, so that the byte limit also enforces the count limit.
+        // Count each command as at least `QUEUE_BYTES / QUEUE` bytes, so that the byte limit also
+        // enforces the limit on the number of commands.
         let bytes = commands.bytes.len().max(commands.count * (QUEUE_BYTES / QUEUE));
         let room = QueueReservation::take(&self.taken, bytes).ok_or(Unavailable::Overloaded)?;
         match self.queue.try_send(Waiting { commands, answer, _room: room }) {
@@ -190,8 +193,8 @@ impl Batch {
 }
 
 impl Callers {
-    /// Sends each caller its responses. A caller that has given up is ignored: it retries with the
-    /// same request ids.
+    /// Sends each caller its responses. If a caller has stopped waiting, its responses are dropped.
+    /// That caller gets them when it retries with the same request ids.
     fn answer(mut self, answers: Vec<Answer>) {
         if self.0.len() == 1
             && let Some((_, only)) = self.0.pop()
@@ -221,8 +224,8 @@ async fn run(
     let in_flight = Arc::new(Semaphore::new(max_in_flight));
     let mut left_over = None;
     loop {
-        // Commands accumulate while all permits are taken, so load increases batch size and not
-        // latency.
+        // Commands accumulate while the limit of in-flight entries is reached. A higher load
+        // therefore makes batches larger, instead of making callers wait longer.
         let Ok(mut place) = in_flight.clone().acquire_owned().await else { return };
         let first = match left_over.take() {
             Some(first) => first,
@@ -244,8 +247,8 @@ async fn run(
         }
         clock.first_compared().await;
         let is_under_way = Arc::clone(&under_way).read_owned().await;
-        // The timestamp is the leader's clock, and ledger time is the greatest timestamp seen. The
-        // salt is required, because without it an event's content could be guessed from its hash.
+        // Each entry gets the leader's current time and a random salt. Without the salt, an event's
+        // content could be guessed from its hash.
         let (Some(proposed_at_ms), Ok(salt)) = (clock.stamp(), random_bytes::<SALT_BYTES>()) else {
             batch.callers().refuse(&Unavailable::NotLeader { leader_id: None });
             continue;

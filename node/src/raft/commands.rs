@@ -16,7 +16,8 @@ pub(crate) const BATCH_FORMAT: u32 = 1;
 /// Length of an entry's random salt.
 pub(crate) const SALT_BYTES: usize = 32;
 
-/// The decoded commands of an entry that contains nothing unknown to this release.
+/// The decoded commands of a log entry. Decoding succeeds only if this release understands
+/// everything in the entry.
 pub(crate) enum Commands<'a> {
     SingleTrades(TradeRequests<'a>),
     Any(LogId, LogBatch),
@@ -67,8 +68,8 @@ impl<'a> Commands<'a> {
         Err(CorruptLedger { log_index, what: what.to_owned() }.into())
     }
 
-    /// See [`apply_commands`]. Single trades skip the rules version check, because they cannot
-    /// change the version.
+    /// Applies each command, like [`apply_commands`]. Single trades skip the check of the rules
+    /// version, because they cannot change that version.
     fn apply_each(&self, ledger: &mut Ledger, rules_known: u32) -> Result<Vec<Answer>, LaterRules> {
         match self {
             #[cfg(feature = "planted")]
@@ -104,15 +105,16 @@ pub(crate) fn apply_commands(
         }
         Ok(entry) => {
             let answer = ledger.apply(&entry);
-            // Check after applying, because only the ledger knows whether it executed the command
-            // or replayed an earlier response.
+            // Check the rules version after applying. Only the ledger knows whether it executed the
+            // command or replayed an earlier response.
             rules::check(ledger, rules_known, Met::Entry { log_index })?;
             Ok(answer)
         }
-        // A leader that salts its entries proposes only commands that it can decode, so this one
-        // came from a newer release. For older, unsalted entries, every node returns the rejection.
+        // The command cannot be decoded. Every release that adds a salt to its entries also checks
+        // commands before proposing them, so a salted entry must come from a newer release. In an
+        // older entry without a salt, the command is simply malformed, and every node rejects it.
         Err(rejection) if !batch.salt.is_empty() => {
-            let what = format!("a command that cannot be read here ({rejection})");
+            let what = format!("a command that this release cannot decode ({rejection})");
             Err(LaterRules::Entry { log_index, what })
         }
         Err(rejection) => {

@@ -66,8 +66,8 @@ pub(crate) enum Unavailable {
     Overloaded,
     /// The node is stopping; nothing was proposed.
     Stopped,
-    /// This is a read-only copy and not a cluster member. Nothing was proposed, and newer data may
-    /// exist.
+    /// This process serves a read-only copy and is not a cluster member. Nothing was proposed, and
+    /// the cluster may have newer data.
     ReadOnlyCopy,
 }
 
@@ -83,18 +83,18 @@ pub(crate) struct RaftStatus {
     pub(crate) quorum_age: Option<Duration>,
     /// Time since the last commit that this node knows of.
     pub(crate) commit_age: Option<Duration>,
-    /// Time since the last known commit, or since startup. Set only if it is too long for the node
-    /// to be serving.
+    /// Time since the last known commit, or since startup. It is set only if it exceeds the limit
+    /// after which the node counts as stalled.
     pub(crate) commits_stall: Option<Duration>,
     /// How long the pending log write has been waiting for the disk.
     pub(crate) log_write_age: Option<Duration>,
-    /// How far this node's clock is ahead of a majority, if it is.
+    /// How far this node's clock is ahead of a majority of the voters. `None` if it is not ahead.
     pub(crate) clock_ahead_ms: Option<i64>,
-    /// How far this node's clock is behind a majority, if it is.
+    /// How far this node's clock is behind a majority of the voters. `None` if it is not behind.
     pub(crate) clock_behind_ms: Option<i64>,
     /// Voters that are rejected because they came back with a different data folder.
     pub(crate) forgetful: Vec<u64>,
-    /// Members that have lost acknowledged log entries, including this node.
+    /// Members that have lost log entries that they acknowledged. The list may include this node.
     pub(crate) lacking: Vec<u64>,
     /// Members that did not respond to this node's latest request.
     pub(crate) unreachable: Vec<u64>,
@@ -106,11 +106,13 @@ pub(crate) struct RaftStatus {
     pub(crate) stopped: Vec<u64>,
     /// Members that persistently lag behind this leader's commit index, and for how long.
     pub(crate) lagging: Vec<(u64, Duration)>,
-    /// Members that repeatedly fell behind the retained log while this node was leader.
+    /// Members that, under this leader, repeatedly lagged so far that the entries they needed were
+    /// purged from the log.
     pub(crate) too_slow: Vec<u64>,
     /// Newest rules version that every member supports, as known to this leader.
     pub(crate) rules_known_by_all: Option<u32>,
-    /// Members whose round-trip time is at least the heartbeat interval, with that time.
+    /// Members whose round-trip time is at least the heartbeat interval, each with its round-trip
+    /// time.
     pub(crate) distant: Vec<(u64, Duration)>,
     pub(crate) membership_as_layout: bool,
     /// Each member's id and match index. Empty unless this node is the leader.
@@ -155,8 +157,8 @@ impl Consensus {
         self.propose_as(actor, command, Duration::ZERO).await
     }
 
-    /// Proposes a command in the name of `actor`. If the cluster is unavailable, retries with the
-    /// same request id for up to `patience`.
+    /// Proposes a command in the name of `actor`. While the cluster is unavailable, it retries with
+    /// the same request id until the timeout `patience` has passed.
     pub(super) async fn propose_as(
         &self,
         actor: String,
@@ -194,8 +196,8 @@ impl Consensus {
     /// Concurrent readers share one quorum round.
     pub(crate) async fn read_barrier(&self) -> Result<(), Unavailable> {
         self.serves()?;
-        // On the leader, skip the outer queue. Otherwise the reader would wait for two round
-        // intervals.
+        // The leader joins its quorum round directly. Going through the queue that followers use as
+        // well would make the reader wait for two round intervals.
         let gate = &self.inner.read_gate;
         let log_index = if self.leads() { gate.leader_round().await } else { gate.round().await }?;
         #[cfg(feature = "planted")]
@@ -211,14 +213,15 @@ impl Consensus {
         }
     }
 
-    /// Returns whether this leader has had no quorum acknowledgement for longer than the leader
-    /// lease. A new proposal would only time out.
+    /// Returns whether this leader has not heard from a quorum for longer than the leader lease. If
+    /// so, a new proposal would only time out.
     pub(super) fn has_lost_quorum(&self) -> bool {
         let lease = Duration::from_millis(self.inner.config.raft.election_timeout_max_ms);
         self.inner.freshness.own_quorum_age().is_some_and(|age| age > lease)
     }
 
-    /// Fails if this node must not serve clients because it is superseded or fenced.
+    /// Fails if this node must not serve clients: either the cluster was recovered without it
+    /// (superseded), or it has lost acknowledged entries (fenced).
     pub(crate) fn serves(&self) -> Result<(), Unavailable> {
         match (self.directory().later_epoch(), self.lacks()) {
             (Some(by_epoch), _) => Err(Unavailable::Superseded { by_epoch }),
@@ -227,8 +230,8 @@ impl Consensus {
         }
     }
 
-    /// If this node is fenced, returns the index of the acknowledged entry that is missing from its
-    /// log.
+    /// Returns the index of an entry that this node acknowledged but no longer has, if any. A node
+    /// with such an entry is fenced.
     pub(crate) fn lacks(&self) -> Option<u64> {
         self.inner.durability.lacks()
     }
@@ -367,8 +370,8 @@ impl Consensus {
         (self.has_genesis() && without > limit).then_some(without)
     }
 
-    /// Returns the voters that this leader repeatedly failed to reach. A recent heartbeat response
-    /// clears a voter before the next hello request does.
+    /// Returns the voters that this leader repeatedly failed to reach with hello requests. A voter
+    /// that has recently responded to a heartbeat is left out.
     fn unreachable_voters(&self, metrics: &RaftMetrics<TypeConfig>) -> Vec<u64> {
         if metrics.state != ServerState::Leader {
             return Vec::new();

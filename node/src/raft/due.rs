@@ -22,20 +22,20 @@ pub(super) async fn run(consensus: Consensus) {
         }
         let (due, now) = {
             let view = consensus.ledger().read().await;
-            // A restored registry, like a new one, accepts no commands before the bootstrap.
+            // Neither a new registry nor a restored registry accepts commands before the bootstrap.
             if view.ledger.genesis().is_none() {
                 continue;
             }
             (view.ledger.next_due(), view.ledger.ledger_time())
         };
-        // Ledger time may be ahead of this clock because of an earlier leader, so use the later of
-        // the two.
+        // Ledger time may be ahead of this node's clock, if an earlier leader's clock was faster.
+        // Compare the deadline with the later of the two times.
         if due.is_none_or(|due| due.0 > now.0.max(now_ms())) {
             continue;
         }
         if let Err(error) = consensus.propose_own(Command::ExpireDue(ExpireDue {})).await {
             // The next check, on this leader or the next one, will try again.
-            tracing::debug!(%error, "cannot propose the expiry of due items");
+            tracing::debug!(%error, "cannot propose the command that expires overdue items");
         }
     }
 }

@@ -1,8 +1,10 @@
-//! A shared pointer that saves the compiler from proving `Send` and `Sync` repeatedly.
+//! A shared pointer that shortens compile times by saving the compiler from proving `Send` and
+//! `Sync` repeatedly.
 //!
-//! The compiler proves separately for each of about 200 RPC handlers that its future is `Send`,
-//! and visits every type that the future can reach. Most of those types are behind a few handles.
-//! A trait object ends the search at the handle, and costs one indirect call per access.
+//! For each of about 200 RPC handlers, the compiler proves that the handler's future is `Send`, and
+//! visits every type that the future can reach. Most of those types are reached through a few
+//! shared handles. Hiding a handle's content in a trait object ends the search there, and costs one
+//! indirect call per access.
 
 use std::borrow::Borrow;
 use std::ops::Deref;

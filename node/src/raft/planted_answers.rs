@@ -20,14 +20,14 @@ fn is_away(config: &Config, node_id: u64) -> bool {
     config.member(node_id).is_some_and(|member| member.city != config.node.city)
 }
 
-/// Returns whether this node fakes the target's responses.
+/// Returns whether a planted bug makes this node fake the responses of `target`.
 pub(super) fn are_given(config: &Config, target: u64) -> bool {
     planted::is(Bug::AnsweredBeforeCommit)
         || (planted::is(Bug::AnsweredBeforeOtherCity) && is_away(config, target))
 }
 
-/// Returns whether the bug accepts these nodes as a quorum, which it does if any is in another
-/// city.
+/// Returns whether a planted bug accepts `acknowledged_by` as a quorum. With that bug, one node in
+/// another city is enough.
 pub(super) fn are_enough(config: &Config, acknowledged_by: &BTreeSet<u64>) -> bool {
     planted::is(Bug::OneVoterConfirms) && acknowledged_by.iter().any(|id| is_away(config, *id))
 }

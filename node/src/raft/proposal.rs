@@ -1,5 +1,6 @@
 //! A group of commands from one caller, to be proposed together. Each command is validated
-//! separately. They share the leader check, a queue slot, a log entry and a deadline.
+//! separately. The group is checked for leadership once, is queued as a unit, and goes into one log
+//! entry.
 
 use std::future::Future;
 
@@ -11,10 +12,11 @@ use super::consensus::{Consensus, Unavailable};
 use super::rules::{self, Rules};
 use crate::operations::check_command;
 
-/// The only way to put commands into the log. This ensures that every member can decode and apply
-/// every logged command.
+/// Collects commands for one log entry. It is the only way to put commands into the log, so its
+/// checks ensure that every member can decode and apply every logged command.
 pub(crate) struct Proposal<'a> {
-    /// The leader that will accept the commands, or the reason why this node cannot.
+    /// This node's consensus handle and rules versions if it can accept commands as the leader.
+    /// Otherwise, the reason why it cannot.
     leader: Result<(&'a Consensus, Rules), Unavailable>,
     commands: Commands,
 }
@@ -45,8 +47,8 @@ impl Consensus {
 }
 
 impl Proposal<'_> {
-    /// Creates a proposal that will fail with `why`. Malformed commands still get their own
-    /// rejection.
+    /// Creates a proposal that will fail with `why` when it is sent. Adding a malformed command
+    /// still returns that command's own rejection.
     pub(super) fn refused(why: Unavailable) -> Self {
         Self { leader: Err(why), commands: Commands::default() }
     }
@@ -54,15 +56,15 @@ impl Proposal<'_> {
     /// Adds a command, which gets its own response.
     ///
     /// # Errors
-    /// If the command is malformed, or the rules in force do not support it. The command is then
-    /// not added.
+    /// Fails if the command is malformed, or if the rules in force do not support it. The command
+    /// is then not added.
     pub(crate) fn add(&mut self, command: &LogCommand) -> Result<(), Rejection> {
         let decoded = check_command(command)?;
         let Ok((leader, rules)) = self.leader else { return Ok(()) };
         match rules::check_proposal(command, &decoded, rules) {
             Ok(()) => self.commands.push(command),
-            // An entry from an earlier term that is not applied yet may activate the required
-            // rules.
+            // This new leader has not yet applied all entries of earlier terms, and one of them may
+            // activate the required rules. Make the caller retry instead of rejecting the command.
             Err(_) if !leader.has_applied_own() => {
                 self.leader = Err(Unavailable::NotLeader { leader_id: None });
             }

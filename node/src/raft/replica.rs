@@ -12,7 +12,8 @@ use super::proposal::Proposal;
 use super::view::LedgerView;
 use crate::storage::Journal;
 
-/// A node that has seen no quorum for this long counts as partitioned. An election takes less time.
+/// A node that has seen no quorum for this long counts as partitioned. The value is longer than an
+/// election, so a normal leader change does not trigger it.
 const CUT_OFF: Duration = Duration::from_secs(6);
 /// Trading counts as active for this long after the last trade.
 const TRADING_FOR: Duration = Duration::from_secs(1);
@@ -35,8 +36,10 @@ impl Replica {
         }
     }
 
-    /// See [`Consensus::read_barrier`]. A copy always fails, because it cannot know of later
-    /// entries. The future is boxed for the reason that [`erased`](super::erased) gives.
+    /// Waits like [`Consensus::read_barrier`]. On a read-only copy it always fails, because the
+    /// copy cannot know of later entries.
+    ///
+    /// The future is boxed to shorten compile times (see [`erased`](super::erased)).
     pub(crate) fn read_barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
         Box::pin(async move {
             match self {
@@ -54,8 +57,8 @@ impl Replica {
         }
     }
 
-    /// Blocks the thread until it can read the ledger. Unwinds the thread if the node stops
-    /// applying entries.
+    /// Blocks the thread until it can read the ledger. If the node stops applying entries in the
+    /// meantime, the thread unwinds as in a panic.
     pub(crate) fn wait_for_ledger(&self) -> RwLockReadGuard<'_, LedgerView> {
         match self {
             Self::Member(consensus) => consensus.wait_for_ledger(),
@@ -123,8 +126,8 @@ impl Replica {
         }
     }
 
-    /// Fails if this node is superseded or fenced. The cluster may have made decisions that
-    /// contradict such a node's state.
+    /// Fails if the cluster was recovered without this node, or if this node has lost acknowledged
+    /// entries. Such a node's state may contradict the cluster's state.
     pub(crate) fn serves(&self) -> Result<(), Unavailable> {
         match self {
             Self::Member(consensus) => consensus.serves(),

@@ -14,7 +14,7 @@ use super::commands::{BATCH_FORMAT, SALT_BYTES};
 use crate::consensus_types::LogId;
 use crate::operations::since::{UnsupportedContent, check_in_force, check_known};
 
-/// The remedy that is appended to these errors.
+/// The advice that is appended to each error about unsupported rules.
 const ADVICE: &str = "No data is lost or damaged: install the release that the other nodes run (`registryctl \
      cluster status --wide` shows each node's release and the rules that it supports) and \
      restart the node with the same data folder; do not wipe it";
@@ -45,11 +45,11 @@ pub(crate) enum LaterRules {
 /// Where the unsupported rules version was found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Met {
-    /// In a log entry that activates it.
+    /// A log entry activates the version.
     Entry { log_index: u64 },
-    /// In the stored ledger of this node or of a copy.
+    /// The stored ledger of this node, or of a read-only copy, uses the version.
     Ledger,
-    /// In a snapshot that another node sent.
+    /// A snapshot that another node sent uses the version.
     Snapshot { log_index: u64 },
 }
 
@@ -81,13 +81,14 @@ pub(crate) fn check_entry(
 ) -> Result<(), LaterRules> {
     let refused = |what| Err(LaterRules::Entry { log_index: log_id.index, what });
     if batch.format != BATCH_FORMAT {
-        return refused(format!("the format {}", batch.format));
+        return refused(format!("the unknown format {}", batch.format));
     }
     if ![0, SALT_BYTES].contains(&batch.salt.len()) {
         return refused(format!("a salt of {} bytes", batch.salt.len()));
     }
     let has_commands = batch.commands.iter().all(|command| command.command.is_some());
-    // Skipped fields make the re-encoded length differ, so search for them only in that case.
+    // Decoding skips unknown fields, which changes the length of the re-encoded batch. Search for
+    // unknown fields only if the lengths differ or a command is empty.
     if has_commands && batch.encoded_len() == payload.len() {
         return Ok(());
     }
@@ -101,11 +102,11 @@ pub(crate) fn check_entry(
 fn told(unready: &UnsupportedContent) -> String {
     match unready {
         UnsupportedContent::Unknown { number, of } if of == "storage.v1.LogCommand" => {
-            format!("a command of kind {number}")
+            format!("a command of the unknown kind {number}")
         }
-        UnsupportedContent::Unknown { number, of } => format!("number {number} of {of}"),
+        UnsupportedContent::Unknown { number, of } => format!("the unknown field or value number {number} of {of}"),
         UnsupportedContent::Later { name, since } => {
-            format!("{name} of version {since} of the rules")
+            format!("{name}, which needs version {since} of the rules")
         }
     }
 }
@@ -113,7 +114,8 @@ fn told(unready: &UnsupportedContent) -> String {
 /// The rules version in force, and the newest version that this binary supports.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rules {
-    /// The version in force. Every entry so far was decided under this version or an earlier one.
+    /// The rules version in force. Every entry so far was applied under this version or an earlier
+    /// version.
     pub(crate) in_force: u32,
     /// The newest version that this binary supports.
     pub(crate) known: u32,
@@ -139,7 +141,7 @@ pub(super) fn check_proposal(
         Err(UnsupportedContent::Later { name, since }) => {
             let next = in_force.saturating_add(1);
             let message = format!(
-                "{name} comes with version {since} of the rules, and version {in_force} is in \
+                "{name} requires version {since} of the rules, and version {in_force} is in \
                  force: this attempt was not applied. Once every node supports version {since}, \
                  two registry officers must activate the versions one at a time, starting with \
                  `registryctl cluster rules activate --to {next}` (`registryctl runbook \
@@ -208,7 +210,9 @@ mod tests {
         thread.join().expect_err("no ledger");
     }
 
-    /// The approval reuses a request id whose stored response expires in the same entry.
+    /// The approval of the new rules reuses an old request id. The response stored for that id
+    /// expires when the approval's entry is applied, so the approval is executed and must stop the
+    /// node.
     #[test]
     fn rules_that_are_not_known_stop_a_node_also_under_a_request_id_used_before() {
         let member = Member { node_id: 11, storage_id: vec![7; 16].into() };
@@ -292,7 +296,8 @@ mod tests {
         }
     }
 
-    /// A leader that salts its entries has validated its commands. An older leader may not have.
+    /// A salt in an entry shows that its leader validated the commands, so an undecodable command
+    /// must come from a newer release. Older leaders add no salt, and may log malformed commands.
     #[test]
     fn a_command_that_only_a_later_leader_could_read_stops_a_node() {
         let log_id = LogId { leader_id: LeaderId::new(1, 11), index: 9 };

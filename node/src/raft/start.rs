@@ -88,7 +88,8 @@ async fn open_and_start(
     data_dir::check_no_unfinished_restore(data)?;
     let epochs = Epochs::open(&config)?;
     storage_id::check_log_is_there(data)?;
-    // Open the snapshots first. That frees disk space which the log may need to open.
+    // Open the snapshot store first. Doing so deletes leftover files, and opening the log may need
+    // that disk space.
     let snapshots = SnapshotStore::open(&data.join("snapshots"))?.of_cluster(&config.cluster_id);
     recovery_on_disk::finish(data, config.node.id)?;
     let mut log = LogStore::open(&data.join("log"), threads)?;
@@ -120,9 +121,11 @@ async fn open_and_start(
     let settings = Arc::new(settings.validate()?);
     let started =
         Box::pin(Raft::new(config.node.id, settings, peers.clone(), log.clone(), machine)).await;
-    // `Raft::new` applies committed entries, so it can fail for the ledger's reasons too.
+    // `Raft::new` applies committed entries, so it also fails if the ledger is corrupt or needs
+    // newer rules. Report that cause if there is one.
     let raft = started.map_err(|error| stopped(&applied).unwrap_or_else(|| error.into()))?;
-    // Check again, now that the entries which were only in the log are applied.
+    // Check this node's record again, because `Raft::new` has applied further entries that may have
+    // changed the topology.
     if let Some(topology) = directory.topology() {
         of_folder(check_own_record(&topology, &config, own))?;
         let begun = directory.epochs().own();
@@ -182,7 +185,7 @@ fn check_log_was_kept(
 ) -> Result<(), StorageError> {
     if log.is_empty() && opened.mark.last_applied.is_some() {
         let what = data.join("log").display().to_string();
-        let why = "it is empty, but the ledger is not: the log was lost".into();
+        let why = "the Raft log is empty although the ledger is not, so the log was lost".into();
         return Err(StorageError::Corrupt { what, why });
     }
     Ok(())
@@ -193,7 +196,8 @@ fn check_restoration(restoration: &Restoration, config: &Config) -> anyhow::Resu
     anyhow::ensure!(
         restoration.cluster_id == config.cluster_id,
         "the ledger under {} was restored for cluster {}, but this node is configured for {}: \
-         put the right data folder in its place, or restore again with this node's configuration",
+         start the node with its own data folder, or restore again with this node's \
+         configuration",
         config.node.data_dir.display(),
         restoration.cluster_id,
         config.cluster_id
@@ -211,8 +215,8 @@ fn check_genesis(genesis: &Genesis, config: &Config) -> anyhow::Result<()> {
     let data = config.node.data_dir.display();
     anyhow::ensure!(
         genesis.cluster_id == config.cluster_id,
-        "the ledger under {data} belongs to cluster {}, but this node is configured for {}: put \
-         the right data folder in its place",
+        "the ledger under {data} belongs to cluster {}, but this node is configured for {}: \
+         start the node with its own data folder",
         genesis.cluster_id,
         config.cluster_id
     );
@@ -226,8 +230,8 @@ fn check_genesis(genesis: &Genesis, config: &Config) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns the range of the election timeout. A witness waits longer than the other nodes, so it is
-/// elected only if no other node has the newest entries.
+/// Returns the range of the election timeout. The node at a witness site waits longer than the
+/// other nodes, so it is elected only if no other node has the newest entries.
 fn election_timeout_ms(config: &Config) -> (u64, u64) {
     let RaftConfig { election_timeout_min_ms: min, election_timeout_max_ms: max, .. } = config.raft;
     let alone = config.members.iter().filter(|of| of.city == config.node.city).count() == 1;
@@ -250,15 +254,18 @@ fn settings(config: &Config) -> RaftSettings {
         election_timeout_max: election_timeout_max_ms,
         enable_pre_vote: Some(true),
         quorum_loss_probe_interval: Some(2 * election_timeout_max_ms),
-        // A follower that lost acknowledged entries is a fault and must not be silently refilled.
+        // A follower that has lost acknowledged entries is faulty. The leader must not silently
+        // send it those entries again.
         allow_log_reversion: Some(false),
-        // Entries are replicated while they are still being written locally. A leader that resumed
-        // its old term without them would reuse their log ids for different content.
+        // A restarted leader must not resume its old term. It sends entries before they are on its
+        // own disk, so it may have lost some, and would reuse their log ids for different content.
         enable_leader_restore: Some(false),
         snapshot_policy: SnapshotPolicy::Never,
-        // `log_purge` purges instead, because it tracks the entries that each member still needs.
+        // Turn off openraft's purging. The module `log_purge` purges the log instead, because it
+        // tracks the entries that each member still needs.
         max_in_snapshot_log_to_keep: u64::MAX,
-        // Catch lagging members up from the log for as long as the entries exist.
+        // Send a lagging member log entries instead of a snapshot, for as long as those entries
+        // exist.
         replication_lag_threshold: u64::MAX,
         install_snapshot_timeout: u64::try_from(SNAPSHOT_TIMEOUT.as_millis()).unwrap_or(u64::MAX),
         max_payload_entries: MESSAGE_ENTRIES,
@@ -280,7 +287,7 @@ impl Running {
             .max_decoding_message_size(PEER_MESSAGE_BYTES)
             .max_encoding_message_size(PEER_MESSAGE_BYTES);
         let address = config.node.peer_listen;
-        let incoming = listen(address).with_context(|| format!("listen on peer port {address}"))?;
+        let incoming = listen(address).with_context(|| format!("cannot listen on peer port {address}"))?;
         Server::builder()
             .initial_stream_window_size(WINDOW_BYTES)
             .initial_connection_window_size(WINDOW_BYTES)
@@ -306,10 +313,10 @@ impl Running {
         loop {
             if let Err(fatal) = &metrics.borrow_watched().running_state {
                 let why = stopped(&self.consensus.inner.applied);
-                return why.unwrap_or_else(|| anyhow::anyhow!("consensus stopped: {fatal}"));
+                return why.unwrap_or_else(|| anyhow::anyhow!("Raft has stopped on this node: {fatal}"));
             }
             if metrics.changed().await.is_err() {
-                return anyhow::anyhow!("consensus stopped");
+                return anyhow::anyhow!("Raft has stopped on this node");
             }
             // The metrics change several times per entry. Sleep, so that the main thread does not
             // wake for each change.
@@ -317,8 +324,8 @@ impl Running {
         }
     }
 
-    /// Flushes the applied ledger and shuts down Raft. The flush leaves the next start little to
-    /// reapply.
+    /// Flushes the applied ledger to disk and shuts down Raft. After the flush, the next start has
+    /// few log entries to apply again.
     pub(crate) async fn stop(&self) -> anyhow::Result<()> {
         let flushed =
             self.consensus.raft().with_state_machine(|machine| Box::pin(machine.flush())).await?;

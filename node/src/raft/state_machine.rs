@@ -32,15 +32,15 @@ use crate::storage::{
     StorageError, mark_format,
 };
 
-/// Changed records are flushed at this count or at `FLUSH_AGE`, whichever comes first. A frequently
-/// changed record is written only once per flush.
+/// Changed records are flushed to disk when there are this many of them, or after `FLUSH_AGE`,
+/// whichever comes first. A record that changes often is written only once per flush.
 const FLUSH_RECORDS: usize = 1_000_000;
 const FLUSH_AGE: Duration = Duration::from_millis(500);
-/// Flush interval for large batches, which are written as files of their own. Fewer, larger files
-/// need less compaction, but a node must reapply this much work after a crash.
+/// Flush interval under heavy load, when each flush is written as new table files. A longer
+/// interval gives fewer files and less compaction, but more entries to apply again after a crash.
 const FLUSH_AGE_OF_MANY: Duration = Duration::from_secs(3);
-/// Flush threshold in bytes of applied entries. It is needed because trade records are few but
-/// large.
+/// Changed records are also flushed after this many bytes of log entries were applied. Counting
+/// records is not enough, because trade records are few but large.
 const FLUSH_BYTES: usize = 64 << 20;
 /// Number of unflushed records at which applying waits for the disk, to bound memory use.
 const BACKLOG_RECORDS: usize = 2 * FLUSH_RECORDS;
@@ -50,8 +50,8 @@ pub(crate) struct Applied {
     /// The ledger. The write lock is held while an entry is applied, which may take seconds, so
     /// async tasks must not block their thread on it.
     pub(crate) view: RwLock<LedgerView>,
-    /// The cluster's genesis, once applied. It is kept here so that consensus code need not lock
-    /// `view`.
+    /// The cluster's genesis (its first command), once it is applied. It is copied here so that
+    /// consensus code need not lock `view`.
     pub(crate) genesis: OnceLock<Genesis>,
     /// The cluster topology. `None` before the genesis.
     pub(crate) topology: watch::Sender<Option<Arc<Topology>>>,
@@ -59,8 +59,8 @@ pub(crate) struct Applied {
     pub(crate) journal: Journal,
     /// Last applied log index.
     pub(crate) index: watch::Sender<u64>,
-    /// First index after the last installed snapshot. Local log entries before it may never have
-    /// been committed.
+    /// The first log index after the last installed snapshot. Entries before this index in the
+    /// local log may never have been committed, so they must not be archived.
     pub(crate) own_from: AtomicU64,
     pub(crate) commands: AtomicU64,
     /// When trades were last applied.
@@ -157,7 +157,8 @@ impl StateMachine {
         Self { rules_known, ..self }
     }
 
-    /// Builds the applied-state marker for the ledger's current state.
+    /// Builds the marker that is stored with the ledger's records: the last applied entry, the
+    /// membership and the ledger's digests.
     fn mark(&self, ledger: &Ledger) -> AppliedMark {
         AppliedMark {
             format: mark_format(ledger),
@@ -211,7 +212,7 @@ impl StateMachine {
     fn stop(&self, reason: impl Into<Stop>) -> io::Error {
         let reason = reason.into();
         let error = io::Error::other(reason.clone());
-        // Only the first reason counts.
+        // If a reason is already recorded, keep that first reason.
         let _ = self.applied.stopped.set(reason);
         error
     }
@@ -229,8 +230,8 @@ impl StateMachine {
         self.store.write(changed).await
     }
 
-    /// Takes the changes since the last flush, with the applied-state marker of the resulting
-    /// state.
+    /// Takes the ledger's changes since the last flush, together with the marker of the last
+    /// applied entry.
     async fn take_changes(&mut self) -> LedgerWrite {
         self.flushed = Instant::now();
         let bytes = std::mem::take(&mut self.unflushed_bytes);
@@ -299,7 +300,7 @@ pub(crate) fn read_mark(
     mark: &AppliedMark,
 ) -> Result<(Option<LogId>, StoredMembership), StorageError> {
     let corrupt = |e: wire::Malformed| StorageError::Corrupt {
-        what: "the ledger's applied-state marker".into(),
+        what: "the ledger's marker of the last applied log entry".into(),
         why: e.to_string(),
     };
     let last = mark.last_applied.map(wire::log_id_in).transpose().map_err(corrupt)?;
@@ -359,7 +360,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         let staging = self.snapshots.staging("own");
-        // Take the changes only if they will be written. Otherwise they would be lost.
+        // Take the ledger's changes only if the staging folder is available. Otherwise they would
+        // never be written, and would be lost.
         let (mark, checkpoint) = match staging {
             Err(error) => (self.mark(&self.applied.view.read().await.ledger), Err(error)),
             Ok(staging) => {
@@ -383,7 +385,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         rules::check(&opened.ledger, self.rules_known, met).map_err(|later| self.stop(later))?;
         if last_applied != meta.last_log_id {
             return Err(io::Error::other(format!(
-                "snapshot {} does not contain the state at {:?}",
+                "the snapshot at log index {} does not contain the ledger's state at the \
+                 announced log entry {:?}",
                 meta.last_log_id.as_ref().map_or(0, |id| id.index),
                 meta.last_log_id
             )));
@@ -399,13 +402,15 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         self.applied.note_cluster(&view.ledger);
         let old = {
             let mut current = self.applied.view.write().await;
-            // Count first, so that a reader that sees the snapshot's index also sees the install.
+            // Increment the counter before replacing the ledger, so that a reader that sees the
+            // snapshot's index also sees the new count.
             self.applied.snapshots_installed.fetch_add(1, Ordering::Relaxed);
             std::mem::replace(&mut *current, view)
         };
         // Free the old ledger outside the lock, so that readers do not wait.
         blocking(move || drop(old)).await?;
-        // Store this first, because a task that waits for the index may read the log immediately.
+        // Update `own_from` before the applied index, because a task that waits for that index may
+        // read the log immediately.
         self.applied.own_from.store(log_index + 1, Ordering::Release);
         self.applied.index.send_replace(log_index);
         Ok(())

@@ -14,7 +14,7 @@ pub(crate) enum Stop {
 }
 
 impl Stop {
-    /// Converts to the error whose type determines the exit code.
+    /// Unwraps the underlying error. Its type determines the process's exit code.
     pub(crate) fn into_error(self) -> anyhow::Error {
         match self {
             Self::LaterRules(later) => later.into(),

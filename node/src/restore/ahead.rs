@@ -1,5 +1,5 @@
-//! Checks that the backup, the archive and the requested position fit together, before hours of
-//! copying. The restore itself repeats these checks and adds more.
+//! Checks that the backup, the archive and the requested log position fit together, before a
+//! restore spends hours copying. The restore itself repeats these checks and adds more.
 
 use registry_core::backup::archive::end_of_archive;
 use registry_ledger::{Reason, Rejection};
@@ -11,11 +11,12 @@ use super::folder::{RestoreError, RestorePlan, damaged};
 use crate::consensus_types::wire;
 
 pub(super) fn look(plan: &RestorePlan<'_>, manifest: &BackupManifest) -> Result<(), RestoreError> {
-    // The ledger later checks the cluster's former ids too.
+    // Only the source cluster's current id is checked here. The ledger later checks its former ids
+    // too.
     if manifest.cluster_id == plan.cluster_id {
         let message = format!(
-            "{} is the cluster that was copied, and its nodes may still be running: give the \
-             new cluster an id that was never used",
+            "{} is the cluster that the backup was taken from, and its nodes may still be \
+             running: give the new cluster an id that was never used",
             plan.cluster_id
         );
         let refused = Rejection::new(Reason::AlreadyBootstrapped, "cluster_id", message);

@@ -33,7 +33,7 @@ pub(super) struct ArchivedEntries {
     open: Option<Segment>,
     /// The last entry read. Initially the backup's last entry.
     last: LogId,
-    /// The chain hash after the last entry read.
+    /// The archive's chain hash (a running hash of all entries) after the last entry that was read.
     chain: Option<[u8; 32]>,
     of: (String, u64),
     failed: bool,
@@ -107,7 +107,7 @@ impl ArchivedEntries {
                 Some(entry) if entry.log_id.index == self.last.index => {
                     if entry.log_id != self.last {
                         let why = format!(
-                            "its entry {} differs from the backup's last entry",
+                            "entry {} in this segment differs from the backup's last entry",
                             entry.log_id.index
                         );
                         return Err(damaged(&segment.path, why));
@@ -128,7 +128,7 @@ impl ArchivedEntries {
         }
     }
 
-    /// Opens the next segment, and checks that it continues where the current one ended.
+    /// Opens the next segment, and checks that it continues where the current segment ended.
     fn follow_on(&mut self) -> Result<(), RestoreError> {
         let Some(ended) = self.open.take() else { return Ok(()) };
         let Some((first_index, path)) = self.segments.pop_front() else {
@@ -136,7 +136,7 @@ impl ArchivedEntries {
             return Ok(());
         };
         if ended.cut {
-            let why = format!("it ends within the record of entry {}", ended.next_index);
+            let why = format!("the segment ends in the middle of entry {}", ended.next_index);
             return Err(damaged(&ended.path, why));
         }
         if first_index > ended.next_index {
@@ -147,7 +147,7 @@ impl ArchivedEntries {
         if first_index != ended.next_index || next.chain != ended.chain {
             return Err(damaged(
                 &next.path,
-                "it does not continue from the end of the previous segment",
+                "the segment does not continue from the end of the previous segment",
             ));
         }
         self.open = Some(next);
@@ -185,7 +185,7 @@ impl Segment {
                 let what = "a segment of format";
                 return Err(RestoreError::OtherFormat { path, what, found, reads });
             }
-            _ => return Err(damaged(&segment.path, "it is not an archive segment")),
+            _ => return Err(damaged(&segment.path, "the file is not an archive segment")),
         }
         let name_bytes = segment.length(LONGEST_NAME_BYTES)?;
         let name = String::from_utf8_lossy(&segment.bytes(name_bytes)?).into_owned();
@@ -199,7 +199,7 @@ impl Segment {
         }
         let first_index = u64::from_be_bytes(segment.array()?);
         if first_index != named_index {
-            return Err(damaged(&segment.path, format!("it begins with entry {first_index}")));
+            return Err(damaged(&segment.path, format!("the segment begins with entry {first_index}, which does not match its file name")));
         }
         segment.chain = segment.array()?;
         Ok(segment)
@@ -293,7 +293,7 @@ impl Segment {
     fn fill(&mut self, bytes: &mut [u8]) -> Result<(), RestoreError> {
         self.from.read_exact(bytes).map_err(|error| match error.kind() {
             std::io::ErrorKind::UnexpectedEof => {
-                damaged(&self.path, format!("it ends before entry {} is complete", self.next_index))
+                damaged(&self.path, format!("the segment ends before entry {} is complete", self.next_index))
             }
             _ => io_error("read", &self.path, error).into(),
         })

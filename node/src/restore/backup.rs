@@ -39,7 +39,8 @@ impl Backup {
         Ok(backup)
     }
 
-    /// Checks that the signed manifest matches the snapshot's applied-state marker.
+    /// Checks that the signed manifest names the same log entry and digests as the snapshot in the
+    /// backup.
     fn check_mark(&self) -> Result<(), RestoreError> {
         let Self { folder, manifest, mark } = self;
         let last = mark.last_applied.unwrap_or_default();
@@ -53,7 +54,8 @@ impl Backup {
         }
         Err(damaged(
             &folder.join(MANIFEST),
-            "its state differs from the state in the backup's manifest",
+            "the snapshot's log position or digests differ from those in the backup's signed \
+             manifest",
         ))
     }
 
@@ -97,14 +99,15 @@ fn check_formats(manifest: &BackupManifest, path: &Path) -> Result<(), RestoreEr
     }
 }
 
-/// Checks that the folder has exactly the files of the manifest, apart from stray files.
+/// Checks that the folder has exactly the files that the manifest lists. Files that the operating
+/// system adds, such as `lost+found`, are ignored.
 fn check_files(manifest: &BackupManifest, folder: &Path) -> Result<(), RestoreError> {
     let names: BTreeSet<&str> = manifest.files.iter().map(|file| file.name.as_str()).collect();
     for item in fs::read_dir(folder).map_err(|e| io_error("list", folder, e))? {
         let item = item.map_err(|e| io_error("list", folder, e))?;
         let name = item.file_name().to_string_lossy().into_owned();
         if name != BACKUP_MANIFEST && !names.contains(name.as_str()) && !is_stray(name.as_ref()) {
-            return Err(damaged(&item.path(), "the backup's manifest does not list it"));
+            return Err(damaged(&item.path(), "the backup's manifest does not list this file"));
         }
     }
     for file in &manifest.files {
@@ -112,17 +115,17 @@ fn check_files(manifest: &BackupManifest, folder: &Path) -> Result<(), RestoreEr
         if Path::new(&file.name).file_name().is_none_or(|name| name != file.name.as_str()) {
             return Err(damaged(
                 folder,
-                format!("its manifest has the invalid file name {:?}", file.name),
+                format!("the backup's manifest has the invalid file name {:?}", file.name),
             ));
         }
         if !path.exists() {
-            return Err(damaged(&path, "it is missing"));
+            return Err(damaged(&path, "the file is missing"));
         }
         // Open read-only, because a backup may be on read-only media.
         let opened = fs::File::open(&path).map_err(|e| io_error("open", &path, e))?;
         let (length_bytes, sha256) = hash(opened, &path)?;
         if length_bytes != file.length_bytes || sha256[..] != file.sha256[..] {
-            return Err(damaged(&path, "its length or hash does not match the backup's manifest"));
+            return Err(damaged(&path, "the file's length or hash does not match the backup's manifest"));
         }
     }
     Ok(())

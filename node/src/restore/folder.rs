@@ -48,7 +48,7 @@ pub(crate) struct Restored {
     pub(crate) backup_index: u64,
     /// Number of archived entries that were applied.
     pub(crate) entries: u64,
-    /// The archive's chain hash after the last applied entry.
+    /// The archive's chain hash (a running hash of all entries) after the last applied entry.
     pub(crate) archive_chain: Option<[u8; 32]>,
     /// Whether the archive ends with a partial entry, which was ignored.
     pub(crate) archive_ends_within_record: bool,
@@ -65,7 +65,7 @@ pub(crate) enum RestoreError {
     #[error("{0} is not empty")]
     NotEmpty(PathBuf),
     /// There is not enough disk space.
-    #[error("{path} has {free_bytes} bytes free, {needed_bytes} are needed")]
+    #[error("{path} has {free_bytes} bytes free, but the restore needs {needed_bytes} bytes")]
     NoSpace {
         path: PathBuf,
         /// The estimated space needed.
@@ -82,7 +82,7 @@ pub(crate) enum RestoreError {
         why: String,
     },
     /// The data is in a format that this release does not support.
-    #[error("{path} has {what} {found}, this version reads {reads}")]
+    #[error("{path} has {what} {found}, but this release reads format {reads}")]
     OtherFormat {
         path: PathBuf,
         /// The part of the data whose format differs.
@@ -97,7 +97,8 @@ pub(crate) enum RestoreError {
     LaterRules(#[from] LaterRules),
     /// Entries are missing between the backup and the archive, or within the archive.
     #[error(
-        "log entries {from_index} to {} are missing from the archive; without them the registry can be restored up to entry {}",
+        "log entries {from_index} to {} are missing from the archive; without them the registry \
+         can be restored only up to entry {}",
         begins_at.saturating_sub(1),
         from_index.saturating_sub(1)
     )]
@@ -115,7 +116,7 @@ pub(crate) enum RestoreError {
         /// The archive's cluster and epoch.
         found: String,
     },
-    /// The requested entry precedes the backup, which cannot be rolled back.
+    /// The requested entry is before the backup's last entry, and a backup cannot be rolled back.
     #[error(
         "the backup ends with log entry {last_index}, and cannot be rolled back to entry \
          {asked_index}"
@@ -191,13 +192,13 @@ impl RestoreError {
 /// Builds the data folder.
 ///
 /// # Errors
-/// [`RestoreError`]. No partial data folder is left behind.
+/// Fails with a [`RestoreError`]. No partial data folder is left behind.
 pub(crate) fn restore(plan: &RestorePlan<'_>) -> Result<Restored, RestoreError> {
     let place = Place::look(plan.data_dir)?;
     let manifest = signed_manifest(plan.backup)?;
     ahead::look(plan, &manifest)?;
-    // This estimate also covers the data that the archive adds, and the snapshot, which shares most
-    // files.
+    // The backup's size plus the archive's size is enough. It covers the records that the archive
+    // adds, and the new snapshot, which shares most of its files with the ledger.
     let mut needed_bytes = size_bytes(&manifest);
     if let Some(archive) = plan.archive {
         needed_bytes = needed_bytes.saturating_add(super::archive::size_bytes(archive)?);
@@ -209,7 +210,7 @@ pub(crate) fn restore(plan: &RestorePlan<'_>) -> Result<Restored, RestoreError> 
 fn make(plan: &RestorePlan<'_>, backup: &Backup, into: &Path) -> Result<Restored, RestoreError> {
     let (last_applied, _) = read_mark(&backup.mark)?;
     let last_applied = last_applied
-        .ok_or_else(|| damaged(plan.backup, "its ledger has not applied any log entry"))?;
+        .ok_or_else(|| damaged(plan.backup, "the backup's ledger has not applied any log entry"))?;
     let backup_index = last_applied.index;
     if let Some(asked_index) = plan.through_index.filter(|asked| *asked < backup_index) {
         return Err(RestoreError::BeforeBackup { asked_index, last_index: backup_index });

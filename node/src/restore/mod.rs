@@ -59,13 +59,14 @@ pub struct RestoreReport {
     /// Index of the last restored entry of the source cluster.
     pub log_index: u64,
     pub term: u64,
-    /// The source's state digest after that entry.
+    /// The source cluster's state digest after the last restored entry.
     pub state_digest: String,
-    /// Number of events restored from the source.
+    /// Number of events restored from the source cluster.
     pub events: u64,
-    /// Merkle root of those events.
+    /// Merkle root of the restored events.
     pub root_sha256: String,
-    /// The archive's chain hash after that entry. Empty without an archive.
+    /// The archive's chain hash (a running hash of all entries) after the last restored entry.
+    /// Empty if no archived entry was applied.
     pub chain_sha256: String,
     /// Whether the archive ends with a partial entry because its writer was interrupted. That entry
     /// was ignored.
@@ -117,7 +118,7 @@ impl RestoreRefused {
 /// must be empty.
 ///
 /// # Errors
-/// [`RestoreRefused`]. The data folder is then unchanged.
+/// Fails with [`RestoreRefused`]. The data folder is then unchanged.
 pub fn restore(config: &Config, order: &RestoreOrder) -> Result<RestoreReport, RestoreRefused> {
     let authority = PeerAuthority::from_file(&order.peer_ca).map_err(RestoreRefused::Authority)?;
     let (_, signer) = verify_manifest(&order.backup, &authority)?;

@@ -32,7 +32,8 @@ impl Place {
             if own_entries(&data_dir)?.iter().any(|entry| entry.file_name() != RESTORING) {
                 return Err(RestoreError::NotEmpty(data_dir));
             }
-            // A rename cannot replace a directory that still holds `lost+found` or the like.
+            // A rename cannot replace a directory that still holds entries such as `lost+found`, so
+            // assemble the result inside the data directory.
             if !entries(&data_dir)?.is_empty() {
                 unfinished = data_dir.join(RESTORING);
             }
@@ -58,13 +59,13 @@ impl Place {
         fs::create_dir(unfinished).map_err(|e| io_error("create", unfinished, e))?;
         let made = fill(unfinished);
         if made.is_err() {
-            // The first error is the one to report.
+            // Ignore a failure of the cleanup, because the original error is more useful.
             let _ = remove_if_present(unfinished);
             return made;
         }
         if self.staging_parent() == data_dir {
-            // This takes several renames. The staging directory is removed last, and a node
-            // refuses to start while it exists.
+            // Moving the result out of the staging directory takes several renames. That directory
+            // is removed last, and a node refuses to start while it exists.
             for entry in entries(unfinished)? {
                 rename(&entry.path(), &data_dir.join(entry.file_name()))?;
             }
@@ -86,7 +87,8 @@ fn rename(from: &Path, to: &Path) -> Result<(), StorageError> {
     fs::rename(from, to).map_err(|e| io_error("rename", from, e))
 }
 
-/// Refuses a dangling link, which the final rename would otherwise fail on.
+/// Resolves symbolic links in the data directory's path. A dangling link is refused now, because
+/// the final rename would fail on it.
 fn follow_link(data_dir: &Path) -> Result<PathBuf, StorageError> {
     match fs::symlink_metadata(data_dir) {
         Err(e) if e.kind() == ErrorKind::NotFound => Ok(data_dir.to_owned()),

@@ -27,9 +27,9 @@ use crate::storage::ledger::records::{
 };
 use crate::storage::{SnapshotStore, StorageError, io_error, sync_folder};
 
-/// Number of changed records that triggers a write.
+/// The ledger is written to disk when this many records have changed.
 const WRITE_RECORDS: usize = 500_000;
-/// Number of pending events that triggers a write.
+/// The ledger is written to disk when this many events are waiting to be written.
 const WRITE_EVENTS: usize = 100_000;
 
 /// A copy of a backup's ledger, to which archived entries are applied.
@@ -51,8 +51,8 @@ pub(super) struct Cut {
 }
 
 impl Replay {
-    /// Copies the backup's records, loads them all, and verifies them against the applied-state
-    /// marker.
+    /// Copies the backup's records, loads them all, and verifies them against the digests that were
+    /// stored with them.
     pub(super) fn begin(
         backup: &Backup,
         into: &Path,
@@ -66,7 +66,7 @@ impl Replay {
         let db = open_database(into)?;
         let opened = load(&db)?;
         if opened.mark != backup.mark {
-            let why = "its records do not match its manifest";
+            let why = "the ledger's records in the backup do not match the backup's manifest";
             return Err(damaged(&backup.folder, why));
         }
         rules::check(&opened.ledger, RULES_KNOWN, Met::Ledger)?;
@@ -136,7 +136,7 @@ impl Replay {
             cut_log_index: index + 1,
             at: plan.now,
             salt: random_bytes().map_err(|error| {
-                io_error("draw random bytes for", &self.folder, io::Error::other(error))
+                io_error("generate random bytes for", &self.folder, io::Error::other(error))
             })?,
             actor: format!("node/{}", plan.node_id),
         };

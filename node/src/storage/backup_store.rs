@@ -41,8 +41,9 @@ impl BackupStore {
         Ok(path)
     }
 
-    /// Turns a staged checkpoint into a snapshot and lists its files. It verifies all the data,
-    /// because the hashes will be signed and nothing checks the backup again before it is needed.
+    /// Turns a staged RocksDB checkpoint into a snapshot and lists its files. It verifies all the
+    /// data, because the file hashes will be signed, and nothing checks the backup again before it
+    /// is needed.
     pub(crate) fn seal(
         staging: &Path,
         mark: AppliedMark,
@@ -78,8 +79,8 @@ impl BackupStore {
         sync_folder(&self.folder)
     }
 
-    /// Returns every retained checkpoint with its manifest. Removes those whose manifest is
-    /// unreadable.
+    /// Returns every retained checkpoint with its manifest. Checkpoints whose manifest is
+    /// unreadable are removed.
     pub(crate) fn kept(&self) -> Result<Vec<(String, SignedDocument)>, StorageError> {
         let listing = match fs::read_dir(&self.folder) {
             Err(e) if e.kind() == ErrorKind::NotFound => return Ok(Vec::new()),

@@ -14,11 +14,11 @@ use super::ledger::records::{OpenedLedger, damage, open_read_only, read};
 use super::snapshot::{MANIFEST, SnapshotFolder};
 use super::{LogExtent, StorageError, io_error};
 
-/// The ledger in a folder that no node uses.
+/// The ledger in a folder that no running node uses.
 pub(crate) struct FolderCopy {
     pub(crate) opened: OpenedLedger,
     pub(crate) journal: Journal,
-    /// The extent of the log. A snapshot has no log.
+    /// The index range of the Raft log. `None` for a snapshot, which has no log.
     pub(crate) log: Option<LogExtent>,
     /// The storage id of the original data folder. A snapshot has no storage id.
     pub(crate) storage_id: Option<[u8; 16]>,
@@ -49,12 +49,13 @@ pub(crate) enum CopyError {
     Damaged {
         /// The damaged file or component.
         what: String,
-        /// The symptom.
+        /// A description of the damage.
         why: String,
     },
-    /// The records are readable but differ from those that were written.
+    /// The records are readable, but differ from the records that were originally written.
     #[error(
-        "the copy is damaged: {0}; serve it with --despite-damage to have `registryctl audit` name the first record that is wrong"
+        "the copy is damaged: {0}; to find the first wrong record, serve the copy with \
+         --despite-damage and run `registryctl audit`"
     )]
     Altered(String),
     /// The format is unsupported, or a file system operation failed.
@@ -88,14 +89,15 @@ impl FolderCopy {
             return Self::of(folder, None, None, Vec::new(), despite_damage);
         }
         let ledger = [folder.join("ledger.next"), folder.join("ledger")];
-        // A complete `.next` folder is newer, because the node was about to swap it in.
+        // Prefer `ledger.next` if it is complete. It holds a newer snapshot that the node was about
+        // to swap in.
         let ledger = ledger.into_iter().find(|of| of.join("CURRENT").exists());
         if ledger.is_none() && !folder.join("ledger").exists() {
             return Err(CopyError::NoCopy(folder.to_owned()));
         }
         let ledger = ledger.ok_or_else(|| CopyError::Damaged {
             what: folder.join("ledger").display().to_string(),
-            why: "its file CURRENT is missing".to_owned(),
+            why: "the database file CURRENT is missing".to_owned(),
         })?;
         let log = folder.join("log");
         let locks = [&folder.join("ledger"), &ledger, &log].map(|of| lock(folder, of));
@@ -104,7 +106,7 @@ impl FolderCopy {
         let storage_id = std::fs::read(&id).map_err(|e| io_error("read", &id, e))?;
         let storage_id = storage_id.try_into().map_err(|_| CopyError::Damaged {
             what: id.display().to_string(),
-            why: "it does not hold 16 bytes".to_owned(),
+            why: "the storage id is not 16 bytes long".to_owned(),
         })?;
         let log = LogExtent::look(&log)?;
         Self::of(&ledger, Some(log), Some(storage_id), locks, despite_damage)
@@ -135,14 +137,15 @@ fn gap_before_log(opened: &OpenedLedger, log: LogExtent) -> Option<String> {
     let applied = opened.mark.last_applied.map_or(0, |last| last.index);
     (applied < log.purged_index).then(|| {
         format!(
-            "the ledger ends at log index {applied}, but its log begins after {}",
+            "the ledger ends at log index {applied}, but the log begins only after index {}, so \
+             entries are missing",
             log.purged_index
         )
     })
 }
 
-/// Takes a shared lock on the file that a running database locks exclusively. A copy may not have
-/// that file.
+/// Takes a shared lock on RocksDB's `LOCK` file, which a running node holds exclusively. Returns
+/// `None` if the copy does not have that file.
 fn lock(folder: &Path, database: &Path) -> Result<Option<File>, CopyError> {
     let path = database.join("LOCK");
     let file = match File::open(&path) {

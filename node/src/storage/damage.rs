@@ -19,7 +19,7 @@ pub(crate) fn alter_balances(ledger: &Path, before: &[u8], after: &[u8]) {
     flush(&db).expect("flushed");
 }
 
-/// Increments the format version in the applied-state marker.
+/// Increments the format version that is stored with the ledger's records.
 pub(crate) fn alter_format(ledger: &Path) {
     let db = open_database(ledger).expect("opens");
     let stored = db.get(MARK).expect("readable").expect("a mark");

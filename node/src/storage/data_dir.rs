@@ -1,8 +1,8 @@
-//! The data directory as a whole: its lock, its removal, and where a second directory such as
-//! a recovery's copy can be created.
+//! Locks and wipes the data directory, and chooses where to create related directories, such as the
+//! copy that a recovery makes.
 //!
-//! The directory may be a mount point under a read-only parent, so nothing here renames or
-//! removes the directory itself.
+//! The directory may be a mount point under a read-only parent, so nothing here renames or removes
+//! the directory itself.
 
 use std::ffi::OsStr;
 use std::fs::{self, DirEntry, File, TryLockError};
@@ -15,7 +15,8 @@ use rustix::fs::{Access, AtFlags, CWD, StatxAttributes, StatxFlags, access, stat
 
 use super::{StorageError, io_error, sync_folder};
 
-/// Start of the name of a recovery's copy. The recovery epoch follows.
+/// Name prefix of the copy of the data directory that a recovery makes. The number of the recovery
+/// epoch is appended.
 pub(super) const RECOVERY_COPY: &str = "before-epoch-";
 /// Name of the directory in which a restore assembles its result.
 pub(crate) const RESTORING: &str = "restoring";
@@ -40,8 +41,9 @@ pub(crate) fn lock(data_dir: &Path) -> Result<DataDirLock, StorageError> {
     }
 }
 
-/// Lists the node's own entries. This excludes recovery copies and entries that the system adds,
-/// such as `lost+found`, which only root can read.
+/// Lists the files and directories that hold the node's own data. It skips the copies that
+/// recoveries made, and entries that the system adds, such as `lost+found`, which only root can
+/// read.
 pub(crate) fn own_entries(data_dir: &Path) -> Result<Vec<DirEntry>, StorageError> {
     let is_own = |name: &OsStr| {
         !is_stray(name) && !name.as_encoded_bytes().starts_with(RECOVERY_COPY.as_bytes())
@@ -97,8 +99,8 @@ pub(crate) fn companion(data_dir: &Path, name: &str) -> Result<PathBuf, StorageE
 /// Returns whether the directory is a mount point or a subvolume.
 fn is_mount_point(directory: &Path) -> io::Result<bool> {
     let device = |path: &Path| fs::metadata(path).map(|found| found.dev());
-    // A bind mount within one file system has the same device. Kernels before 5.8 do not
-    // report it.
+    // Comparing devices misses a bind mount within one file system, so also ask `statx`. Kernels
+    // before 5.8 do not report mount roots there.
     let is_mount_root = statx(CWD, directory, AtFlags::empty(), StatxFlags::empty())
         .is_ok_and(|found| found.stx_attributes.contains(StatxAttributes::MOUNT_ROOT));
     Ok(is_mount_root || device(directory)? != device(&directory.join(".."))?)

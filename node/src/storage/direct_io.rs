@@ -13,8 +13,9 @@ const PROBE: &str = "direct-io.probe";
 #[repr(align(4096))]
 struct Block([u8; 4096]);
 
-/// Enables direct I/O for tables if the file system supports it. Tables are written once and rarely
-/// read, so bypassing the page cache saves a copy and evicts nothing.
+/// Enables direct I/O for RocksDB's tables if the file system supports it. Tables are written once
+/// and rarely read. Bypassing the page cache saves a copy, and does not push other data out of that
+/// cache.
 pub(super) fn use_where_possible(options: &mut Options, folder: &Path) {
     options.set_use_direct_io_for_flush_and_compaction(is_possible(folder));
 }
@@ -51,7 +52,7 @@ mod tests {
         let file = folder.path().join("file");
         fs::write(&file, b"").expect("written");
         assert!(!is_possible(&file.join("ledger")));
-        // This file system cannot hold ordinary files.
+        // The `/proc` file system cannot hold ordinary files.
         assert!(!is_possible(Path::new("/proc/self")));
     }
 }

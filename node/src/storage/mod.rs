@@ -55,12 +55,13 @@ pub(crate) enum StorageError {
     },
     /// Data on disk differs from the data that was written.
     #[error(
-        "{what} is corrupt: {why}; do not restart this node with these files: move its data folder away and let it rejoin empty under a new node id"
+        "{what} is corrupt: {why}; do not restart this node with these files: move its data \
+         folder away, and let it rejoin with an empty data folder under a new node id"
     )]
     Corrupt {
         /// The corrupt file or record.
         what: String,
-        /// The symptom.
+        /// A description of the corruption.
         why: String,
     },
     /// The log was used after its node had stopped.
@@ -76,8 +77,9 @@ pub(crate) enum StorageError {
         "the data directory {0} contains an unfinished restore: remove everything in it, then run `registryctl backup restore` again"
     )]
     UnfinishedRestore(PathBuf),
-    /// The copy that a recovery makes would not fit.
-    #[error("the disk of {data_dir} has {free_bytes} bytes free, and {needed_bytes} are needed")]
+    /// The disk has no space for the copy of the data directory that a recovery makes.
+    #[error("the disk of {data_dir} has {free_bytes} bytes free, but the copy needs {needed_bytes} \
+         bytes")]
     NoSpaceForCopy { data_dir: PathBuf, needed_bytes: u64, free_bytes: u64 },
     /// Another node sent an invalid snapshot. This node is unchanged.
     #[error("an incoming snapshot was refused: {0}; the fault is in the sender or the network")]
@@ -92,8 +94,8 @@ pub(crate) enum StorageError {
     /// The files match the sender's manifest but are unreadable. This node is unchanged.
     #[error(
         "an incoming snapshot matches its manifest but cannot be read: {0}; it was corrupted on \
-         the sender's disk before it was hashed: this node is unchanged, and the sender stops \
-         when it detects the same corruption"
+         the sender's disk before it was hashed. This node is unchanged, and the sender will \
+         stop when it detects the same corruption"
     )]
     UnreadableSnapshot(String),
     /// The snapshot belongs to another cluster. This node is unchanged.
@@ -110,9 +112,9 @@ pub(crate) enum StorageError {
     },
     /// A snapshot does not fit on this node's disk. This node is unchanged.
     #[error(
-        "an incoming snapshot needs {needed_bytes} more bytes in {folder}, where {free_bytes} \
-         are free and {kept_bytes} are reserved for the log: this node is unchanged; free space \
-         or enlarge its disk, and the leader retries automatically"
+        "an incoming snapshot needs {needed_bytes} more bytes in {folder}, but only \
+         {free_bytes} are free and {kept_bytes} are reserved for the log. This node is \
+         unchanged: free some space or enlarge its disk, and the leader will retry automatically"
     )]
     NoRoom {
         /// The destination folder.
@@ -125,11 +127,12 @@ pub(crate) enum StorageError {
         kept_bytes: u64,
     },
     /// The sender has restarted the transfer on another connection. This node is unchanged.
-    #[error("this snapshot transfer was superseded by a later one from the same sender")]
+    #[error("this snapshot transfer was superseded by a later transfer from the same sender")]
     TakenOver,
     /// The data was written by a release with an incompatible format.
     #[error(
-        "{what} has format {found}, this version reads format {reads}: nothing is lost; run the version that wrote it"
+        "{what} has format {found}, but this release reads format {reads}: nothing is lost; run \
+         the release that wrote this data"
     )]
     OtherFormat {
         /// The affected files.
@@ -139,11 +142,11 @@ pub(crate) enum StorageError {
         /// The newest format that this release writes and reads.
         reads: u32,
     },
-    /// The log has less than this node acknowledged to other nodes.
+    /// The log is missing entries that this node had acknowledged to other nodes.
     #[error(
         "the log ends at {found} but this node acknowledged {acknowledged}: entries that other \
-         nodes rely on are lost, so this node must not vote; move its data folder away and let \
-         it rejoin empty under a new node id"
+         nodes rely on are lost, so this node must not vote; move its data folder away, and let \
+         it rejoin with an empty data folder under a new node id"
     )]
     LogTailLost {
         /// The last position in the log.

@@ -14,26 +14,25 @@ use super::{StorageError, io_error, sync_folder};
 
 const FILE: &str = "storage.id";
 
-/// Refuses a storage id whose log is missing. Call this before opening the log, which would create
-/// a new one and hide the loss from the next start.
+/// Fails if the data folder has a storage id but no log. Call this before opening the log, which
+/// would create an empty log and hide the loss from the next start.
 pub(crate) fn check_log_is_there(folder: &Path) -> Result<(), StorageError> {
     let (id, log) = (folder.join(FILE), folder.join("log"));
     if id.exists() && !log.exists() {
-        Err(corrupt(&id, "the log that belongs to it is missing"))
+        Err(corrupt(&id, "the storage id exists, but the log that belongs to it is missing"))
     } else {
         Ok(())
     }
 }
 
-/// Reads the data folder's storage id, or creates one if the log is empty. The log is created
-/// first, so an id without a log, or a used log without an id, shows that part of the folder was
-/// lost.
+/// Reads the data folder's storage id, or creates an id if the log is empty. Fails if a non-empty
+/// log has no id, because part of the folder was then lost.
 pub(crate) fn open(folder: &Path, log_is_empty: bool) -> Result<[u8; 16], StorageError> {
     let path = folder.join(FILE);
     match fs::read(&path) {
-        Ok(bytes) => bytes.try_into().map_err(|_| corrupt(&path, "it does not hold 16 bytes")),
+        Ok(bytes) => bytes.try_into().map_err(|_| corrupt(&path, "the storage id is not 16 bytes long")),
         Err(e) if e.kind() == ErrorKind::NotFound && !log_is_empty => {
-            Err(corrupt(&path, "it is missing, although the log exists"))
+            Err(corrupt(&path, "the storage id is missing, although the log exists"))
         }
         Err(e) if e.kind() == ErrorKind::NotFound => make(folder),
         Err(e) => Err(io_error("read", &path, e)),

@@ -1,5 +1,5 @@
-//! The threads that own databases. A process must not end before they have
-//! closed them: RocksDB's own cleanup at exit and an open database do not mix.
+//! The threads that own the databases. The process must not exit before they have closed them,
+//! because RocksDB's cleanup at exit can crash while a database is open.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::env::simulation;
 
 struct Running {
     handle: JoinHandle<()>,
-    /// Disconnected when the thread ends.
+    /// A channel that disconnects when the thread ends.
     alive: mpsc::Receiver<()>,
     give_up: oneshot::Sender<()>,
 }
@@ -56,11 +56,12 @@ impl StorageThreads {
                     future::pending::<()>().await;
                 }
             };
-            // The work is polled first, so it is abandoned only while it is idle.
+            // `work` is polled before the stop signal, so the thread stops only when it has no
+            // queued work.
             if let Either::Right(_) = block_on(future::select(pin!(work), pin!(given_up))) {
                 tracing::warn!(
                     thread = thread::current().name(),
-                    "closed a storage thread that still had a sender"
+                    "stopped an idle storage thread, although a handle to it still existed"
                 );
             }
         })?;
@@ -69,13 +70,16 @@ impl StorageThreads {
     }
 
     /// Lets every thread finish its queued work, and waits until it has closed its database. Call
-    /// this when no task runs any more. A reference cycle can keep a sender alive after its
-    /// runtime has ended, so a thread must not wait for its senders.
+    /// this after all tasks have ended.
+    ///
+    /// It does not wait for the threads' job senders to be dropped, because a reference cycle can
+    /// keep a sender alive after its runtime has ended.
     pub(crate) fn join_when_idle(&self) {
         self.join_within(Duration::ZERO);
     }
 
-    /// Like [`Self::join_when_idle`], but first gives tasks that still run time to end.
+    /// Like [`Self::join_when_idle`], but first waits up to five seconds per thread for running
+    /// tasks to end.
     #[cfg(test)]
     pub(crate) fn join(&self) {
         self.join_within(Duration::from_secs(5));
@@ -111,8 +115,9 @@ mod of_tests {
     }
 
     thread_local! {
-        /// The storage threads of this thread's test. The harness joins the test's thread, and the
-        /// test's runtime has ended by the time this is dropped.
+        /// The storage threads that the test on this thread started. They are joined when this
+        /// value is dropped, which is after the test's runtime has ended and before the harness
+        /// finishes the test.
         static STARTED: Started = Started::default();
     }
 

@@ -1,18 +1,18 @@
 //! The clock that timestamps log entries.
 //!
-//! Ledger time is the greatest timestamp seen. A leader with a fast clock would therefore advance
-//! it permanently, expiring offers and cure periods early. To prevent this, every node compares its
-//! clock with those of the other voters:
+//! Ledger time is the greatest timestamp in the log so far. A leader with a fast clock would
+//! therefore advance it permanently, and deadlines would expire early. To prevent this, every node
+//! compares its clock with the clocks of the other voters:
 //!
 //! - A node issues no timestamps before its first comparison, because the machine with the wrong
 //!   clock may be the first to start.
-//! - A node that is ahead of a majority issues no timestamps, and transfers leadership to a node
-//!   that it is ahead of.
+//! - A node whose clock is ahead of a majority issues no timestamps. It transfers leadership to a
+//!   node whose clock shows an earlier time.
 //! - Between comparisons, the wall clock must not jump ahead of the monotonic clock. After a jump,
-//!   the node issues no timestamps until a majority of all voters agrees with it. All clocks in a
-//!   city may jump together if they share a time source.
-//! - A node that is behind a majority also transfers leadership, but issues timestamps until
-//!   another node leads. See [`crate::raft::clocks::offsets`].
+//!   the node issues no timestamps until a majority of all voters shows the same time. The other
+//!   nodes of its city are not enough, because they may share its time source.
+//! - A node whose clock is behind a majority also transfers leadership, but it issues timestamps
+//!   until another node leads. See [`crate::raft::clocks::offsets`].
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -39,14 +39,15 @@ use crate::raft::progress::durability::{self, NonVotingReason};
 const TICK: Duration = Duration::from_millis(100);
 /// Interval between clock comparisons on the leader.
 const INTERVAL: Duration = Duration::from_millis(500);
-/// Interval between clock comparisons on other nodes, which may become leader at any time.
+/// Interval between clock comparisons on nodes that are not the leader. They compare too, because
+/// they may become leader at any time.
 const INTERVAL_OF_FOLLOWERS: Duration = Duration::from_secs(5);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// Minimum interval between leadership transfers caused by a slow clock. Each attempt may delay
 /// writes, and a slow clock is not urgent.
 const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Offset added to this process's clock to rehearse clock skew.
+/// Offset that is added to this process's clock in order to simulate a wrong clock.
 static REHEARSED_OFFSET_MS: AtomicI64 = AtomicI64::new(0);
 
 /// Sets the offset that is added to this process's clock.
@@ -64,9 +65,10 @@ pub(crate) fn now_ms() -> i64 {
 enum ClockState {
     /// The clock has not been compared yet.
     Nothing,
-    /// A majority agreed with the clock at monotonic time `at`, when it read `wall_ms`.
+    /// A majority of the voters agreed with this clock at monotonic time `at`, when the wall clock
+    /// read `wall_ms`.
     Agreed { wall_ms: i64, at: Instant },
-    /// The clock is ahead of a majority.
+    /// This clock is ahead of the clocks of a majority of the voters.
     Ahead { by_ms: i64 },
 }
 
@@ -116,7 +118,8 @@ impl ComparedClock {
         (wall_ms <= latest_ms).then_some(wall_ms)
     }
 
-    /// Returns how far this clock is ahead of a majority, or `None` if it is not.
+    /// Returns how far this clock is ahead of a majority of the voters, or `None` if it is not
+    /// ahead.
     pub(in crate::raft) fn ahead_ms(&self) -> Option<i64> {
         match *self.known.borrow() {
             ClockState::Ahead { by_ms } => Some(by_ms),
@@ -124,20 +127,21 @@ impl ComparedClock {
         }
     }
 
-    /// Returns how far this clock is behind a majority, or `None` if it is not.
+    /// Returns how far this clock is behind a majority of the voters, or `None` if it is not
+    /// behind.
     pub(in crate::raft) fn behind_ms(&self) -> Option<i64> {
         self.offsets.lock().behind_ms(self.limit_ms)
     }
 
-    /// Returns whether this clock was too far ahead of the node's clock at that node's last
-    /// response.
+    /// Returns whether this node's clock was ahead of the clock of `node_id` by more than the
+    /// limit, when `node_id` last responded.
     fn is_ahead_of(&self, node_id: u64) -> bool {
         let apart = self.offsets.lock().of(node_id);
         apart.is_some_and(|apart| apart.ahead_ms > self.limit_ms)
     }
 
-    /// Returns whether a node's clock allows it to remain leader. A node that is ahead of this one,
-    /// or behind a majority, would transfer leadership again.
+    /// Returns whether the clock of `node_id` is good enough to lead. It must be neither ahead of
+    /// this node's clock nor behind a majority, or that node would transfer leadership again.
     pub(in crate::raft) fn may_lead(&self, node_id: u64, own: u64) -> bool {
         let offsets = self.offsets.lock();
         let Some(apart) = offsets.of(node_id) else { return true };
@@ -153,11 +157,12 @@ impl ComparedClock {
         *self.known.borrow() != ClockState::Nothing
     }
 
-    /// Updates the clock's state from its lead over each voter that has responded so far
-    /// (`ahead_ms`).
+    /// Updates the clock's state. `ahead_ms` holds how far this clock is ahead of each voter that
+    /// has responded so far.
     ///
     /// A decision needs a majority of `voters`. If no more responses will come (`are_all`), a
-    /// majority of the responders is enough. Without such a majority the state is unchanged.
+    /// majority of the voters that responded is enough. Without such a majority, the state is
+    /// unchanged.
     fn compared(
         &self,
         asked: ComparisonStart,
@@ -175,14 +180,14 @@ impl ComparedClock {
             (ahead_ms.len(), ahead_ms.iter().filter(|ahead| **ahead > self.limit_ms).count());
         let (agree, most) = (count - far, if are_all { count } else { voters });
         let ComparisonStart { wall_ms, at } = asked;
-        // A clock that jumped or was never compared needs a majority of all voters, because the
-        // silent ones may have the correct time. A node with an earlier clock can issue timestamps
-        // instead.
+        // If this clock has jumped or was never compared, a majority of all voters must agree with
+        // it. The voters that did not respond may have the correct time. Meanwhile, a node whose
+        // clock shows an earlier time can lead and issue timestamps.
         let is_doubtful = self.stamp_at(wall_ms, at).is_none();
         let next = if agree * 2 > if is_doubtful { voters } else { most } {
             ClockState::Agreed { wall_ms, at }
         } else if far * 2 > most || (far > 0 && are_all && is_doubtful) {
-            // The smallest lead among the voters that this clock is too far ahead of.
+            // Report the smallest of the offsets that exceed the limit.
             ClockState::Ahead { by_ms: ahead_ms[agree] }
         } else {
             return;
@@ -221,7 +226,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     let (mut was_behind, mut tried_at) = (None, None::<Instant>);
     loop {
         let leads = consensus.leads();
-        // Hello responses also carry this node's watermark, which the startup check is waiting for.
+        // Compare without delay during the startup check. That check needs this node's watermark
+        // (the last entry that it acknowledged), which the hello responses carry.
         let is_urgent =
             !clock.was_compared() || durability.no_part() == Some(NonVotingReason::Asking);
         let interval = match (!is_urgent, leads) {
@@ -235,8 +241,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             was_behind = log_lag_change(clock, was_behind);
         }
         if leads && clock.ahead_ms().is_some() {
-            // Choose a node that this clock is ahead of, because nearby nodes may share its time
-            // source.
+            // Transfer to a node whose clock shows an earlier time. The nearest nodes may share
+            // this node's wrong time source.
             consensus.step_down(|id| clock.is_ahead_of(id)).await;
         } else if leads
             && was_behind.is_some()
@@ -292,8 +298,8 @@ async fn compare(consensus: &Consensus) {
     while let Some(found) = answering.next().await {
         let Some(PeerClockReport { answer, apart, own_held }) = found else { continue };
         consensus.inner.clock.offsets.lock().found(answer.node_id, apart);
-        // Ignore a node that came back with another data folder, because it has lost its
-        // watermarks.
+        // Ignore a peer that has restarted with a different data folder. It no longer knows which
+        // entries this node has acknowledged.
         if consensus.directory().is_recorded(answer.node_id, &answer.storage_id) {
             heard.insert(answer.node_id);
             knowing.extend(own_held.map(|_| answer.node_id));
@@ -321,7 +327,8 @@ struct PeerClockReport {
     answer: Answer,
     /// The offset between this node's clock and the peer's.
     apart: ClockOffset,
-    /// This node's watermark as known to the peer.
+    /// This node's watermark according to the peer: the last committed entry that this node
+    /// acknowledged.
     own_held: Option<LogId>,
 }
 
@@ -402,7 +409,8 @@ mod tests {
         let rows: [(&[i64], bool); 6] = [
             (&[LIMIT_MS + 1; 5], false),
             (&[LIMIT_MS; 5], true),
-            // Exactly half disagree, so a clock that did not jump keeps issuing timestamps.
+            // Exactly half of the voters disagree, so a clock that did not jump keeps issuing
+            // timestamps.
             (&[60_000, 60_000, 60_000, 0, 0], true),
             (&[60_000, 60_000, 60_000, 60_000, 0], false),
             (&[-60_000; 5], true),

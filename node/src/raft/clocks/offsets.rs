@@ -1,14 +1,18 @@
-//! The clock offsets that this node has measured, and the handling of a slow clock.
+//! The measured offsets between this node's clock and its peers' clocks, and the handling of a slow
+//! clock.
 //!
-//! A slow clock cannot move ledger time backwards, but it stalls it, so deadlines expire late. The
-//! leader therefore keeps leading until it can transfer to a node whose clock agrees with a
-//! majority. A clock counts as slow only if more than half of all voters, responding or not, are
-//! ahead of it. Otherwise two halves would pass leadership back and forth indefinitely.
+//! A leader with a slow clock cannot move ledger time backwards. It only stalls ledger time, so
+//! deadlines expire late. Such a leader therefore keeps leading until it can transfer to a node
+//! whose clock agrees with a majority.
+//!
+//! A clock counts as slow only if more than half of all voters are ahead of it, with unreachable
+//! voters included in the total. Otherwise two halves of the cluster would pass leadership back and
+//! forth indefinitely.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The offset between this clock and another. Both fields are lower bounds, because the round trip
-/// takes time.
+/// How far this node's clock is ahead of or behind a peer's clock. Both values are lower bounds,
+/// because the peer read its clock at an unknown moment of the round trip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::raft) struct ClockOffset {
     pub(in crate::raft) ahead_ms: i64,
@@ -85,8 +89,8 @@ impl Offsets {
         self.are_most(node_id, own, |later_ms| later_ms > limit_ms)
     }
 
-    /// Returns whether `fits` holds for a majority of the voters, given each voter's lead over the
-    /// node's clock.
+    /// Returns whether `fits` is true for a majority of the voters. `fits` receives how many ms a
+    /// voter's clock is ahead of the clock of `node_id`.
     fn are_most(&self, node_id: u64, own: u64, fits: impl Fn(i64) -> bool) -> bool {
         let later = |id: &u64| match *id == own {
             true => Some(0),
@@ -105,7 +109,8 @@ mod tests {
     const LIMIT_MS: i64 = 10_000;
     const OWN: u64 = 11;
 
-    /// Builds node 11's view from each other voter's lead over its clock. `None` means unknown.
+    /// Builds the offsets that node 11 has measured. Each value says how far another voter's clock
+    /// is ahead of node 11's clock, and `None` means unknown.
     fn offsets(later_ms: &[Option<i64>]) -> Offsets {
         let mut offsets = Offsets::default();
         let others = (12..).zip(later_ms);

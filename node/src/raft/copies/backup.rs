@@ -48,8 +48,8 @@ pub(crate) struct BackupCopy {
 }
 
 impl Consensus {
-    /// Copies the currently applied ledger into `staging`. Applying resumes as soon as the copy is
-    /// queued.
+    /// Copies the currently applied ledger into `staging`. The node pauses applying entries only
+    /// until the copy is queued.
     pub(crate) async fn copy_ledger(&self, staging: PathBuf) -> Result<BackupCopy, ExportError> {
         let into = staging.clone();
         let started = self
@@ -65,7 +65,8 @@ impl Consensus {
             // A problem with the previous snapshot must not fail this backup.
             let before = snapshots.latest().ok().flatten();
             match BackupStore::seal(&staging, of_files, before.as_ref(), &config.cluster_id) {
-                // The live ledger shares these files, so it is corrupt too.
+                // The copy shares its files with the live ledger, so the live ledger is corrupt
+                // too.
                 Err(StorageError::Corrupt { what, why }) => send::stop(&what, &why),
                 files => files,
             }
@@ -74,7 +75,8 @@ impl Consensus {
         Ok(BackupCopy { mark, ledger_time, event_count, root_sha256, files })
     }
 
-    /// Returns the recovery epoch, which each recovery from the loss of a city increments.
+    /// Returns the recovery epoch, a counter that increases with each recovery from the loss of a
+    /// city.
     pub(crate) fn recovery_epoch(&self) -> u64 {
         self.directory().recovery_epoch()
     }
@@ -90,8 +92,8 @@ impl Consensus {
         from_index: u64,
         limit_bytes: usize,
     ) -> Result<LogPage, ExportError> {
-        // Read in this order, because `install_snapshot` updates `own_from` before the applied
-        // index.
+        // Read the applied index before `own_from`, because `install_snapshot` updates them in the
+        // opposite order.
         let applied_index = *self.inner.applied.index.borrow();
         let own_from = self.inner.applied.own_from.load(Ordering::Acquire);
         let log = self.inner.log.clone();

@@ -1,7 +1,7 @@
 //! Tracks the times of the latest backup and the latest log archive.
 //!
-//! Each is fetched from a single node, but every node must notice when they stop. The nodes
-//! therefore exchange these times, and each node persists them across restarts.
+//! A backup or an archive is fetched from a single node, but every node must notice when they are
+//! overdue. The nodes therefore exchange these times, and each node persists them across restarts.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -16,9 +16,11 @@ use tokio::time::Instant;
 use crate::env::blocking;
 use crate::raft::clocks::clock::now_ms;
 
-/// File in the data folder that holds an encoded [`CopiesMade`]. Losing it loses only these times.
+/// File in the data folder that stores the times of the latest backup and archive, as an encoded
+/// [`CopiesMade`]. Nothing else depends on this file.
 const FILE: &str = "copies";
-/// Minimum interval between writes of the archive time, which advances continuously.
+/// Minimum interval between writes of the archive time to disk. That time changes constantly, so
+/// not every change is written.
 const WRITE_EVERY: Duration = Duration::from_secs(60);
 /// A continuous archive is overdue after this time, which allows for a restart of the archiving
 /// service.
@@ -31,7 +33,7 @@ const DAILY_MISSED_AFTER_MS: i64 = 26 * 3_600_000;
 pub(crate) struct Copies {
     file: Arc<PathBuf>,
     state: Arc<Mutex<State>>,
-    /// Held while the file is written.
+    /// This lock is held while the file is being written.
     writing: Arc<Mutex<()>>,
 }
 
@@ -59,7 +61,8 @@ impl Copies {
         self.told(&CopiesMade { backup_at_ms: now_ms(), ..Default::default() });
     }
 
-    /// Records that an archive held every applied entry at `at_ms`.
+    /// Records that a log archive was up to date at `at_ms`, meaning that it held every applied
+    /// entry.
     pub(crate) fn archived(&self, at_ms: i64, comes_daily: bool) {
         let archive = CopiesMade {
             archive_at_ms: at_ms,
@@ -69,7 +72,8 @@ impl Copies {
         self.told(&archive);
     }
 
-    /// Merges times from this node or a peer, and persists them when due.
+    /// Merges backup and archive times from this node or a peer, keeping the later values. A new
+    /// backup time is persisted immediately, and a new archive time periodically.
     pub(in crate::raft) fn told(&self, of: &CopiesMade) {
         {
             let mut state = self.state.lock();
@@ -129,7 +133,7 @@ impl Copies {
 
 fn age(at_ms: i64) -> Option<Duration> {
     let age_ms = now_ms().saturating_sub(at_ms);
-    // The clock may have been set back since then.
+    // The age can be negative if the clock was set back after `at_ms`.
     (at_ms > 0).then(|| Duration::from_millis(u64::try_from(age_ms).unwrap_or(0)))
 }
 

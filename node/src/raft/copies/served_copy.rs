@@ -20,7 +20,8 @@ use crate::raft::state_machine::{position, read_mark};
 use crate::raft::view::LedgerView;
 use crate::storage::{FolderCopy, Journal, LogExtent};
 
-/// The ledger in a copied data folder, as far as the original node had applied it. Cheap to clone.
+/// The ledger in a copied data folder, with the entries that the original node had applied. Cheap
+/// to clone.
 #[derive(Clone)]
 pub(crate) struct StoredCopy {
     inner: ErasedArc<Inner>,
@@ -42,7 +43,8 @@ impl StoredCopy {
     /// Opens a data folder or a snapshot without modifying it.
     ///
     /// # Errors
-    /// If the folder is in use, damaged, in another format, from another cluster or empty.
+    /// Fails if the folder is in use, damaged or empty, has another format, or belongs to another
+    /// cluster.
     pub(crate) fn open(
         config: Arc<Config>,
         folder: &Path,

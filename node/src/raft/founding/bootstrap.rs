@@ -2,11 +2,11 @@
 //!
 //! That node runs these steps:
 //!
-//! 1. Check that every member can join. This reserves no member.
+//! 1. Check that every member can join. This step does not commit any member to the bootstrap.
 //! 2. Get a promise from every member to join this bootstrap and no other.
 //! 3. Become the only voter, then widen the membership to the configured layout.
-//! 4. Propose the ledger's genesis, which therefore needs the full quorum. The ledger rejects every
-//!    other command before the genesis.
+//! 4. Propose the genesis, which is the ledger's first command. It needs a quorum of the full
+//!    membership. The ledger rejects every other command before the genesis.
 //!
 //! To resume an interrupted bootstrap, repeat the request on the same node, or on the current
 //! leader.
@@ -32,16 +32,17 @@ use crate::raft::membership::voters;
 
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 pub(in crate::raft) const STEP_TIMEOUT: Duration = Duration::from_secs(30);
-/// Step timeout while the members fetch the snapshot of a restored registry.
+/// Timeout for a bootstrap step if the registry was restored from a backup. It is long, because the
+/// members must first fetch the snapshot.
 const RESTORED_STEP_TIMEOUT: Duration = Duration::from_secs(1_800);
 /// How long a promise to join a bootstrap stays valid.
 const PROMISE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// This node's promise to join the bootstrap of one particular node.
+/// This node's promise to join the bootstrap that one particular node runs, and no other bootstrap.
 ///
-/// A bootstrapping node also promises to itself. Two concurrent bootstraps each need the other
-/// node's promise, so at most one proceeds. Promises are requested in node id order, so the later
-/// bootstrap is rejected by the first node and reserves no member.
+/// A bootstrapping node also promises to itself. If two nodes bootstrap concurrently, each needs
+/// the other's promise, so at most one proceeds. Both request the promises in node id order. The
+/// slower node is therefore refused by the first member, before it has obtained any promise.
 #[derive(Default)]
 pub(in crate::raft) struct Promise {
     held: Mutex<Option<(u64, Instant)>>,
@@ -81,9 +82,9 @@ pub(crate) enum BootstrapError {
     Unreachable(String),
     /// A member has promised to join another node's bootstrap.
     #[error(
-        "node {node} is reserved for a bootstrap by node {holder}: repeat the request on node \
-         {holder} to resume it, or wait {wait_s} s if that bootstrap was a mistake; no cluster \
-         was formed here"
+        "node {node} has promised to join a bootstrap that node {holder} started, so this \
+         request formed no cluster: repeat the request on node {holder} to resume that \
+         bootstrap, or wait {wait_s} s if it was a mistake"
     )]
     Promised {
         node: String,
@@ -110,9 +111,9 @@ pub(in crate::raft) fn failed(error: impl std::fmt::Display) -> BootstrapError {
 impl Consensus {
     /// Bootstraps the configured cluster and returns the log index of its genesis.
     ///
-    /// `recovery_city` is the city that may initially fail over alone. If it is empty, this node's
-    /// city is used. `rules_version` is the version that a new registry starts with. If it is 0,
-    /// the newest version that every member supports is used.
+    /// `recovery_city` is the city that may continue alone if the other city is lost. If it is
+    /// empty, this node's city is used. `rules_version` is the version that a new registry starts
+    /// with. If it is 0, the newest version that every member supports is used.
     pub(crate) async fn bootstrap(
         &self,
         actor: String,
@@ -139,10 +140,11 @@ impl Consensus {
             }
             return Err(self.cannot_take_part(match leader_id {
                 Some(id) => format!("node {id} is the leader: resume the bootstrap on that node"),
-                None => "it already has a log, and there is currently no leader".into(),
+                None => "the node already has a Raft log, and there is currently no leader".into(),
             }));
         }
-        // Other nodes can hold entries of this log only after they were added as members.
+        // The other nodes may already have a log only if the interrupted bootstrap had added them
+        // as members.
         let has_members = resuming && !self.is_alone();
         let known = self.look(has_members).await?;
         let restored = self.ledger().read().await.ledger.restoration().is_some();
@@ -160,7 +162,8 @@ impl Consensus {
         let log_index = self.found(genesis).await?;
         if !restored {
             let consensus = self.clone();
-            // Spawn a task, so that the activation continues if the caller disconnects.
+            // Activate the rules in a separate task, so that the activation continues if the caller
+            // disconnects.
             let beginning = async move { consensus.begin_with_rules(&actor, rules_version).await };
             let begun = tokio::spawn(beginning).await.map_err(anyhow::Error::from).flatten();
             if let Err(error) = begun {
@@ -182,13 +185,14 @@ impl Consensus {
         match asked {
             0 => Ok(known),
             _ if restored => refused(
-                "it holds a restored registry, which keeps its rules version: omit the version, \
-                 and activate later versions after the bootstrap"
+                "the node holds a restored registry, which keeps its rules version: omit the \
+                 version, and activate newer versions after the bootstrap"
                     .to_owned(),
             ),
             asked if asked > known => refused(format!(
-                "every member must support version {asked} of the rules, but one supports only \
-                 up to {known}: upgrade that member first, or start with the older version"
+                "every member must support version {asked} of the rules, but one member \
+                 supports only versions up to {known}: upgrade that member first, or start with \
+                 the older version"
             )),
             asked => Ok(asked),
         }
@@ -237,9 +241,10 @@ impl Consensus {
     }
 
     /// Checks that every other member can join, and returns the newest rules version that all
-    /// support.
+    /// members support.
     ///
-    /// It requests no promises, so a premature or misdirected bootstrap reserves no member.
+    /// It requests no promises, so a bootstrap that was started too early or on the wrong node does
+    /// not block a later attempt.
     async fn look(&self, has_members: bool) -> Result<u32, BootstrapError> {
         let config = &self.inner.config;
         let others = config.members.iter().filter(|member| member.id != config.node.id);
@@ -308,15 +313,17 @@ impl Consensus {
         let config = &self.inner.config;
         if hello.layout != config.layout.as_str() {
             return foreign(format!(
-                "its layout is {}, but this node's is {}",
+                "that node is configured with the layout {}, but the bootstrapping node has the \
+                 layout {}",
                 hello.layout,
                 config.layout.as_str()
             ));
         }
         if hello.has_log && !has_members {
             return foreign(
-                "it already has a log: the cluster was bootstrapped before, its data folder is \
-                 not empty, or it holds a restored registry and must run the bootstrap itself"
+                "that node already has a Raft log. Either the cluster was bootstrapped before, \
+                 or the node's data folder is not empty, or the node holds a restored registry. \
+                 In the last case, run the bootstrap on that node"
                     .into(),
             );
         }
@@ -336,8 +343,8 @@ impl Consensus {
             let current: Vec<BTreeSet<u64>> = stored.membership().get_joint_config().clone();
             let known = stored.membership().nodes().count();
             let next = if known < nodes.len() {
-                // Add the nodes as learners first, so that they can acknowledge entries as soon as
-                // they vote.
+                // Add the nodes as learners first, so that they already receive the log when they
+                // become voters.
                 current
             } else {
                 match next_voters(&current, &voters::layout_sets(config)) {

@@ -1,10 +1,10 @@
-//! Activates the newest rules that every member supports in a new registry.
+//! Activates, in a new registry, the newest rules version that every member supports.
 //!
-//! A genesis always means version 1 of the rules. Ordinary maker-checker commands, which every
-//! release understands, then activate the later versions. The maker is the bootstrapping node and
-//! the checker is the operator who requested the bootstrap. Their actor names start with
-//! `registry/founding`, so auditors of every release treat both as the registry itself. No TLS
-//! certificate can have such a name.
+//! The genesis always starts a ledger at version 1 of the rules. Ordinary maker-checker commands,
+//! which every release understands, then activate the later versions. The maker is the
+//! bootstrapping node and the checker is the operator who requested the bootstrap. Their actor
+//! names start with `registry/founding`, so auditors of every release treat both as the registry
+//! itself. No TLS certificate can have such a name.
 
 use std::time::Duration;
 
@@ -22,16 +22,17 @@ use registry_proto::storage::log_command::Command;
 
 use crate::raft::consensus::Consensus;
 
-/// The document reference of these decisions. It is stored in the ledger.
+/// The document reference that the ledger stores with the decisions made during the bootstrap.
 const DOCUMENT: &str = "founding of the registry";
 /// How long a command is retried while the new cluster has no leader or no quorum.
 const BOOTSTRAP_COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
-/// Prefix of the actor names. The node or the operator is appended to it.
+/// Prefix of the maker's and the checker's actor names during the bootstrap. The node id or the
+/// operator's name is appended to it.
 const FOUNDING: &str = "registry/founding";
 
 impl Consensus {
-    /// Activates each rules version up to `through`, with the bootstrapping operator as the
-    /// checker.
+    /// Activates each rules version up to and including `through`, with the bootstrapping operator
+    /// as the checker.
     pub(in crate::raft) async fn begin_with_rules(
         &self,
         operator: &str,

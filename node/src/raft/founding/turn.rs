@@ -2,8 +2,8 @@
 //!
 //! The bootstrapping node must stay leader throughout, because only it knows the request's
 //! parameters. On a busy machine, a late heartbeat could trigger an election halfway. A member that
-//! gave its promise therefore starts no election until the bootstrap completes or the promise
-//! expires.
+//! has promised to join the bootstrap therefore starts no election until the bootstrap completes or
+//! the promise expires.
 
 use std::time::Duration;
 
@@ -29,7 +29,8 @@ impl Consensus {
         tokio::spawn(async move {
             consensus.founded_by(founder).await;
             consensus.raft().runtime_config().elect(true);
-            // Keep elections disabled if this node was fenced or superseded in the meantime.
+            // Keep elections disabled if this node must no longer serve, because it has lost
+            // entries or the cluster was recovered without it.
             if consensus.serves().is_err() {
                 consensus.raft().runtime_config().elect(false);
             }
@@ -52,7 +53,7 @@ impl Consensus {
     }
 
     /// Proposes the genesis and returns its log index. Retries while the outcome is unknown,
-    /// because a city's majority may be briefly slow.
+    /// because a brief delay in one city can make an attempt time out.
     pub(in crate::raft) async fn found(&self, genesis: LogCommand) -> Result<u64, BootstrapError> {
         let (begun, mut may_be_there) = (Instant::now(), false);
         loop {

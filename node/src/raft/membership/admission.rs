@@ -74,11 +74,11 @@ impl Consensus {
         let client = client.ok_or_else(|| unreachable("the address is not valid".to_owned()))?;
         let hello = hello::ask(Some(client), false, HELLO_TIMEOUT).await;
         let hello = hello.map_err(|why| match &why {
-            // The new node must fetch the proof of the later epoch from this leader, so it needs
-            // the leader's address.
+            // The new node is in an older recovery epoch. To join the current epoch, it must fetch
+            // proof of that epoch from this leader, so it needs the leader's address.
             HelloError::Refused(status) if epoch_of(status).is_some() => {
                 let own = &self.inner.config.node.name;
-                unreachable(format!("{why}; its `members` must list the leader, {own}"))
+                unreachable(format!("{why}; `members` in that node's configuration must list the leader, {own}"))
             }
             _ => unreachable(why.to_string()),
         })?;
@@ -87,8 +87,8 @@ impl Consensus {
         Ok(hello.storage_id)
     }
 
-    /// Checks that a member responds at `address`. Recording a wrong address would make it
-    /// unreachable for the other members.
+    /// Checks that a member responds at its new `address`. If a wrong address were recorded, the
+    /// other members could no longer reach that member.
     pub(crate) async fn is_found_at(
         &self,
         member: &ClusterMember,
@@ -98,13 +98,13 @@ impl Consensus {
         if storage_id[..] == member.storage_id[..] {
             return Ok(());
         }
-        let why = "it came back with another data folder, and counts as lost: replace it under a \
-                   new node id (`registryctl runbook node-replaced`)";
+        let why = "the node has restarted with a different data folder, so it counts as lost: replace \
+             it under a new node id (`registryctl runbook node-replaced`)";
         Err(AdmissionError::Foreign { node_id: member.node_id, why: why.to_owned() })
     }
 
-    /// Waits for a learner to catch up, because a dead or empty voter would weaken the quorum. The
-    /// ledger decides whether the promotion is allowed at all.
+    /// Waits for a learner to catch up before its promotion, because a voter that is down or has no
+    /// log would weaken the quorum. The ledger decides whether the promotion is allowed at all.
     pub(crate) async fn wait_for_catch_up(&self, node_id: u64) -> Result<(), AdmissionError> {
         let deadline = Instant::now() + LOG_TIMEOUT;
         loop {
@@ -126,9 +126,9 @@ impl Consensus {
                 let matched = matched.and_then(|(_, log_id)| log_id.as_ref());
                 let why = match matched {
                     _ if self.inner.peer_health.forgetful().contains(&node_id) => {
-                        "came back with another data folder and cannot receive the log under \
-                         this id: retire it (`registryctl cluster retire`) and admit it under a \
-                         new id"
+                        "has restarted with a different data folder and cannot receive the log \
+                         under this id: retire it (`registryctl cluster retire`) and admit it \
+                         under a new id"
                             .to_owned()
                     }
                     None => "does not respond, or has no log entries yet".to_owned(),
@@ -148,16 +148,16 @@ impl Consensus {
         let config = &self.inner.config;
         if hello.cluster_id != config.cluster_id {
             return Err(format!(
-                "it is configured for cluster {}, but this cluster is {}",
+                "the node is configured for cluster {}, but this cluster is {}",
                 hello.cluster_id, config.cluster_id
             ));
         }
         if hello.layout != config.layout.as_str() {
             let own = config.layout.as_str();
-            return Err(format!("its layout is {}, but this cluster's is {own}", hello.layout));
+            return Err(format!("the node is configured with the layout {}, but this cluster has the layout {own}", hello.layout));
         }
         if hello.city != city {
-            return Err(format!("it is configured for {}, not for {city}", hello.city));
+            return Err(format!("the node is configured for the city {}, not for {city}", hello.city));
         }
         let known = self.directory().topology();
         let known = known.and_then(|topology| topology.members.get(&hello.node_id).cloned());
@@ -165,7 +165,7 @@ impl Consensus {
         let is_known = known.is_some_and(|member| member.storage_id[..] == hello.storage_id[..]);
         if hello.has_log && !is_known {
             return Err(
-                "it already has a log: a new node must join with an empty data folder".to_owned()
+                "the node already has a Raft log: a new node must join with an empty data folder".to_owned()
             );
         }
         Ok(())

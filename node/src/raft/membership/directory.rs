@@ -56,8 +56,8 @@ struct Inner {
     /// Random id of this node's data folder.
     own_storage_id: [u8; 16],
     epochs: Arc<Epochs>,
-    /// Whether a peer reported that this node was retired. This node may have missed that log
-    /// entry.
+    /// Whether a peer reported that this node is retired. This node's own ledger may not show the
+    /// retirement, if the node was unreachable at the time.
     told_retired: AtomicBool,
     /// Set when another process turns out to be running with this node's id.
     runs_twice: SetOnce<()>,
@@ -85,8 +85,8 @@ impl Directory {
         let _ = self.inner.raft.set(raft.clone());
     }
 
-    /// Returns whether a member is active. A retired member stays active until it leaves the voter
-    /// sets, because commits and elections may need it until then.
+    /// Returns whether a member is active. A retired member stays active until it has left the
+    /// voter sets, because commits and elections may need its vote until then.
     fn takes_part(&self, topology: &Topology, member: &ClusterMember) -> bool {
         let id = member.node_id;
         let votes = || {
@@ -109,21 +109,21 @@ impl Directory {
         self.inner.topology.borrow().clone()
     }
 
-    /// Returns whether commits are currently durable in only one city. That includes the time
-    /// between a recovery and its recording in the ledger.
+    /// Returns whether commits are currently durable in only one city. This is also true after a
+    /// recovery, until the ledger has recorded that recovery.
     pub(crate) fn is_one_city(&self) -> bool {
         !self.is_epoch_recorded()
             || self.topology().is_some_and(|topology| topology.one_city.is_some())
     }
 
-    /// Checks whether a peer's rejection says that this node is retired or running twice, and
-    /// records that.
+    /// Examines a peer's rejection of a call. If it says that this node is retired, or that a
+    /// second process uses this node's id, that fact is recorded.
     pub(in crate::raft) fn heed(&self, refusal: &Status) {
         if retired(refusal) == Some(self.inner.config.node.id) {
             self.told_retired();
         }
         if incarnation::is_refused(refusal) {
-            // An error means that it is already set.
+            // `set` fails only if the flag is already set.
             let _ = self.inner.runs_twice.set(());
         }
     }
@@ -218,7 +218,8 @@ impl Directory {
         checked
     }
 
-    /// Like `check`, for a leader or a candidate, but lets an unknown node id pass.
+    /// Like `check`, but for a caller that is a leader or a candidate. A caller with an unknown
+    /// node id passes.
     ///
     /// The caller may have been added while this node was unreachable, and this node can learn that
     /// only from the leader's log (D. Ongaro, Consensus: Bridging Theory and Practice, 4.1).
@@ -232,8 +233,8 @@ impl Directory {
         if is_news { Ok(()) } else { self.check(node_id, metadata) }
     }
 
-    /// Like `check`, for a hello request, but accepts every caller while this node has no topology.
-    /// Otherwise its peers could not discover that it has lost its data.
+    /// Like `check`, but for a hello request. While this node has no topology, every caller passes.
+    /// Otherwise the peers could not discover that this node has lost its data.
     pub(in crate::raft) fn check_asking(
         &self,
         node_id: u64,
@@ -260,8 +261,8 @@ impl Directory {
         }
     }
 
-    /// Returns whether `storage_id` is the one recorded for the node. Returns true while this node
-    /// has no topology.
+    /// Returns whether `storage_id` matches the storage id that the topology records for `node_id`.
+    /// Returns true while this node has no topology.
     pub(in crate::raft) fn is_recorded(&self, node_id: u64, storage_id: &[u8]) -> bool {
         self.topology().is_none_or(|topology| {
             topology.members.get(&node_id).is_some_and(|of| of.storage_id[..] == *storage_id)
@@ -289,8 +290,8 @@ impl Directory {
         recorded >= self.recovery_epoch()
     }
 
-    /// Returns the later epoch that other nodes have begun, if any. This node neither votes nor
-    /// serves while there is one.
+    /// Returns the newer recovery epoch that other nodes have begun, if any. While such an epoch
+    /// exists, this node neither votes nor serves clients.
     pub(crate) fn later_epoch(&self) -> Option<u64> {
         self.epochs().later().map(|later| later.id.number)
     }

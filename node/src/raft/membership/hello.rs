@@ -22,7 +22,7 @@ pub(in crate::raft) enum HelloError {
 impl fmt::Display for HelloError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Nowhere => write!(f, "its address is not known to this node"),
+            Self::Nowhere => write!(f, "the peer's address is not known to this node"),
             Self::Unreachable(why) => write!(f, "{why}"),
             Self::Refused(status) => write!(f, "{}", status.message()),
         }
@@ -46,8 +46,8 @@ pub(in crate::raft) async fn ask(
         Ok(hello) => return Ok(hello.into_inner()),
         Err(refused) => refused,
     };
-    // Distinguish a rejection by the peer from a transport error. Only a locally generated status
-    // has a source.
+    // Distinguish a rejection by the peer from a transport error. Only a transport error has an
+    // underlying `source()` error.
     match refused.code() {
         Code::DeadlineExceeded | Code::Cancelled => Err(unanswered()),
         _ if std::error::Error::source(&refused).is_some() => {

@@ -48,8 +48,8 @@ pub(crate) enum TransferError {
     NotLeader,
     /// No eligible voter has caught up with the log.
     #[error(
-        "no eligible voter has caught up with the log; wait until `registryctl cluster status` \
-         shows one that has, then retry"
+        "no voter that could become the leader has caught up with the log; wait until \
+         `registryctl cluster status` shows that such a voter has caught up, then retry"
     )]
     NobodyReady,
     /// In-flight entries did not complete, possibly because there is no quorum.
@@ -130,8 +130,8 @@ impl Consensus {
         let (began, before) = (Instant::now(), self.raft().metrics().borrow_watched().current_term);
         let led_by = |(to, term): (u64, u64)| {
             if to == from {
-                // This node was re-elected, so the target cannot reach a quorum. Another attempt
-                // would only delay writes.
+                // This node was re-elected, which suggests that the transfer's target cannot reach
+                // a quorum. Another attempt would only delay writes.
                 return Err(TransferError::NotElected);
             }
             let took = began.elapsed();
@@ -140,7 +140,7 @@ impl Consensus {
             if may_lead(to) { Ok(transferred) } else { Err(TransferError::NotElected) }
         };
         loop {
-            // Fall back to any voter that has caught up, if no chosen node is elected.
+            // Try the chosen nodes first, and then any other voter that has caught up.
             let chosen = self.caught_up(&may_lead);
             let others = self.caught_up(|id| !chosen.contains(&id));
             for to in chosen.iter().chain(&others).cycle().take(ATTEMPTS) {
@@ -167,11 +167,11 @@ impl Consensus {
         }
     }
 
-    /// Transfers leadership if this node is the leader, for example to avoid an election timeout at
-    /// a clean stop.
+    /// Transfers leadership if this node is the leader. Before a clean stop, for example, this
+    /// saves the cluster an election timeout.
     ///
-    /// Nodes in the preferred city are tried first. Without a preferred city, nodes in this node's
-    /// city are.
+    /// Nodes in the preferred city are tried first. If no city is preferred, nodes in this node's
+    /// own city are tried first.
     pub(crate) async fn step_down(&self, may_lead: impl Fn(u64) -> bool + Send + Sync) {
         if !self.leads() {
             return;
@@ -207,8 +207,8 @@ impl Consensus {
         join_all(told).await;
     }
 
-    /// Waits for the next leader after `from` led in term `before`, and returns its id and term.
-    /// The id is `from` if that node was re-elected.
+    /// Waits until a leader is elected to succeed node `from`, which led in term `before`. Returns
+    /// the new leader's id and term. The id is `from` if that node was re-elected.
     async fn next_leader(
         &self,
         (from, before): (u64, u64),

@@ -1,5 +1,5 @@
-//! Checks that this node matches its record in the ledger. A node with a foreign or incomplete data
-//! folder is stopped.
+//! Checks that this node matches its record in the ledger. A node stops if its data folder is
+//! incomplete or belongs to another node.
 
 use registry_ledger::{Standing, Topology};
 
@@ -28,14 +28,15 @@ pub(in crate::raft) fn check_own_record(
     let Some(member) = topology.members.get(&config.node.id) else { return Ok(()) };
     anyhow::ensure!(
         member.storage_id == own,
-        "storage.id under {data} does not match the id recorded for node {}: part of the folder \
-         is damaged or comes from another node; move the folder away and let the node rejoin \
-         empty under a new node id",
+        "the file storage.id under {data} does not match the storage id that the cluster \
+         recorded for node {}: part of the folder is damaged or comes from another node; move \
+         the folder away, and let the node rejoin with an empty data folder under a new node id",
         config.node.id
     );
     anyhow::ensure!(
         member.city == config.node.city,
-        "node {} is recorded in {}, but is configured for {}: correct node.city",
+        "the cluster has recorded node {} in the city {}, but the node is configured for {}: \
+         correct node.city",
         config.node.id,
         member.city,
         config.node.city
@@ -43,10 +44,11 @@ pub(in crate::raft) fn check_own_record(
     Ok(())
 }
 
-/// Fails if this node's epoch is backed neither by its own recovery nor by the ledger.
+/// Checks this node's recovery epoch against the ledger's epoch. The node's epoch may be newer only
+/// if the node survived that recovery, or if its ledger does not list it as a member.
 ///
-/// A node that joined after a recovery passes while it catches up, because the log records the
-/// recovery before it records that node.
+/// A node that joined after a recovery therefore passes while it catches up, because the log
+/// records the recovery before it records that node.
 pub(in crate::raft) fn check_own_epoch(
     topology: &Topology,
     config: &Config,
@@ -59,9 +61,9 @@ pub(in crate::raft) fn check_own_epoch(
     let survived = begun.is_some_and(|begun| begun.names(id));
     anyhow::ensure!(
         recorded <= own,
-        "the ledger under {data} is in recovery epoch {recorded}, but recovery.epoch says \
-         {own}: that file is damaged or comes from another node; move the data folder away and \
-         let the node rejoin empty under a new node id"
+        "the ledger under {data} is in recovery epoch {recorded}, but the file recovery.epoch \
+         says {own}: that file is damaged or comes from another node; move the data folder \
+         away, and let the node rejoin with an empty data folder under a new node id"
     );
     anyhow::ensure!(
         recorded == own || survived || !is_known,

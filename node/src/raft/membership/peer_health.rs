@@ -8,14 +8,14 @@ use parking_lot::Mutex;
 use registry_ledger::Topology;
 use tokio::time::Instant;
 
-/// Number of recent round trips whose minimum estimates the latency. A single sample may include
-/// connection setup or scheduling delay.
+/// The latency to a peer is estimated as the fastest of this many recent round trips. A single
+/// round trip may include connection setup or scheduling delay.
 const RTT_SAMPLES: usize = 4;
-/// Consecutive failures after which a member is repeatedly unreachable. A leader polls twice per
-/// second.
+/// A member counts as repeatedly unreachable after this many failed hello requests in a row. A
+/// leader sends two requests per second.
 const UNREACHABLE_ROUNDS: u32 = 10;
-/// Time after which a member that failed more than once is long unreachable. A follower polls every
-/// five seconds.
+/// A member counts as unreachable for a long time once at least two hello requests have failed, the
+/// first at least this long ago. A follower sends a request every five seconds.
 const LONG_UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// One peer's response to a hello request.
@@ -42,7 +42,8 @@ pub(in crate::raft) struct PeerHealth {
 struct PeerStates {
     /// Voters whose storage id differs from the recorded one.
     forgetful: BTreeSet<u64>,
-    /// Members whose latest response said that they are fenced.
+    /// Members whose latest response said that they have lost acknowledged entries and are
+    /// therefore fenced.
     fenced: BTreeSet<u64>,
     /// Members that did not respond in the latest round.
     unreachable: BTreeMap<u64, Unreachable>,
@@ -87,15 +88,15 @@ impl PeerHealth {
                 true => known.fenced.insert(*node_id),
                 false => known.fenced.remove(node_id),
             };
-            // A stopping node keeps responding for a while. Only a request sent after its
-            // announcement can clear the flag.
+            // A stopping node keeps responding for a while. It therefore counts as running again
+            // only if it responds to a request that was sent after it announced its stop.
             if *stops {
                 known.stopped.entry(*node_id).or_insert(at);
             } else if known.stopped.get(node_id).is_some_and(|told| *told < at) {
                 known.stopped.remove(node_id);
             }
             let recorded = recorded.members.get(node_id);
-            // The flag stays set, even while the node is unreachable, until it responds with the
+            // A node stays in `forgetful`, even while it is unreachable, until it responds with the
             // recorded storage id.
             match recorded.is_none_or(|member| storage_id[..] == member.storage_id[..]) {
                 true => known.forgetful.remove(node_id),
@@ -162,7 +163,8 @@ impl PeerHealth {
         self.known.lock().stopped.keys().copied().collect()
     }
 
-    /// Returns the members whose fastest recent round trip took at least `limit`, with that time.
+    /// Returns the members whose fastest recent round trip took at least `limit`, each with the
+    /// time of that round trip.
     pub(in crate::raft) fn beyond(&self, limit: Duration) -> Vec<(u64, Duration)> {
         let known = self.known.lock();
         let quickest = known.took.iter().filter(|(_, took)| took.len() == RTT_SAMPLES);
@@ -279,7 +281,8 @@ mod tests {
         health.stops(22);
         assert_eq!(health.stopped(), [22]);
         tokio::time::advance(second).await;
-        // A late response to a request sent before the announcement does not clear the flag.
+        // The node still counts as stopped if it responds late to a request from before its
+        // announcement.
         let asked_at = Instant::now();
         tokio::time::advance(second).await;
         health.stops(22);

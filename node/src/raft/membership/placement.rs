@@ -14,8 +14,9 @@ const INTERVAL: Duration = Duration::from_millis(50);
 const STABILITY_DELAY: Duration = Duration::from_secs(5);
 /// Delay after a failed transfer to the preferred city.
 const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_secs(10);
-/// Minimum and maximum backoff after caught-up nodes failed to be elected. Each attempt delays
-/// writes, and a link between other nodes may stay broken for hours.
+/// Minimum and maximum backoff after a transfer whose target had caught up but was not elected.
+/// Each attempt delays writes, and the cause, such as a broken link between other nodes, may last
+/// for hours.
 const NOT_ELECTED: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
 
 /// Why another node should lead.

@@ -1,7 +1,7 @@
 //! Reconciles the Raft membership with the desired membership in the ledger, one step at a time.
 //!
-//! The result is confirmed in the ledger. The current leader does this work, so a change survives a
-//! leader failure.
+//! When the two match, the leader records a confirmation in the ledger. Whichever node is the
+//! leader does this work, so a change continues after a leader failure.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,12 +18,13 @@ use crate::raft::membership::leadership_transfer;
 use crate::raft::membership::voters;
 
 const INTERVAL: Duration = Duration::from_millis(100);
-/// How long new voters must be caught up and responsive before they are added. The quorum must not
-/// come to depend on a city that is about to fail.
+/// How long nodes must stay caught up and responsive before they become voters. The delay keeps the
+/// quorum from depending on a city that is still unstable.
 const STABILITY_DELAY: Duration = Duration::from_secs(2);
 
-/// How long a replaced voter keeps its vote while its replacement is not ready. After that the
-/// change proceeds anyway, because it blocks all other membership changes.
+/// How long a replaced voter keeps its vote while its replacement has not caught up. After this
+/// time the replacement gets the vote anyway, because a pending change blocks all other membership
+/// changes.
 const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The next reconciliation step.
@@ -33,7 +34,7 @@ enum Step {
     Nothing,
     /// The new voters have not caught up yet.
     Wait,
-    /// The voters are as desired, and the ledger needs the confirmation.
+    /// The voters are as desired, and this must still be confirmed in the ledger.
     Confirm(VoterSets),
     /// This node is leaving the voters, so one of these nodes must become leader.
     TransferLeadership(BTreeSet<u64>),
@@ -54,8 +55,9 @@ struct MembershipView {
 }
 
 impl MembershipView {
-    /// Returns whether every replacement voter has caught up. The nodes of a returning city are
-    /// exempt, because a majority of them is enough.
+    /// Returns whether every new voter has caught up, or the wait for them has timed out. Nodes of
+    /// a city that rejoins the quorum are not checked here, because only a majority of them must
+    /// have caught up.
     fn has_newcomers(&self, topology: &Topology, next: &VoterSets) -> bool {
         let returning = topology.one_city.as_ref().filter(|one| one.returning);
         let returns = |id: &u64| {
@@ -104,14 +106,15 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     loop {
         tokio::time::sleep(INTERVAL).await;
         let own = consensus.inner.config.node.id;
-        // Until a leader has applied an entry of its own, its topology may be older than the
-        // membership in its log.
+        // Act only as a leader that has applied an entry of its own term. Before that, the applied
+        // topology may be older than the Raft membership in the log.
         if consensus.current_leader() != Some(own) || !consensus.has_applied_own() {
             (ready_since, changing_since) = (None, None);
             continue;
         }
         let Some(topology) = consensus.directory().topology() else { continue };
-        // Until a recovery is recorded, the topology is that of the previous epoch.
+        // Wait until the ledger has recorded the latest recovery. Before that, the topology
+        // describes the previous recovery epoch.
         if topology.recovery_epoch != consensus.directory().recovery_epoch() {
             continue;
         }
@@ -260,8 +263,8 @@ mod tests {
         assert_eq!(next_step(&topology, &ready), Step::Append { voters: both, nodes: ids(ALL) });
     }
 
-    /// After a city's return is cancelled, the topology does not say how far the return had
-    /// progressed.
+    /// A city's return to the quorum can be cancelled at any stage, and the topology does not
+    /// record that stage. Reconciliation must succeed from each stage.
     #[test]
     fn a_return_that_was_taken_back_is_confirmed_however_far_it_had_come() {
         let mut topology = two_cities();
@@ -285,8 +288,8 @@ mod tests {
             next_step(&topology, &seen(11, BOTH, ALL, ALL)),
             Step::TransferLeadership(ids(two))
         );
-        // The resulting membership is that of the first case. Once it is confirmed, no step
-        // remains.
+        // After that step, only Wuhan votes, as in `not_begun`. Once the ledger confirms this, no
+        // step remains.
         topology.in_force = wuhan;
         assert_eq!(next_step(&topology, &not_begun), Step::Nothing);
     }

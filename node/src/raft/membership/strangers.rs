@@ -39,12 +39,12 @@ impl Consensus {
             || metrics.borrow_watched().membership_config.membership().get_node(&node_id).is_some()
     }
 
-    /// Returns whether a leader or candidate is known or confirmed. If it is not, queries the
-    /// members in the background.
+    /// Returns whether a leader or candidate is a known member, or another member has confirmed its
+    /// membership. If neither is true, this starts asking the other members in the background.
     pub(in crate::raft) fn is_confirmed_member(&self, node_id: u64) -> bool {
         let (config, strangers) = (&self.inner.config, &self.inner.strangers);
-        // Trust the operator's configuration too, in case all the members that this node knew are
-        // gone.
+        // Also accept a node that this node's configuration lists, in case all the members that
+        // could confirm it are gone.
         let is_known =
             self.directory().topology().is_none_or(|of| of.members.contains_key(&node_id))
                 || config.member(node_id).is_some()
@@ -71,7 +71,8 @@ impl Consensus {
         while let Some(answer) = answers.next().await {
             let is_member = match answer {
                 Ok(answer) => answer.into_inner().is_member,
-                // An older release lacks this RPC and accepts every such caller itself.
+                // A member on an older release does not have this RPC, and accepts every unknown
+                // leader itself. Treat its response as a confirmation.
                 Err(refused) => refused.code() == Code::Unimplemented,
             };
             if is_member {

@@ -36,8 +36,8 @@ pub(in crate::raft) fn layout_sets(config: &Config) -> VoterSets {
     }
 }
 
-/// Returns whether `sets` is the desired membership, or a valid intermediate step from the voters
-/// in force towards it.
+/// Returns whether the voter sets `sets` are the desired membership, or a valid intermediate step
+/// of a change towards that membership.
 pub(in crate::raft) fn is_as_layout(
     config: &Config,
     topology: Option<&Topology>,
@@ -54,7 +54,7 @@ pub(in crate::raft) fn is_as_layout(
 }
 
 /// Replaces the membership with one log entry. `nodes` are all voters and learners. Fails if the
-/// membership has changed since `current`.
+/// membership is no longer `current`.
 pub(in crate::raft) async fn append(
     raft: &Raft,
     nodes: &BTreeSet<u64>,

@@ -14,10 +14,11 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tonic::Status;
 
-/// A request stream that ends when its [`Ends`] guard is dropped, even if it is not being polled.
+/// A request stream that ends when its [`Ends`] guard is dropped, even if the stream is not being
+/// polled.
 pub(in crate::raft) struct Requests<S>(Arc<Mutex<Open<S>>>);
 
-/// A guard that drops the request stream when it is dropped.
+/// A guard whose destructor drops the stream inside the matching [`Requests`].
 pub(in crate::raft) struct Ends<S>(Arc<Mutex<Open<S>>>);
 
 struct Open<S> {
@@ -55,8 +56,8 @@ impl<S> Drop for Ends<S> {
     }
 }
 
-/// Yields responses until `let_go` fires, then yields an error. If the stream merely ended,
-/// openraft would open a new one and continue.
+/// Yields a follower's responses until `let_go` signals that the follower lags too far, and then
+/// yields an error. Merely ending the stream would make openraft open a new stream and continue.
 pub(in crate::raft) fn until_closed<T, S>(
     answers: impl Stream<Item = Result<T, Status>> + Unpin,
     let_go: watch::Receiver<()>,
@@ -67,7 +68,8 @@ pub(in crate::raft) fn until_closed<T, S>(
         let answer = match select(answers.next(), pin!(let_go.changed())).await {
             Either::Left((answer, _)) => answer?,
             Either::Right(_) => {
-                let why = "the node lags by more than the retained log: it will be sent a snapshot";
+                let why = "the node lags so far that the log entries it needs are no longer retained: \
+                     it will be sent a snapshot";
                 return Some((Err(Status::aborted(why)), None));
             }
         };

@@ -1,16 +1,16 @@
-//! Coalesces commit notifications.
+//! Merges the leader's commit notifications into the messages that carry entries.
 //!
 //! Openraft sends each follower a separate message for each commit, unless entries are waiting at
-//! that moment. Under load that is half of all peer messages, although the next entries carry the
-//! same commit index.
+//! that moment. Under load, these notifications are half of all peer messages. They are redundant,
+//! because the next message with entries carries the commit index too.
 
 use std::time::Duration;
 
 use futures::{Stream, StreamExt as _, stream};
 use tokio::time::{Instant, timeout_at};
 
-/// How long a message without entries waits to be superseded. The delay is harmless, because a
-/// follower read waits longer for its quorum round.
+/// How long a commit notification is held back, in case a newer message makes it redundant. This
+/// does not delay reads on the follower, which wait longer than this for their quorum round.
 const LINGER: Duration = Duration::from_millis(2);
 
 /// Drops each empty message of an append stream that is soon followed by another message. This is
@@ -37,8 +37,8 @@ mod tests {
 
     use super::*;
 
-    /// Returns the messages that are sent, and when, given their arrival times in ms. A bare number
-    /// is an entry.
+    /// Passes messages with the given arrival times (in ms) through the filter, and returns the
+    /// messages that are sent, with their times. A message such as "2" stands for an entry.
     async fn sent(come: &[(u64, &'static str)]) -> Vec<(u64, &'static str)> {
         let began = Instant::now();
         let messages = stream::iter(come).then(|(ms, message)| async move {

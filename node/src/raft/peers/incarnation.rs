@@ -2,12 +2,12 @@
 //!
 //! Each start of a node is an incarnation with a random id, which is sent with every peer call.
 //! Cloning a running machine creates two processes that would both vote and lead as the same node.
-//! A peer that has seen a newer incarnation rejects the older ones. Any two majorities overlap, so
-//! only the newest incarnation can lead or count towards a quorum.
+//! A peer that has seen a newer incarnation therefore rejects the older incarnations. Any two
+//! majorities overlap, so only the newest incarnation can lead or count towards a quorum.
 //!
-//! Only processes with the same storage id compete. A process with another data directory, such as
-//! an empty one that was started by mistake, is rejected for its storage id and must not displace
-//! the running node.
+//! Incarnations are compared only if they have the same storage id. A process with another data
+//! folder, such as an empty folder that was used by mistake, is rejected for its storage id. It
+//! must not displace the running node.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -30,10 +30,11 @@ const REMEMBERED: usize = 64;
 /// The error for a node whose id is in use by a newer process.
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 #[error(
-    "another process takes part as node {0} and was started later: this machine or its data \
-     folder was cloned while the node was running. This process stops, so that the node cannot \
-     vote twice. Find and stop the other process before you restart this one. If the other \
-     process ran for more than a moment, replace the node (`registryctl runbook node-replaced`)"
+    "a second process, which was started later, is also running as node {0}: this machine or \
+     its data folder was cloned while the node was running. This process stops, so that the \
+     node cannot vote twice. Find and stop the other process before you restart this one. If \
+     the other process ran for more than a moment, replace the node (`registryctl runbook \
+     node-replaced`)"
 )]
 pub struct RunsTwice(pub(in crate::raft) u64);
 
@@ -56,7 +57,8 @@ pub(in crate::raft) fn is_refused(refusal: &Status) -> bool {
 #[derive(Clone, Debug)]
 pub(in crate::raft) struct Caller {
     node_id: u64,
-    /// `None` if the caller runs an older release.
+    /// The caller's incarnation, or `None` if the caller runs an older release that does not send
+    /// it.
     incarnation: Option<Incarnation>,
 }
 
@@ -80,8 +82,8 @@ impl Caller {
 pub(in crate::raft) struct Incarnations(Mutex<BTreeMap<u64, VecDeque<Incarnation>>>);
 
 impl Incarnations {
-    /// Rejects a caller that a newer incarnation has superseded. Returns whether this incarnation
-    /// is new.
+    /// Rejects a caller if a newer process of the same node has been seen. Otherwise returns
+    /// whether this is the first call from the caller's process.
     pub(in crate::raft) fn check(&self, caller: &Caller) -> Result<bool, Status> {
         let Some(incarnation) = &caller.incarnation else { return Ok(false) };
         let mut known = self.0.lock();

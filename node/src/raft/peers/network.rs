@@ -61,15 +61,16 @@ pub(in crate::raft) const PEER_MESSAGE_BYTES: usize = 64 << 20;
 /// Timeout for DNS lookup and TCP connect. The TLS handshake then has another five seconds, which
 /// allows for a busy machine.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-/// A link that silently drops all packets is detected after this interval plus the timeout.
+/// Interval between HTTP/2 pings. A link that silently drops all packets is detected after this
+/// interval plus `KEEP_ALIVE_TIMEOUT`.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Keepalive timeout on snapshot connections. A ping queues behind megabytes of snapshot data,
 /// which takes many seconds on a slow link.
 const SNAPSHOT_KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Backoff after a failed replication attempt. The first two messages to a node that is reachable
-/// again are also delayed by this.
+/// Backoff after a failed replication attempt. When the node is reachable again, the first two
+/// messages to it are still delayed by this interval.
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Additional backoff after a failed snapshot transfer.
@@ -80,7 +81,8 @@ pub(in crate::raft) mod header {
     pub(crate) const CLUSTER_ID: &str = "cluster-id";
     pub(crate) const RECOVERY_EPOCH: &str = "recovery-epoch";
     pub(crate) const NODE_ID: &str = "node-id";
-    /// Set on a rejection: the id of the caller, which the rejecting node's ledger has retired.
+    /// Metadata key on a rejection which says that the caller is retired. The value is the caller's
+    /// node id.
     pub(crate) const RETIRED: &str = "retired-node-id";
 }
 
@@ -113,8 +115,8 @@ impl Interceptor for CallerHeaders {
 
 pub(in crate::raft) type PeerClient = RaftServiceClient<InterceptedService<Channel, CallerHeaders>>;
 
-/// Cached clients by node id, each with its address and the number of the certificates that it
-/// uses.
+/// Cached clients by node id. Each client is stored with its address and with the renewal count of
+/// the TLS certificates that it uses.
 ///
 /// A client is created on first use. It is replaced when the address changes or the certificates
 /// are renewed, because the peer keeps checking the certificate of an open connection. Calls in
@@ -132,7 +134,8 @@ pub(crate) struct Peers {
     stuck: StuckSnapshots,
     /// Time without a commit after which this node counts as stalled.
     stall_after: Duration,
-    /// Each node's most recently reported local time, which the leader echoes back.
+    /// The local time that each follower reported most recently. The leader echoes it back, so that
+    /// the follower can measure on its own clock how old the leader's message is.
     own_times: Arc<Mutex<BTreeMap<u64, u64>>>,
     /// Nodes whose latest call failed or was rejected.
     unreachable: Arc<Mutex<BTreeSet<u64>>>,
@@ -187,7 +190,7 @@ impl Peers {
         &self.slow
     }
 
-    /// Returns this node's state of the revocation list exchange.
+    /// Returns the state that this node keeps for exchanging revocation lists with its peers.
     pub(in crate::raft) fn list_exchange(&self) -> &ListExchange {
         &self.list_exchange
     }
@@ -271,9 +274,10 @@ impl Peers {
         )
     }
 
-    /// Encodes an append request, adding the leader's current watermarks and freshness data.
+    /// Encodes an append request. It adds the members' watermarks (their last acknowledged
+    /// entries), and the data from which the follower computes how stale its state is.
     ///
-    /// The request may have been queued, so its `leader_commit` can be older than the echoed time.
+    /// The request may have been queued, so its `leader_commit` can be older than that data.
     fn append_out(
         &self,
         target: u64,
@@ -285,7 +289,8 @@ impl Peers {
         if is_first {
             message.watermarks = self.durability.told();
         }
-        // Read the echoed time first, because the leader's state must be at least as recent.
+        // Read the follower's reported time before the leader's state. The follower assumes that
+        // this state is at least as recent as the time that is echoed with it.
         let echoed_time = self.own_times.lock().get(&target).copied().unwrap_or_default();
         let Some(known) = self.freshness.refresh_as_leader() else { return message };
         peer::AppendRequest {
@@ -323,11 +328,12 @@ impl Peers {
         Ok(result)
     }
 
-    /// Fails if this node is superseded, fenced or in its startup check. Such a node sends neither
-    /// entries nor vote requests.
+    /// Fails if this node must send neither entries nor vote requests. That is so if the cluster
+    /// was recovered without it, if it has lost entries, or while its startup check for lost
+    /// entries runs.
     fn takes_part(&self) -> Result<(), Unreachable<TypeConfig>> {
         if let Some(epoch) = self.directory.later_epoch() {
-            return Err(unreachable(format!("other nodes are in recovery epoch {epoch}")));
+            return Err(unreachable(format!("other nodes are already in the newer recovery epoch {epoch}")));
         }
         self.durability.no_part().map_or(Ok(()), |why| Err(unreachable(why)))
     }
@@ -336,8 +342,9 @@ impl Peers {
         Some(self.certificates.of(Port::Peer)?.revoked.clone())
     }
 
-    /// Like `takes_part`, but also fails if this leader is stalled and its snapshot to `target` is
-    /// stuck. The missing heartbeats then trigger an election.
+    /// Like `takes_part`, but also fails if this leader cannot commit and cannot deliver its
+    /// snapshot to `target`. The leader then sends `target` no heartbeats, which triggers an
+    /// election.
     fn speaks_to(&self, target: u64, vote: &Vote) -> Result<(), Unreachable<TypeConfig>> {
         if self.stuck.is_stuck(target, vote.leader_id)
             && self.freshness.without_commit() > self.stall_after
@@ -355,7 +362,7 @@ impl Peers {
         address: &str,
         keep_alive_timeout: Duration,
     ) -> anyhow::Result<Channel> {
-        let in_use = self.certificates.of(Port::Peer).context("a copy has no peers")?;
+        let in_use = self.certificates.of(Port::Peer).context("a read-only copy cannot connect to other nodes")?;
         let dialler = simulation().map(|simulation| simulation.dialler());
         let tls = Some(in_use.dialling(node_id)?);
         let connector = NodeConnector::new(dialler, tls, CONNECT_TIMEOUT).patient();
@@ -463,8 +470,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         // throughput between the cities.
         Box::pin(async move {
             let mut input = input;
-            // Openraft applies its backoff in the first poll of the input. Failing before that poll
-            // would retry in a tight loop.
+            // Poll the input before any check that can fail. Openraft applies its backoff during
+            // the first poll, so failing earlier would make it retry in a tight loop.
             let Some(first) = input.next().await else {
                 // The input has ended and must not be polled again.
                 let nothing: BoxStream<'s, _> = Box::pin(futures::stream::empty());
@@ -541,7 +548,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let (slow, pace) = (&self.peers.slow, &self.peers.pace);
         let cancel = pin!(cancel);
         if let Some(until) = slow.pause(self.target) {
-            tracing::info!(node_id = self.target, "delaying the next snapshot for the node");
+            tracing::info!(node_id = self.target, "waiting before sending another snapshot to this slow node");
             return match select(pin!(pace.quiet_or(until)), cancel).await {
                 Either::Left(_) => Err(unreachable("a newer snapshot will be sent instead").into()),
                 Either::Right((closed, _)) => Err(StreamingError::Closed(closed)),

@@ -30,7 +30,7 @@ use crate::raft::state_machine::as_snapshot;
 use crate::storage::recovery::epoch::EpochId;
 use crate::storage::{SnapshotFolder, SnapshotStore};
 
-/// The only service on the peer port.
+/// The gRPC service that other nodes call. It is the only service on the peer port.
 #[derive(Clone)]
 pub(crate) struct PeerService {
     pub(in crate::raft) config: Arc<Config>,
@@ -49,8 +49,8 @@ fn stopped(error: impl std::fmt::Display) -> Status {
     Status::unavailable(error.to_string())
 }
 
-/// Passes a snapshot to openraft, which installs it unless it has newer state. Returns this node's
-/// vote.
+/// Passes a snapshot to openraft, which installs it unless this node already has a newer state.
+/// Returns this node's vote.
 async fn install(
     raft: &Raft,
     header: peer::SnapshotHeader,
@@ -63,16 +63,16 @@ async fn install(
 }
 
 impl PeerService {
-    /// Validates the caller and returns its node id. Rejects all callers while this node is
-    /// superseded, fenced or in its startup check.
+    /// Validates the caller and returns its node id. Every caller is rejected while this node may
+    /// not vote (see `takes_part`).
     fn admit<T>(&self, request: &Request<T>) -> Result<u64, Status> {
         let caller = self.admit_of_epoch(request, Directory::check)?;
         self.takes_part()?;
         Ok(caller)
     }
 
-    /// Like `admit`, for calls from a leader or candidate, which this node's topology may not list
-    /// yet.
+    /// Like `admit`, but for calls from a leader or a candidate. Such a caller may be a new member
+    /// that this node's topology does not list yet.
     fn admit_leading<T>(&self, request: &Request<T>) -> Result<u64, Status> {
         let caller = self.admit_of_epoch(request, Directory::check_leading)?;
         if !self.consensus.is_confirmed_member(caller) {
@@ -101,8 +101,12 @@ impl PeerService {
         Ok(caller)
     }
 
-    /// Rejects a caller with a wrong cluster id, a node id that differs from its certificate, an
-    /// incompatible protocol or a superseded incarnation.
+    /// Checks the caller's identity. It rejects the caller if:
+    ///
+    /// - its cluster id is wrong
+    /// - its node id differs from the id in its TLS certificate
+    /// - it supports none of this node's protocol versions
+    /// - a newer process is running as the same node
     fn admit_of_cluster<T>(&self, request: &Request<T>) -> Result<u64, Status> {
         let certified = crate::security::peer_node_id(request)?;
         let text = |key: &str| {
@@ -117,7 +121,8 @@ impl PeerService {
         }
         if text(header::NODE_ID) != certified.to_string() {
             return Err(Status::permission_denied(format!(
-                "the certificate belongs to node {certified}, but the caller claims to be {:?}",
+                "the caller's TLS certificate belongs to node {certified}, but the caller \
+                 claims to be node {:?}",
                 text(header::NODE_ID)
             )));
         }
@@ -143,10 +148,12 @@ impl PeerService {
         Err(self.of_epoch(Status::permission_denied(message), own))
     }
 
-    /// Fails with the reason if this node is superseded, fenced or in its startup check.
+    /// Fails if this node may not vote or acknowledge entries. That is so if the cluster was
+    /// recovered without it, if it has lost entries, or while its startup check for lost entries
+    /// runs.
     fn takes_part(&self) -> Result<(), Status> {
         if let Some(later) = self.directory().epochs().later() {
-            let message = format!("other nodes are in recovery epoch {}", later.id);
+            let message = format!("other nodes are already in the newer recovery epoch {}", later.id);
             return Err(self.of_epoch(Status::permission_denied(message), later.id));
         }
         match self.consensus.inner.durability.no_part() {
@@ -174,8 +181,8 @@ impl PeerService {
         self.consensus.directory()
     }
 
-    /// Merges the watermarks in a leader's message. Rejects the message if they show that this node
-    /// has lost acknowledged entries.
+    /// Records the watermarks (each member's last acknowledged entry) from a leader's message.
+    /// Rejects the message if they show that this node has lost acknowledged entries.
     fn learn(&self, message: &mut peer::AppendRequest) -> Result<(), Status> {
         let told = std::mem::take(&mut message.watermarks).into_iter().map(wire::watermark_in);
         let told = told.collect::<Result<Vec<_>, _>>().map_err(refused)?;
@@ -183,14 +190,15 @@ impl PeerService {
         self.takes_part()
     }
 
-    /// Updates this node's freshness from a leader's message.
+    /// Uses a leader's message to update the estimate of how stale this node's state is.
     fn heard(&self, message: &peer::AppendRequest) {
         let committed = Some(message.committed_index).filter(|index| *index > 0);
         let applied = *self.consensus.inner.applied.index.borrow();
         let quorum_age = Duration::from_millis(message.quorum_age_ms);
         let freshness = self.consensus.freshness();
         freshness.heard(message.echoed_time, quorum_age, committed, applied);
-        // An older release sends no commit age, so use the quorum age instead.
+        // An older release does not send the age of its last commit, so use the age of its last
+        // quorum instead.
         let commit_age = message.commit_age_ms.map_or(quorum_age, Duration::from_millis);
         freshness.heard_of_commit(message.echoed_time, commit_age);
     }
@@ -227,7 +235,8 @@ impl RaftService for PeerService {
         request: Request<Streaming<peer::AppendRequest>>,
     ) -> Result<Response<Self::StreamAppendStream>, Status> {
         let caller = Caller::of(self.admit_leading(&request)?, &request);
-        // A broken or malformed stream just ends, and the leader opens another.
+        // If the stream breaks or carries a malformed message, simply end it. The leader then opens
+        // a new stream.
         let stream = (request.into_inner(), self.clone(), caller);
         let input = futures::stream::unfold(stream, |(mut stream, service, caller)| async move {
             let mut message = stream.message().await.ok().flatten()?;
@@ -356,8 +365,9 @@ impl RaftService for PeerService {
         &self,
         request: Request<peer::HelloRequest>,
     ) -> Result<Response<peer::HelloReply>, Status> {
-        // Respond even while fenced or superseded, because survivors use this call to check whether
-        // a node is alive. A promise is binding, so only a known member may request one.
+        // Respond even if this node may not vote, because a recovery uses this call to check
+        // whether a node is alive. A promise to join a bootstrap is binding, so only a known member
+        // may request that promise.
         let is_binding = request.get_ref().promise_bootstrap;
         let check = if is_binding { Directory::check } else { Directory::check_asking };
         let caller = self.admit_of_epoch(&request, check)?;
@@ -399,7 +409,7 @@ impl RaftService for PeerService {
         let peer::CosignRequest { policy_event, checkpoint } = request.into_inner();
         let checkpoint = checkpoint
             .parse()
-            .map_err(|_| Status::invalid_argument("not a valid log checkpoint"))?;
+            .map_err(|_| Status::invalid_argument("the text to be signed is not a valid log checkpoint"))?;
         let signed = self.consensus.cosign_detached(policy_event, checkpoint).await;
         let signature = signed.map_err(Status::failed_precondition)?.to_string();
         Ok(self.answer(peer::CosignReply { signature }))
@@ -418,8 +428,9 @@ impl RaftService for PeerService {
         &self,
         request: Request<peer::RevocationListsRequest>,
     ) -> Result<Response<peer::RevocationListsReply>, Status> {
-        // The lists are not secret. A new node needs them before it is admitted, and a node of an
-        // older epoch needs them for as long as it runs.
+        // Any node of this cluster may fetch the revocation lists, which are not secret. A new node
+        // needs them before it is admitted, and a node in an older recovery epoch needs them for as
+        // long as it runs.
         self.admit_of_cluster(&request)?;
         Ok(self.answer(self.consensus.inner.peers.list_exchange().respond(request.get_ref())))
     }

@@ -50,7 +50,7 @@ fn check_against(
             return Ok(());
         }
         Some(theirs) => format!("supports versions {} to {}", theirs.start(), theirs.end()),
-        None => "does not state its versions".to_owned(),
+        None => "does not state which versions it supports".to_owned(),
     };
     Err(Incompatible { node_id, own, theirs })
 }

@@ -1,4 +1,5 @@
-//! Fetches revocation lists from the other members, so that a list given to one node reaches all.
+//! Fetches certificate revocation lists from the other members, so that a list given to one node
+//! reaches all nodes.
 //!
 //! The lists do not go through the Raft log. They must spread while there is no quorum, and a
 //! compromised leader must not be able to hold back its own revocation. The CA's signature
@@ -26,18 +27,22 @@ use crate::security::{Certificates, OfferedLists, UnverifiedList};
 
 const FETCH_INTERVAL: Duration = Duration::from_secs(2);
 const FETCH_TIMEOUT: Duration = Duration::from_secs(2);
-/// A member may take this long to confirm a new list. It needs up to 2 s to fetch the list, and
-/// this node needs up to 2 s more to learn of that. With 1 s to read the file and 2 s until the
-/// next round, the alarm is active at most 8 s after the file changed.
+/// Time that a member has to confirm a new revocation list, before an alarm is raised.
+///
+/// The member needs up to 2 s to fetch the list, and this node needs up to 2 s more to see that it
+/// has done so. This node also needs up to 1 s to read a changed file, and up to 2 s to start its
+/// next round. The alarm is therefore raised at most 8 s after the file changed.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(5);
-/// A response with more lists for one port is ignored, because each list costs a signature check.
+/// Maximum number of revocation lists per port in one response. A response with more lists is
+/// ignored, because each list costs a signature check.
 const LISTS_PER_PORT_LIMIT: usize = 256;
 
 /// This node's knowledge of the other members' revocation lists.
 pub(in crate::raft) struct ListExchange {
     certificates: Arc<Certificates>,
     members: Mutex<BTreeMap<u64, MemberLists>>,
-    /// True once a member has sent its lists, or the first round has ended without any.
+    /// Becomes true when the first member has sent its revocation lists, or when the first round of
+    /// requests has ended without a response.
     has_fetched: watch::Sender<bool>,
 }
 
@@ -46,11 +51,13 @@ struct MemberLists {
     /// The lists in the member's last response, and their digest.
     lists: OfferedLists,
     sha256: Bytes,
-    /// The member runs a release that does not exchange lists.
+    /// Whether the member runs an older release that does not exchange revocation lists.
     is_older_release: bool,
-    /// A list of the member that this node needs and cannot verify.
+    /// A revocation list that the member offers and this node needs, but whose signature this node
+    /// cannot verify.
     unverified: Option<UnverifiedList>,
-    /// Since when the member has not been known to hold this node's lists.
+    /// The time since which the member has not confirmed that it holds this node's revocation
+    /// lists. `None` if it has confirmed them.
     unconfirmed_since: Option<Instant>,
 }
 
@@ -66,7 +73,8 @@ impl ListExchange {
         Self { certificates, members: Mutex::default(), has_fetched: watch::Sender::new(false) }
     }
 
-    /// Responds to a peer's request. The lists are omitted if the peer already has them.
+    /// Responds to a peer's request for this node's revocation lists. The lists are omitted if the
+    /// peer already has them.
     pub(super) fn respond(&self, request: &RevocationListsRequest) -> RevocationListsReply {
         let OfferedLists { client, peer } = self.certificates.offered_lists();
         let mut hash = Sha256::new().chain_update(client.len().to_be_bytes());
@@ -96,7 +104,8 @@ impl ListExchange {
             }
             member.lists.clone()
         };
-        // Unchanged lists are tried again too, because this node's CA file may have changed.
+        // Verify the lists again even if they are unchanged, because this node's CA file may have
+        // changed.
         let mut unverified = None;
         if !lists.is_empty() {
             let certificates = self.certificates.clone();
@@ -151,8 +160,9 @@ fn decode(lists: &[Bytes]) -> Result<Vec<Arc<RevocationList>>, InvalidList> {
     lists.iter().map(|der| RevocationList::from_der(der).map(Arc::new)).collect()
 }
 
-/// Fetches the lists of every other member, until the node stops. Starts once the storage is
-/// open, because only the process that holds the data folder may write lists into it.
+/// Periodically fetches the revocation lists of every other member, until the node stops. It must
+/// start after the storage is open, because only the process that has locked the data folder may
+/// write to it.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let (peers, config) = (&consensus.inner.peers, &consensus.inner.config);
     let exchange = peers.list_exchange();
@@ -188,22 +198,25 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
 }
 
 impl Consensus {
-    /// Waits until one member has sent its revocation lists, for at most 2 s. A node opens its
-    /// client port after this, so that it does not serve a holder that was revoked while it was
-    /// down.
+    /// Waits up to 2 s for any member to send its revocation lists. The node opens its client port
+    /// only afterwards, so that it does not accept a TLS certificate that was revoked while the
+    /// node was down.
     pub(crate) async fn wait_for_revocation_lists(&self) {
         let mut has_fetched = self.inner.peers.list_exchange().has_fetched.subscribe();
-        // A node that reaches no member starts with the lists that it has.
+        // If no member responds in time, start with the revocation lists that this node already
+        // has.
         let _ = timeout(FETCH_TIMEOUT, has_fetched.wait_for(|has_fetched| *has_fetched)).await;
     }
 
-    /// Returns a member that has a list which this node needs and cannot verify.
+    /// Returns a revocation list that this node needs but cannot verify, if any, with the id of the
+    /// member that offers it.
     pub(crate) fn unverified_revocation_list(&self) -> Option<(u64, UnverifiedList)> {
         let members = self.inner.peers.list_exchange().members.lock();
         members.iter().find_map(|(id, member)| Some((*id, member.unverified.clone()?)))
     }
 
-    /// Returns the members that have not confirmed this node's lists in time.
+    /// Returns the members that have not confirmed in time that they hold this node's revocation
+    /// lists.
     ///
     /// A member that was stopped on purpose is omitted: it serves no clients, and it fetches the
     /// lists when it starts.

@@ -1,9 +1,9 @@
 //! Tracks commit progress and lagging members. The `serving` health status depends on this.
 //!
-//! The leader records when its commit index advances, and sends that age with each message. An idle
-//! leader periodically writes a no-op entry, as every new leader does. Only a commit proves that a
-//! majority in each city can still write to disk. A no-op changes no state, and every release can
-//! apply it.
+//! The leader records when its commit index advances, and sends the age of the last commit with
+//! each message. Only a commit proves that a majority in each city can still write to disk. An idle
+//! leader therefore writes a no-op entry periodically. A no-op changes no state. Every release can
+//! apply it, because every new leader also writes a no-op.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,8 +26,8 @@ const NOOP_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// A member counts as lagging once it has been missing a committed entry for this long.
 const LAGS_AFTER: Duration = Duration::from_secs(10);
 
-/// Returns how long a node keeps serving without a known commit. This covers the no-op interval
-/// plus the time to elect a new leader.
+/// Returns how long a node keeps serving without learning of a commit. The result is the interval
+/// between no-op entries plus the time to elect a new leader.
 pub(in crate::raft) fn stall_after(config: &RaftConfig) -> Duration {
     NOOP_INTERVAL + 4 * Duration::from_millis(config.election_timeout_max_ms)
 }
@@ -50,7 +50,8 @@ struct Leading {
 struct Goal {
     index: u64,
     since: Instant,
-    /// Start of the current unbroken run of goals that the member reached late, if any.
+    /// The time since which the member has reached every goal late. `None` if it reached its last
+    /// goal in time.
     late_since: Option<Instant>,
 }
 
@@ -66,12 +67,13 @@ impl Goal {
 type Matched = (u64, u64);
 
 impl Commits {
-    /// Updates the goals. If the commit index has advanced in this term since the previous call,
-    /// returns a lower bound for the time of that commit.
+    /// Updates the index that each member must reach next. If the commit index has advanced in this
+    /// term since the previous call, returns the earliest time at which that commit can have
+    /// happened.
     fn look(&self, term: u64, own: Option<u64>, matched: &[Matched]) -> Option<Instant> {
         let (now, mut leading) = (Instant::now(), self.0.lock());
-        // Until a leader has committed an entry of its own term, its commit index is its
-        // predecessor's and does not count.
+        // Until this leader has committed an entry of its own term, the commit index comes from the
+        // previous leader. Treat it as 0.
         let index = own.unwrap_or(0);
         let before = leading.take().filter(|before| before.term == term);
         let (known, looked_at, mut goals) = match before {
@@ -148,7 +150,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         if metrics.state != ServerState::Leader {
             continue;
         }
-        // No no-op is needed while an entry is in flight, because its commit proves the same.
+        // Skip the no-op while an entry is in flight, because that entry's commit also proves that
+        // the quorum can write.
         let own = own_committed(&metrics);
         let is_idle = own.is_some() && own == metrics.last_log_index;
         let age = consensus.freshness().commit_age();

@@ -7,15 +7,15 @@
 //! committed entry, and a snapshot counts as the entries that it covers. A node whose log ends
 //! before its watermark is fenced: it stops voting and acknowledging (decision 13).
 //!
-//! - Only committed entries count, so a legitimately truncated tail fences no node.
+//! - Only committed entries count, so a node is not fenced when a new leader truncates its log.
 //! - Watermarks are persisted with the log, at most once per second. No write waits for them.
-//! - A starting node queries its watermark before it votes or acknowledges. It waits for a majority
-//!   of each city, for at most five seconds.
+//! - A starting node asks its peers for its watermark before it votes or acknowledges. It waits up
+//!   to five seconds for a majority of each city to respond. This is the startup check.
 //! - Fencing survives a restart. The check also runs continuously, because a machine may be rolled
 //!   back together with its memory.
 //! - A recovery has lost nothing if enough survivors have reached every watermark known for them.
-//!   Each also needs confirmation from a node that has run continuously since a majority of each
-//!   city confirmed that node. Otherwise the command reports which entries may be lost.
+//!   The watermarks must come from a node that a majority of each city has confirmed, and that has
+//!   not restarted since. Otherwise the command reports which entries may be lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
@@ -35,26 +35,29 @@ use crate::raft::consensus::Consensus;
 use crate::storage::recovery::epoch::EpochId;
 use crate::storage::{LogStore, StorageError, Watermarks};
 
-/// Interval between writes of the watermarks. A power failure on all nodes can lose the updates
-/// from this interval.
+/// Interval between writes of the watermarks (each member's last acknowledged entry) to disk. If
+/// all nodes lose power, the updates of the last interval may be lost.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Maximum duration of the startup check. The log may list voters that were replaced long ago. In
-/// that case the leader supplies the watermark later.
+/// How long a starting node waits for its peers to confirm that it has lost no entries.
+///
+/// The peers may never respond, because the log may list voters that were replaced long ago. The
+/// node then checks its log later, against the leader's messages.
 const STARTUP_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why this node neither votes nor acknowledges entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NonVotingReason {
-    /// The node has just started and is querying its watermark.
+    /// The node has just started, and is asking its peers which entries it had acknowledged.
     #[error(
-        "this node has just started, and is checking with its peers that it has every entry it \
-         acknowledged"
+        "this node has just started, and is checking with its peers that its log still has \
+         every entry that it acknowledged"
     )]
     Asking,
     /// The node has lost acknowledged entries. This state is permanent.
     #[error(
-        "this node is fenced: it had acknowledged log entry {lacks}, which is missing from its \
-         log; replace it (`registryctl runbook node-replaced`)"
+        "this node is fenced (it no longer votes or serves), because it had acknowledged log \
+         entry {lacks}, which is now missing from its log; replace the node (`registryctl \
+         runbook node-replaced`)"
     )]
     Fenced {
         /// Index of the last entry that the node is known to have acknowledged.
@@ -62,7 +65,8 @@ pub(crate) enum NonVotingReason {
     },
 }
 
-/// The watermarks of all members, and whether this node may vote.
+/// Tracks each member's watermark (the last committed entry that it acknowledged), and whether this
+/// node may vote.
 pub(crate) struct Durability {
     own: u64,
     log: LogStore,
@@ -79,13 +83,13 @@ struct State {
     /// Whether a majority of each city has confirmed that this node lost no entries. Not persisted
     /// across restarts.
     is_confirmed: bool,
-    /// Peers that reported a conflict at an entry that they had acknowledged. Releases without
-    /// watermarks do not fence themselves.
+    /// Peers that rejected an append because they no longer have an entry that they had
+    /// acknowledged. The leader must track them, because an older release does not fence itself.
     lacking: BTreeSet<u64>,
 }
 
 impl Durability {
-    /// Loads the watermarks that are stored with the log.
+    /// Loads each member's watermark (its last acknowledged entry) from the log store.
     pub(in crate::raft) fn open(
         own: u64,
         epoch: EpochId,
@@ -107,8 +111,8 @@ impl Durability {
         Ok(known)
     }
 
-    /// Attaches the Raft instance, to read the followers' match indexes and to silence this node if
-    /// it is fenced.
+    /// Attaches the Raft instance. It is used to read the followers' match indexes, and to stop
+    /// this node's heartbeats and elections if the node is fenced.
     pub(in crate::raft) fn of(&self, raft: &Raft) {
         // Called once, right after the Raft instance is created.
         let _ = self.raft.set(raft.clone());
@@ -122,8 +126,8 @@ impl Durability {
         self.state.lock().no_part
     }
 
-    /// If this node is fenced, returns the index of the acknowledged entry that is missing from its
-    /// log.
+    /// Returns the index of an entry that this node acknowledged but no longer has, if any. A node
+    /// with such an entry is fenced.
     pub(crate) fn lacks(&self) -> Option<u64> {
         match self.no_part()? {
             NonVotingReason::Fenced { lacks } => Some(lacks),
@@ -131,7 +135,7 @@ impl Durability {
         }
     }
 
-    /// Like `lacks`, but returns the full log id of this node's watermark.
+    /// Like `lacks`, but returns the missing entry's full log id instead of its index.
     pub(in crate::raft) fn lacked(&self) -> Option<LogId> {
         let state = self.state.lock();
         let is_fenced = matches!(state.no_part, Some(NonVotingReason::Fenced { .. }));
@@ -148,13 +152,15 @@ impl Durability {
         self.log.held().as_ref().map(wire::log_id_out)
     }
 
-    /// Returns a member's watermark as known to this node.
+    /// Returns a member's watermark: the last committed entry that the member is known to have
+    /// acknowledged.
     pub(in crate::raft) fn held_by(&self, node_id: u64) -> Option<LogId> {
         self.learn(self.of_followers());
         self.state.lock().watermarks.get(&node_id).copied()
     }
 
-    /// Returns the watermarks that the leader broadcasts.
+    /// Returns every member's watermark (its last acknowledged, committed entry), for the leader to
+    /// send to its followers.
     pub(in crate::raft) fn told(&self) -> Vec<peer::Watermark> {
         self.learn(self.of_followers());
         let state = self.state.lock();
@@ -166,7 +172,8 @@ impl Durability {
         members.map(told).collect()
     }
 
-    /// Merges the given watermarks, and fences this node if its log ends before its own watermark.
+    /// Raises the members' watermarks (their last acknowledged entries) to the given values. Fences
+    /// this node if its log ends before its own watermark.
     pub(in crate::raft) fn learn(&self, told: impl IntoIterator<Item = (u64, LogId)>) {
         let mut state = self.state.lock();
         for (node_id, held) in told {
@@ -192,8 +199,11 @@ impl Durability {
         matched.filter_map(|(id, matched)| Some((*id, (*matched)?.min(committed)))).collect()
     }
 
-    /// Updates the startup check. `by` are the peers that have responded, and `known` are those
-    /// that had a watermark for this node. Each needs a majority of every set in `voter_sets`.
+    /// Records the peers' responses to the startup check for lost entries.
+    ///
+    /// `by` are the peers that have responded. The check ends when they form a majority of every
+    /// set in `voter_sets`. `known` are the peers that also knew which entries this node had
+    /// acknowledged. The node counts as confirmed when those peers form such a majority.
     pub(in crate::raft) fn answered(
         &self,
         by: &BTreeSet<u64>,
@@ -216,7 +226,7 @@ impl Durability {
 
     /// Checks the log id that a follower reports to this leader.
     ///
-    /// If the follower holds an entry from this leader that the leader itself is missing, the
+    /// The follower may hold an entry that this leader wrote but no longer has. That means that the
     /// leader's machine was rolled back together with its memory. The leader is then fenced,
     /// because it would reuse that log id for different content.
     pub(in crate::raft) fn check_follower_log(&self, leader: LeaderId, held: Option<peer::LogId>) {
@@ -228,8 +238,8 @@ impl Durability {
         }
     }
 
-    /// Returns whether a follower's conflict at `at` is at or before its watermark, which means
-    /// that it lost acknowledged entries. Such a follower would reject every later append.
+    /// Returns whether a follower that reported a conflict at entry `at` had already acknowledged
+    /// that entry. If so, the follower has lost entries, and would reject every later append.
     pub(in crate::raft) fn has_refused(&self, node_id: u64, at: &LogId) -> bool {
         let mut state = self.state.lock();
         let lacks = state.watermarks.get(&node_id) >= Some(at);
@@ -237,8 +247,9 @@ impl Durability {
             tracing::error!(
                 node_id,
                 log_index = at.index,
-                "the node rejects entries that it had acknowledged: its disk was restored from \
-                 an older copy; replace it (`registryctl runbook node-replaced`)"
+                "a follower no longer has log entries that it had acknowledged: its disk was \
+                 restored from an older copy; replace that node (`registryctl runbook \
+                 node-replaced`)"
             );
         }
         lacks
@@ -249,7 +260,8 @@ impl Durability {
         self.state.lock().lacking.remove(&node_id);
     }
 
-    /// Returns the watermarks and the confirmation status, as evidence for a recovery.
+    /// Returns the evidence that a recovery uses to rule out lost writes: each member's last
+    /// acknowledged entry, and whether this node's own log was confirmed as complete.
     pub(crate) fn evidence(&self) -> Evidence {
         let state = self.state.lock();
         let held = state.watermarks.iter().map(|(node_id, held)| HeldLog {
@@ -261,7 +273,8 @@ impl Durability {
         Evidence { confirmed: state.is_confirmed, held: held.collect() }
     }
 
-    /// Returns the minimum position at which each member's log must end.
+    /// Returns, for each member, the position that its log must reach if it has lost no
+    /// acknowledged entries.
     pub(in crate::raft) fn positions(&self) -> BTreeMap<u64, LogPosition> {
         let of = |held: &LogId| (held.leader_id.term, held.leader_id.node_id, held.index);
         let state = self.state.lock();
@@ -297,8 +310,8 @@ impl Durability {
         }
     }
 
-    /// Ends the startup check after its timeout. The leader will supply this node's watermark
-    /// later.
+    /// Ends the startup check for lost entries after its timeout. This node's log will be checked
+    /// later, against the leader's messages.
     fn end_startup_check(&self) {
         let mut state = self.state.lock();
         if state.no_part == Some(NonVotingReason::Asking) {
@@ -321,7 +334,8 @@ impl Durability {
     }
 }
 
-/// Persists changed watermarks until the node stops.
+/// Periodically persists the members' watermarks (their last acknowledged entries), until the node
+/// stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let (durability, began) = (&consensus.inner.durability, Instant::now());
     loop {
@@ -330,8 +344,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             durability.end_startup_check();
         }
         durability.learn(durability.of_followers());
-        // Read the epoch each time, because an empty node adopts the epoch of the cluster that it
-        // joins.
+        // Read the recovery epoch each time, because a node with an empty log adopts the epoch of
+        // the cluster that it joins.
         let epoch = consensus.directory().epochs().own_id();
         if durability.persist_watermarks(epoch).await.is_err() {
             // The log writer has stopped, so the node is stopping too.
@@ -340,8 +354,9 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     }
 }
 
-/// Returns the voter sets that count for the startup check. Right after a recovery these are the
-/// survivors, because the log may still list the old voters.
+/// Returns the voter sets whose majorities must respond to the startup check for lost entries.
+/// Right after a recovery, the only set is the survivors, because the log may still list the old
+/// voters.
 pub(in crate::raft) fn voter_sets(consensus: &Consensus) -> Vec<BTreeSet<u64>> {
     let metrics = consensus.raft().metrics();
     let metrics = metrics.borrow_watched();
@@ -421,7 +436,8 @@ mod tests {
             Durability::open(OWN, epoch, log).expect("opened")
         };
         assert_eq!(node(EpochId::default()).no_part(), fenced);
-        // An approved recovery starts a new epoch, which discards the old watermarks.
+        // An approved recovery starts a new epoch. The old watermarks are discarded, so the node is
+        // no longer fenced.
         let next = EpochId { number: 1, plan_sha256: [7; 32] };
         assert_eq!(node(next).no_part(), Some(NonVotingReason::Asking));
     }

@@ -3,15 +3,15 @@
 //! Entries are retained, up to a byte limit, for a member that lags slightly or is receiving a
 //! snapshot. Otherwise that member would never catch up under load.
 //!
-//! A slow but live member reads the log continuously, and openraft does not purge entries that an
-//! open append stream is reading. The leader therefore ends the stream of a member that lags by
+//! Openraft does not purge entries that an open append stream is reading, so a slow but live member
+//! could block purging indefinitely. The leader therefore ends the stream of a member that lags by
 //! more than the limit. Openraft then purges the log, finds that the member needs purged entries,
 //! and sends it a snapshot.
 //!
 //! This delays no commit, because a majority of each city already has every entry in the snapshot.
-//! If enough of those nodes fail that the slow member is needed, commits stop until it has caught
-//! up. Streams are therefore ended only while entries are being committed. A member that is needed
-//! keeps catching up from the log, which does not grow in the meantime.
+//! If some of those nodes fail and the quorum needs the slow member, commits stop until that member
+//! has caught up. Streams are therefore ended only while entries are being committed. A member that
+//! the quorum needs keeps catching up from the log, which does not grow in the meantime.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -32,7 +32,7 @@ struct LogState {
     snapshot: u64,
     purged: u64,
     committed: u64,
-    /// Empty unless this node is the leader.
+    /// The members that replicate from this node. Empty unless this node is the leader.
     members: Vec<Member>,
 }
 
@@ -40,8 +40,8 @@ struct Member {
     id: u64,
     /// The member's match index.
     matched: u64,
-    /// Last index of the latest snapshot sent, or being sent, to the member. It will need the log
-    /// after this index.
+    /// Last index of the latest snapshot that was sent, or is being sent, to the member. The member
+    /// will need the log entries after this index.
     sent: u64,
 }
 
@@ -77,8 +77,8 @@ pub(in crate::raft) async fn run(consensus: Consensus, settings: RaftConfig) {
 /// Ends the append streams of members that block a purge.
 ///
 /// A repeatedly unreachable member is not reported as slow, because it may be down. Its stream is
-/// still ended, because its link may just be saturated. A single missed response does not count as
-/// unreachable, since that is typical of a slow member.
+/// still ended, because its link may just be saturated. A member that missed a single response does
+/// not count as unreachable, because slow members often miss a response.
 fn let_go(consensus: &Consensus, members: impl Iterator<Item = u64>) {
     let unreachable = consensus.inner.peer_health.repeatedly_unreachable();
     let slow = consensus.inner.peers.slow_members();
@@ -95,8 +95,8 @@ fn let_go(consensus: &Consensus, members: impl Iterator<Item = u64>) {
     }
 }
 
-/// Records that reachable members fell behind the retained log, whether their streams were ended or
-/// timed out.
+/// Records that `members` now need entries that were purged. Members that are repeatedly
+/// unreachable are skipped, because they may be down instead of slow.
 fn note_fallen_behind(consensus: &Consensus, members: impl Iterator<Item = u64>) {
     let unreachable = consensus.inner.peer_health.repeatedly_unreachable();
     for node_id in members.filter(|id| !unreachable.contains(id)) {
@@ -133,16 +133,16 @@ impl LogState {
         Some(lagging.min().unwrap_or(unneeded))
     }
 
-    /// Returns the members whose append streams block the purge up to `wanted`. A member that is
-    /// receiving a snapshot does not read the log.
+    /// Returns the members whose append streams block purging the log up to `wanted`. A member that
+    /// is receiving a snapshot blocks nothing, because it does not read the log.
     fn holding(&self, wanted: u64) -> impl Iterator<Item = u64> {
         let is_there = wanted > self.purged;
         let reads = move |it: &&Member| is_there && it.matched < wanted && it.sent <= it.matched;
         self.members.iter().filter(reads).map(|member| member.id)
     }
 
-    /// Returns the members that could catch up from the log in the state `before`, but now need a
-    /// snapshot.
+    /// Returns the members that now need a snapshot, although the log still had the entries that
+    /// they needed in the earlier state `before`.
     fn left_behind_since(&self, before: &Self) -> impl Iterator<Item = u64> {
         let is_left = |then: &&Member| {
             let now = self.members.iter().find(|now| now.id == then.id);

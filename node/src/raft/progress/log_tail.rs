@@ -1,10 +1,11 @@
-//! Inspects the unapplied tail of the log before a recovery.
+//! Inspects the unapplied entries at the end of the log before a recovery.
 //!
-//! A leader that this node cannot reach may have committed and applied any entry in the tail. For
-//! example, a city may have left the quorum or the right to recover may have moved, although the
-//! local ledger does not show it. A recovery cannot rely on the local topology if the tail has an
-//! entry that lets the other city commit without this one, or that changes this city's voters.
-//! Other entries are irrelevant.
+//! A leader that this node cannot reach may have committed and applied any of those entries. For
+//! example, a city may have left the quorum, or the right to recover may have moved, although the
+//! local ledger does not show it.
+//!
+//! A recovery therefore cannot rely on the local topology if an unapplied entry lets the other city
+//! commit without this city, or changes this city's voters. Other entries do not matter.
 
 use std::collections::BTreeSet;
 
@@ -21,8 +22,8 @@ impl Consensus {
     /// Returns one sentence for each reason why the other city may have continued without this
     /// node's knowledge.
     pub(crate) fn uncertain(&self) -> Vec<String> {
-        // Read the index first, so that an entry applied in the meantime appears in both the tail
-        // and the topology.
+        // Read the applied index before the topology. An entry that is applied in between is then
+        // seen twice instead of being missed.
         let applied = *self.inner.applied.index.borrow();
         let topology = self.directory().topology();
         let own_city = &self.inner.config.node.city;
@@ -33,13 +34,14 @@ impl Consensus {
             Err(error) => vec![format!("cannot read the log after entry {applied}: {error}")],
         };
         let unknown =
-            |what: String| format!("{what}, and this node does not know whether it was committed");
+            |what: String| format!("{what}, and this node does not know whether that entry was committed");
         out.into_iter().chain(tail.into_iter().map(unknown)).collect()
     }
 }
 
-/// Describes the removal of `city` from the quorum, if it is out. The other nodes commit without it
-/// until its return is recorded, and its own nodes cannot know since when.
+/// If `city` was taken out of the quorum, returns a sentence that says so. The other nodes commit
+/// without that city until its return is recorded, so its nodes cannot know which entries they have
+/// missed.
 fn out_of_quorum(topology: &Topology, city: &str) -> Option<String> {
     let one = topology.one_city.as_ref().filter(|one| one.city_out == city)?;
     let (since_ms, document) = (one.since.0, &one.document);
@@ -56,8 +58,8 @@ struct RecoveringCity<'a> {
 }
 
 impl RecoveringCity<'_> {
-    /// Returns whether every commit under `sets` needs a majority of this city's current or desired
-    /// voters.
+    /// Returns whether the voter sets `sets` make every commit depend on a majority of this city's
+    /// voters. Either the city's current voters or its desired voters count.
     fn is_needed_by(&self, sets: &[BTreeSet<u64>]) -> bool {
         let Some(topology) = self.topology else { return false };
         let is_own = |id: &u64| topology.members.get(id).is_some_and(|it| it.city == self.city);
@@ -67,8 +69,8 @@ impl RecoveringCity<'_> {
         own.any(|set| sets.contains(set))
     }
 
-    /// Describes how an entry may let the other nodes commit without this city, or may change this
-    /// city's voters.
+    /// Returns a description of `entry` if it may let the other nodes commit without this city, or
+    /// may change this city's voters. Otherwise returns `None`.
     fn changed_by(&self, entry: &Entry) -> Option<String> {
         let index = entry.log_id.index;
         let payload = match &entry.payload {
@@ -86,7 +88,7 @@ impl RecoveringCity<'_> {
             match decode_command(command) {
                 Ok((_, command)) if self.may_be_changed(&command) => {
                     return Some(format!(
-                        "log entry {index} contains a decision about the cluster"
+                        "log entry {index} contains a command that changes the cluster topology"
                     ));
                 }
                 Ok(_) => {}

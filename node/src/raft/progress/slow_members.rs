@@ -1,10 +1,10 @@
 //! The leader's record of members that replicate more slowly than the log is written.
 //!
 //! A permanently slow member falls behind again after every snapshot. Sending it snapshots back to
-//! back would saturate its link and its disk to no benefit. The next snapshot therefore waits
-//! [`PAUSES`] times as long as the previous one took, or until writes stop and the member can catch
-//! up. If the quorum needs the member, writes stop immediately. Slow members are reported to
-//! operators.
+//! back would saturate its link and its disk to no benefit. The leader therefore pauses for
+//! [`PAUSES`] times the duration of the previous transfer. The pause ends early if writes stop,
+//! because the member can then catch up. If the quorum needs the member, writes stop immediately.
+//! Slow members are reported to operators.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,11 +18,11 @@ use tokio::time::Instant;
 use crate::consensus_types::TypeConfig;
 use crate::raft::consensus::Consensus;
 
-/// Ratio of the pause to the previous transfer time. A member receives snapshots for at most a
-/// fifth of the time.
+/// After sending a snapshot, the leader pauses for this many times the duration of the transfer. A
+/// member therefore spends at most a fifth of its time receiving snapshots.
 const PAUSES: u32 = 4;
-/// A member that falls behind twice within this period is reported as too slow, for the same
-/// period.
+/// A member is reported as too slow if it falls behind the retained log twice within this period.
+/// The report stays active for another such period.
 const AGAIN_WITHIN: Duration = Duration::from_secs(3_600);
 
 #[derive(Clone, Default)]
@@ -35,7 +35,8 @@ struct Member {
     next_snapshot_at: Option<Instant>,
     /// Sending on this channel ends the member's append streams.
     let_go: watch::Sender<()>,
-    /// Whether its streams were ended for slowness and no snapshot has begun since.
+    /// Whether the member's append streams were ended because it is too slow, and no snapshot
+    /// transfer has begun since.
     is_let_go: bool,
     fell_behind_at: Option<Instant>,
     fell_behind_again_at: Option<Instant>,
@@ -60,8 +61,8 @@ impl SlowMembers {
         self.with(id, |member| member.let_go.send_replace(()));
     }
 
-    /// Ends the streams of a slow member. Returns true the first time since its last snapshot
-    /// began.
+    /// Ends the append streams of a slow member. Returns true if this is the first call for that
+    /// member since its last snapshot transfer began.
     pub(in crate::raft) fn let_go(&self, id: u64) -> bool {
         self.end_streams(id);
         self.with(id, |member| !std::mem::replace(&mut member.is_let_go, true))
@@ -71,7 +72,7 @@ impl SlowMembers {
         self.with(id, |member| (member.snapshot_index, member.is_let_go) = (log_index, false));
     }
 
-    /// Records that entries which a reachable member still needed were purged.
+    /// Records that the log was purged of entries that a reachable member still needed.
     pub(in crate::raft) fn fell_behind(&self, id: u64) {
         self.with(id, |member| {
             if is_lately(member.fell_behind_at.replace(Instant::now())) {
@@ -85,8 +86,8 @@ impl SlowMembers {
         self.with(id, |member| member.next_snapshot_at = at);
     }
 
-    /// Returns the time until which the next snapshot must wait. This consumes the pause, so only
-    /// one caller waits.
+    /// Returns the time until which the member's next snapshot must wait, if any. The call clears
+    /// that time, so only one caller waits.
     pub(in crate::raft) fn pause(&self, id: u64) -> Option<Instant> {
         let at = self.with(id, |member| member.next_snapshot_at.take());
         at.filter(|at| *at > Instant::now())

@@ -1,9 +1,10 @@
 //! Estimates the size of the log after a given index. RocksDB's own estimate covers only flushed
-//! files, whereas this one counts an entry as soon as it is written.
+//! files, whereas this module counts an entry as soon as it is written.
 
 use std::collections::VecDeque;
 
-/// Number of samples within the largest size of interest. This sets the precision of the estimate.
+/// A sample is taken each time the log grows by `greatest_bytes / PARTS` bytes. A larger value
+/// makes the estimate more precise.
 const PARTS: u64 = 64;
 
 pub(in crate::raft) struct WrittenLog {
@@ -14,7 +15,8 @@ pub(in crate::raft) struct WrittenLog {
     written_bytes: u64,
 }
 
-/// A sample: every entry after `log_index` was written after the first `written_bytes` bytes.
+/// A sample of the log's growth: the log ended at `log_index` when a total of `written_bytes` bytes
+/// had been written.
 struct Mark {
     log_index: u64,
     written_bytes: u64,
@@ -26,7 +28,8 @@ impl WrittenLog {
         Self { step_bytes, marks: VecDeque::new(), written_bytes: 0 }
     }
 
-    /// Takes a sample. `written_bytes` must be read before `last_index`.
+    /// Takes a sample of the log's growth. The caller must read `written_bytes` before
+    /// `last_index`, so that the estimate stays an upper bound.
     pub(in crate::raft) fn look(&mut self, written_bytes: u64, last_index: u64, purged_index: u64) {
         self.written_bytes = written_bytes;
         while self.marks.get(1).is_some_and(|next| next.log_index <= purged_index) {
@@ -42,8 +45,8 @@ impl WrittenLog {
         }
     }
 
-    /// Returns an upper bound on the bytes after `log_index`, counting only writes since the first
-    /// sample.
+    /// Returns an upper bound on the size of the log entries after `log_index`. Entries that were
+    /// written before the first sample are not counted.
     pub(in crate::raft) fn bytes_behind(&self, log_index: u64) -> u64 {
         let before = self.marks.iter().rev().find(|mark| mark.log_index <= log_index);
         let before = before.or_else(|| self.marks.front());

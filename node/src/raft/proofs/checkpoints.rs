@@ -19,34 +19,36 @@ use crate::raft::consensus::{Consensus, Unavailable};
 use crate::security::signing_keys;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// Minimum average interval between rounds, because each round costs every node an fsync. `BURST`
-/// allows a few rounds back to back.
+/// Minimum average interval between signing rounds, because each round costs every node an fsync.
+/// `BURST` allows a few rounds back to back.
 const ROUND_INTERVAL: Duration = Duration::from_millis(100);
 const BURST: Duration = Duration::from_millis(400);
 /// Timeout for one node's signature.
 const ROUND: Duration = APPLIED_WITHIN.saturating_add(Duration::from_millis(500));
-/// How long a checkpoint with too few signatures is retried, unless a client waits for a newer one.
-/// Lagging nodes could never sign the very newest checkpoint.
+/// How long the leader keeps retrying a log checkpoint that has too few signatures, unless a client
+/// waits for a newer checkpoint. If it always moved on to the newest checkpoint, lagging nodes
+/// could never sign.
 const CHECKPOINT_RETRY_TIMEOUT: Duration = Duration::from_secs(10);
-/// Interval at which an unchanged tree is signed again, so that monitors can see that the log is
-/// live.
+/// Interval at which the journal's Merkle tree is signed again even if it is unchanged, so that
+/// monitors can see that the registry is alive.
 const SIGNATURE_REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a proof request waits for enough signatures. After that it gets the signatures
 /// collected so far.
 const PROOF_WAIT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Time without enough signatures after which an alarm is raised.
 const STALLS_AFTER: Duration = Duration::from_secs(15);
-/// Interval between attempts to get a policy signed under its predecessor.
+/// Interval between handover attempts. In a handover, the keys of the previous signing policy sign
+/// a checkpoint that contains the new policy.
 const HANDOVER_RETRY: Duration = Duration::from_secs(10);
-/// Number of attempts after which the handover of a superseded policy is retried only hourly. The
-/// keys may be permanently lost.
+/// After this many failed handovers to a policy that is no longer in force, the leader retries only
+/// hourly. The keys that would have to sign may be permanently lost.
 const QUICK_HANDOVERS: u32 = 30;
 const SLOW_HANDOVER_RETRY: Duration = Duration::from_secs(3_600);
 
 /// A log checkpoint with the signatures collected for it.
 pub(crate) struct Collected {
     pub(crate) signed: SignedCheckpoint,
-    /// Why the signatures do not satisfy the policy, if they do not.
+    /// Why the signatures do not satisfy the signing policy, or `None` if they satisfy it.
     pub(crate) lacking: Option<String>,
     policy_event: u64,
     begun: Instant,
@@ -69,8 +71,10 @@ impl Collected {
 }
 
 impl Consensus {
-    /// Returns a checkpoint of at least `size` applied events, under the policy of `policy_event`
-    /// or a later one. It has too few signatures if they do not arrive in time.
+    /// Returns a log checkpoint that covers at least `size` applied events. It is signed under the
+    /// policy of `policy_event`, or under a later policy.
+    ///
+    /// If the signatures do not arrive in time, the checkpoint is returned with too few signatures.
     pub(crate) async fn checkpoint(
         &self,
         policy_event: u64,
@@ -95,8 +99,8 @@ impl Consensus {
         found.unwrap_or_else(|_| latest.borrow().clone().filter(fits)).ok_or(Unavailable::NoQuorum)
     }
 
-    /// Returns the reason, if this leader has been unable to collect enough signatures for
-    /// `STALLS_AFTER`.
+    /// Returns why this leader cannot collect enough signatures, if it has been failing for longer
+    /// than `STALLS_AFTER`.
     pub(crate) fn checkpoints_stall(&self) -> Option<String> {
         let checkpoints = &self.inner.checkpoints;
         checkpoints.lacking_since.lock().filter(|since| since.elapsed() > STALLS_AFTER)?;
@@ -128,7 +132,7 @@ impl Consensus {
             let checked = answer.and_then(|line| {
                 let mut all = policy.witnesses().iter();
                 let witness = all.find(|of| of.key.signed_at_s(&text, &line).is_some());
-                Ok((witness.ok_or("its signature is not valid")?.name.as_str(), line))
+                Ok((witness.ok_or("the node's signature is not valid")?.name.as_str(), line))
             });
             match checked {
                 Ok((witness, line)) => drop(by_witness.insert(witness, line)),
@@ -146,8 +150,8 @@ impl Consensus {
         it
     }
 
-    /// Sends the request to every member. Each request runs to completion, even if the receiver is
-    /// dropped.
+    /// Asks every member to sign the checkpoint. Each request runs to completion, even if the
+    /// returned receiver is dropped.
     fn ask_all(
         &self,
         policy_event: u64,
@@ -159,7 +163,7 @@ impl Consensus {
                 (self.clone(), checkpoint.clone(), answer.clone());
             tokio::spawn(async move {
                 let asked = timeout(ROUND, consensus.ask(member.id, policy_event, checkpoint));
-                let signed = asked.await.unwrap_or_else(|_| Err("it does not respond".to_owned()));
+                let signed = asked.await.unwrap_or_else(|_| Err("the node does not respond".to_owned()));
                 let _ = answer.send((member.name, signed));
             });
         }
@@ -175,17 +179,17 @@ impl Consensus {
         if node_id == self.inner.config.node.id {
             return self.cosign_detached(policy_event, checkpoint).await;
         }
-        let mut client = self.inner.peers.client(node_id).ok_or("its address is unknown")?;
+        let mut client = self.inner.peers.client(node_id).ok_or("the node's address is unknown")?;
         let request = CosignRequest { policy_event, checkpoint: checkpoint.to_string() };
         let reply = client.cosign(Request::new(request)).await;
         let line = reply.map_err(|refused| refused.message().to_owned())?.into_inner().signature;
         line.parse().map_err(|why: registry_proof::Malformed| why.to_string())
     }
 
-    /// Runs [`Consensus::cosign`] in a task that survives the caller's cancellation.
+    /// Runs [`Consensus::cosign`] in a task that continues if the caller is cancelled.
     ///
-    /// The first signature reads all events, and signing must not be interrupted between reading
-    /// and writing the last signed checkpoint.
+    /// The first signature is slow, because it reads all events. Signing must also not be
+    /// interrupted between reading and writing the last signed checkpoint.
     pub(in crate::raft) async fn cosign_detached(
         &self,
         policy_event: u64,
@@ -219,8 +223,11 @@ impl Consensus {
         checkpoints.latest.send_replace(Some(Arc::new(collected)));
     }
 
-    /// Gets a tree that contains a new policy's event signed under the previous policy, and stores
-    /// the result in the ledger. The old keys may be gone by the time a court needs the proof.
+    /// Performs the handover to a new signing policy: the previous policy's keys sign a checkpoint
+    /// that contains the new policy's event.
+    ///
+    /// The signed checkpoint is stored in the ledger, because the old keys may be gone by the time
+    /// a court needs the proof.
     async fn hand_over(self, policy_event: u64, before: u64) {
         let Some((policy, begun)) = self.begin(before).await else { return };
         let collected = self.collect(&policy, begun).await;
@@ -233,12 +240,14 @@ impl Consensus {
             }
         };
         if let Err(why) = kept {
-            tracing::warn!(policy_event, %why, "the signing policy has not been signed under the previous policy yet");
+            tracing::warn!(policy_event, %why, "the new signing policy has not been signed with the keys of the previous \
+                 policy yet");
         }
     }
 }
 
-/// Collects signatures and hands over policies until the node stops.
+/// Collects signatures for log checkpoints, and has each new signing policy signed with the
+/// previous policy's keys. Runs until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let checkpoints = &consensus.inner.checkpoints;
     let (mut free_at, mut handed_over) = (Instant::now(), BTreeMap::new());

@@ -1,8 +1,8 @@
 //! Cosigns log checkpoints.
 //!
-//! A signature attests that the checkpoint matches this node's own tree, and is consistent with
-//! every checkpoint of the same origin that the node has signed. The checkpoint is persisted before
-//! the signature is returned.
+//! A signature attests that the checkpoint matches this node's own Merkle tree. It also attests
+//! that the checkpoint is consistent with every checkpoint that the node has signed for the same
+//! log name (origin). The checkpoint is persisted before the signature is returned.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -18,20 +18,22 @@ use crate::raft::consensus::Consensus;
 use crate::security::accepted_policies::AcceptedPolicies;
 use crate::security::signing_keys;
 
-/// How long a node waits to apply the events that a checkpoint covers.
+/// How long a node that is asked to sign a checkpoint waits until it has applied the events that
+/// the checkpoint covers.
 pub(super) const APPLIED_WITHIN: Duration = Duration::from_secs(1);
-/// How long conflicting histories are reported. The alarm must outlast a change to an honest
-/// leader.
+/// How long the alarm about conflicting event histories stays active. It must not disappear just
+/// because an honest node has become the leader.
 const CONFLICT_ALARM_TIMEOUT: Duration = Duration::from_secs(24 * 3_600);
 
 /// Why a node refuses to sign.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(in crate::raft) enum NotSigned {
-    #[error("it has not yet applied all events of the checkpoint")]
+    #[error("the node has not yet applied all events that the log checkpoint covers")]
     Behind,
-    #[error("it has already signed a checkpoint of {0} events")]
+    #[error("the node has already signed a newer log checkpoint, which covers {0} events")]
     Shrunk(u64),
-    #[error("it does not sign checkpoints of this origin under this policy")]
+    #[error("the node does not currently sign log checkpoints with this log name (origin) under \
+         this signing policy")]
     NotInForce,
     #[error("{0}")]
     NoKey(String),
@@ -39,9 +41,9 @@ pub(in crate::raft) enum NotSigned {
     NotAccepted(String),
     #[error("the leader's first {0} events differ from this node's")]
     OtherHistory(u64),
-    #[error("its first {0} events differ from those that it signed earlier")]
+    #[error("the node's first {0} events differ from the events that it signed earlier")]
     Rewritten(u64),
-    #[error("its stored events do not match the Merkle root in its ledger")]
+    #[error("the node's stored events do not match the Merkle root in its ledger")]
     Damaged,
     #[error("{0}")]
     Storage(String),
@@ -49,15 +51,16 @@ pub(in crate::raft) enum NotSigned {
 
 #[derive(Default)]
 pub(in crate::raft) struct Cosigner {
-    /// Serializes signing.
+    /// Ensures that only one checkpoint is signed at a time.
     turn: tokio::sync::Mutex<()>,
-    /// The error of the last attempt under the policy in force. Cleared by the next success.
+    /// The error of the last signing attempt under the policy in force. The next successful attempt
+    /// clears it.
     unable: Mutex<Option<NotSigned>>,
     conflict: Mutex<Option<(Instant, NotSigned)>>,
 }
 
-/// Checks that `asked` is a prefix of this node's tree and extends `last`, the checkpoint that it
-/// signed last.
+/// Checks that the checkpoint `asked` covers a prefix of this node's events, and that it extends
+/// `last`, the checkpoint that this node signed last.
 fn judge<T: Tiles<Error: ToString>>(
     (tree, root): (&TiledTree<'_, T>, Hash),
     last: Option<&Checkpoint>,
@@ -86,8 +89,8 @@ fn judge<T: Tiles<Error: ToString>>(
     }
 }
 
-/// Returns the policy of `policy_event`, if it is in force or has yet to sign the handover to its
-/// successor.
+/// Returns the signing policy that `policy_event` introduced, if it may still be used. It must
+/// either be in force, or still have to sign the handover to the next policy.
 pub(super) fn signing_under(ledger: &Ledger, policy_event: u64) -> Option<Policy> {
     let before = ledger.awaited_handovers().map(|(_, before)| before);
     let mut signing = ledger.signing_policy().into_iter().chain(before);
@@ -132,8 +135,8 @@ impl Consensus {
         let reached = async { applied.wait_for(|last| *last >= asked.size).await.map(drop) };
         // A timeout is detected below, as `NotSigned::Behind`.
         let _ = tokio::time::timeout(APPLIED_WITHIN, reached).await;
-        // Only the ledger's record of a recovery shows whether the origin has ended, so wait for
-        // it.
+        // A recovery may end the current log name (origin), and only the ledger's record of the
+        // recovery shows whether it did. Sign nothing until that record is applied.
         if self.serves().is_err() || !self.directory().is_epoch_recorded() {
             return Err(NotSigned::NotInForce);
         }
@@ -180,8 +183,8 @@ impl Consensus {
         self.inner.cosigner.unable.lock().as_ref().map(NotSigned::to_string)
     }
 
-    /// Returns the path of the accepted policies file, if the ledger has a policy and the file is
-    /// missing. A registry without a policy signs nothing and needs no such file.
+    /// Returns the path of the file that lists the signing policies that this node accepts, if that
+    /// file is needed but missing. The file is needed only once the ledger has a signing policy.
     pub(crate) async fn missing_accepted_policies(&self) -> Option<PathBuf> {
         let has_policy = self.ledger().read().await.ledger.signing_policies().next().is_some();
         has_policy.then(|| AcceptedPolicies::missing_file(&self.inner.config.tls)).flatten()
@@ -202,7 +205,8 @@ mod tests {
 
     use super::*;
 
-    /// Leaf hashes that fit in a single tile.
+    /// The leaf hashes of a small Merkle tree. They all fit in one tile, the unit in which a tree's
+    /// hashes are stored.
     struct Leaves(Vec<Hash>);
 
     impl Tiles for Leaves {

@@ -18,16 +18,17 @@ use crate::raft::state_machine::Applied;
 /// the process.
 const TIME_BITS: u32 = 40;
 
-/// Tracks when this node was last known to be up to date, and when a quorum last existed. The
-/// leader sends the data for both with each message.
+/// Tracks when this node was last known to be up to date, and when a quorum last existed. Each
+/// message from the leader carries the data for both times.
 ///
-/// A single clock cannot measure a message's transit time. The leader therefore echoes the local
-/// time that this node last reported. The message cannot be older than that time.
+/// The nodes' clocks differ, so a message's send time would not show its age. The leader instead
+/// echoes the local time that this node last reported to it. The message cannot be older than that
+/// time.
 pub(crate) struct Freshness {
     own: OnceLock<(Raft, Arc<Applied>)>,
     acks: Mutex<HeartbeatAcks>,
     heard: Mutex<FreshnessState>,
-    /// The origin of this process's local time.
+    /// The instant from which this process measures its local time.
     zero: Instant,
     process: u64,
 }
@@ -42,7 +43,8 @@ impl Default for Freshness {
     }
 }
 
-/// Every entry that was committed at time `at` has an index of at most `log_index`.
+/// A commit point: every entry that had been committed by time `at` has an index of at most
+/// `log_index`.
 #[derive(Clone, Copy)]
 struct Mark {
     at: Instant,
@@ -53,10 +55,11 @@ struct Mark {
 struct FreshnessState {
     /// When a quorum last acknowledged the leader.
     quorum_at: Option<Instant>,
-    /// The latest time for which this node has applied every committed entry.
+    /// The latest time at which this node's current state was up to date: it has applied every
+    /// entry that was committed by then.
     current_at: Option<Instant>,
-    /// The commit point that this node is catching up to. It is kept separately from `latest`,
-    /// which keeps advancing under load and might never be reached.
+    /// The commit point that this node is catching up to. Waiting only for `latest` would not work,
+    /// because under load `latest` keeps advancing and might never be reached.
     awaited: Option<Mark>,
     latest: Option<Mark>,
     /// When the leader last committed an entry.
@@ -77,8 +80,8 @@ pub(crate) fn whole_ms(age: Duration) -> u64 {
 }
 
 impl FreshnessState {
-    /// Records a newer commit point, if any, and advances `current_at` to the points that are
-    /// applied.
+    /// Records a newer commit point, if given. Then advances `current_at` to the time of the newest
+    /// commit point that this node has applied.
     fn learn(&mut self, committed: Option<Mark>, applied_index: u64) {
         if let Some(mark) = committed
             && self.latest.is_none_or(|latest| latest.at < mark.at)
@@ -96,15 +99,15 @@ impl FreshnessState {
 }
 
 impl Freshness {
-    /// Attaches the Raft instance and the applied state, which a leader reads for its own
-    /// freshness.
+    /// Attaches the Raft instance and the applied state. A leader reads them to determine how stale
+    /// its own state is.
     pub(in crate::raft) fn of(&self, raft: &Raft, applied: &Arc<Applied>) {
         // Called once, right after the Raft instance is created.
         let _ = self.own.set((raft.clone(), applied.clone()));
     }
 
-    /// Records that a node acknowledged the oldest outstanding message, and so had not voted in a
-    /// later term.
+    /// Records that `node_id` acknowledged the oldest in-flight message. This proves that the node
+    /// had not voted in a later term when the message was sent.
     pub(in crate::raft) fn took(&self, node_id: u64, under_way: &InFlightMessages) {
         if let Some(sent) = under_way.answered() {
             self.acks.lock().took(node_id, sent);
@@ -125,11 +128,13 @@ impl Freshness {
             return None;
         }
         let voter_sets = metrics.membership_config.membership().get_joint_config();
-        // A sole voter is its own quorum. Any other leader may have been deposed without knowing
-        // it, but was still leader at openraft's last quorum acknowledgement.
+        // Determine when this node last knew that it was the leader. A sole voter always knows. Any
+        // other leader may have been deposed unnoticed, so use the time of openraft's last quorum
+        // acknowledgement.
         let own = match voter_sets.iter().flatten().all(|id| *id == metrics.id) {
             true => now,
-            // A pause after `now` was read can only make the result older, which is safe.
+            // If the thread pauses after `now` was read, the computed time is too early. That only
+            // overstates the staleness, which is safe.
             false => now.checked_sub(metrics.last_quorum_acked?.into_inner().elapsed())?,
         };
         self.acks.lock().quorum_at(metrics.vote.leader_id, own, voter_sets)
@@ -141,7 +146,8 @@ impl Freshness {
         self.process | ms.min((1 << TIME_BITS) - 1)
     }
 
-    /// Converts an echoed local time to an instant. Returns `None` if another process issued it.
+    /// Converts a local time that the leader echoed back to an instant. Returns `None` if the time
+    /// came from another process, such as an earlier run of this node.
     fn said_at(&self, own_time: u64) -> Option<Instant> {
         let ms = own_time.checked_sub(self.process).filter(|ms| ms >> TIME_BITS == 0)?;
         self.zero.checked_add(Duration::from_millis(ms))
@@ -163,7 +169,8 @@ impl Freshness {
         heard.learn(committed_index.map(|log_index| Mark { at, log_index }), applied_index);
     }
 
-    /// Processes a leader's report that its last commit was `age` before it sent the message.
+    /// Records the time of the leader's last commit, which happened `age` before the leader sent
+    /// its message.
     pub(in crate::raft) fn heard_of_commit(&self, echoed_time: u64, age: Duration) {
         let spoken = self.said_at(echoed_time);
         if let Some(at) = spoken.and_then(|at| at.checked_sub(age)) {
@@ -187,8 +194,8 @@ impl Freshness {
         self.commit_age().unwrap_or_else(|| self.zero.elapsed())
     }
 
-    /// Updates the leader's own freshness, since its applied index can trail its commit index.
-    /// Returns `None` in the same cases as [`Self::own_quorum_age`].
+    /// Updates the staleness of the leader's own state, which can be stale too while committed
+    /// entries wait to be applied. Returns `None` in the same cases as [`Self::own_quorum_age`].
     pub(in crate::raft) fn refresh_as_leader(&self) -> Option<LeaderFreshness> {
         let quorum_at = self.own_quorum_at()?;
         let committed = self.own_committed(quorum_at);
@@ -197,15 +204,16 @@ impl Freshness {
         Some(LeaderFreshness { quorum_at, committed_index: committed.map(|mark| mark.log_index) })
     }
 
-    /// Returns the leader's commit point as of `quorum_at`. Returns `None` until it has committed
-    /// an entry of its own term, because its commit index may be stale before that.
+    /// Returns this leader's commit index as of `quorum_at`. Returns `None` until the leader has
+    /// committed an entry of its own term, because its commit index may be stale before that.
     fn own_committed(&self, quorum_at: Instant) -> Option<Mark> {
         let (raft, applied) = self.own.get()?;
         let metrics = raft.metrics();
         let metrics = metrics.borrow_watched();
         let committed = metrics.local_committed.as_ref();
         let own = committed.filter(|id| id.leader_id == metrics.vote.leader_id)?;
-        // Openraft's metrics may report an entry only after it has been applied and acknowledged.
+        // Openraft's metrics can lag: an entry may already be applied, and acknowledged to the
+        // client, before they report it as committed.
         let log_index = own.index.max(*applied.index.borrow());
         Some(Mark { at: quorum_at, log_index })
     }

@@ -1,7 +1,7 @@
 //! Tracks when each follower last acknowledged this leader.
 //!
-//! Openraft tracks this too, but it credits a response to every message that ends at the same
-//! entry. An old response can therefore make its time too recent.
+//! Openraft tracks this too, but it counts a response as acknowledging every message that ends at
+//! the same log entry. A response to an old message can therefore look more recent than it is.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ type Sent = (LeaderId, Instant);
 pub(in crate::raft) struct InFlightMessages(Arc<Mutex<VecDeque<Sent>>>);
 
 impl InFlightMessages {
-    /// Records that a message is being sent. Returns whether it is the only one in flight.
+    /// Records that a message is being sent. Returns whether it is the only message in flight.
     pub(in crate::raft) fn sent(&self, leader: LeaderId) -> bool {
         let mut under_way = self.0.lock();
         under_way.push_back((leader, Instant::now()));
@@ -59,7 +59,7 @@ impl HeartbeatAcks {
     }
 
     /// Returns the latest time at which a majority of every voter set acknowledged `leader`. `own`
-    /// is the time that counts for the leader itself.
+    /// is used as the time of the leader's own acknowledgement.
     pub(in crate::raft) fn quorum_at(
         &self,
         leader: LeaderId,

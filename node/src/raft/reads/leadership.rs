@@ -1,7 +1,7 @@
 //! Confirms with the other voters that this node is still the leader.
 //!
-//! Any number of rounds can run concurrently, whereas openraft's own round waits for the previous
-//! one.
+//! Any number of these confirmation rounds can run concurrently, whereas each of openraft's own
+//! rounds waits for the previous round.
 //!
 //! A voter that acknowledges this leader's vote has not granted a later vote. So no later leader
 //! had a quorum when the round began, and this leader's commit index covers every entry that was
@@ -39,7 +39,8 @@ struct Claim {
 }
 
 impl Claim {
-    /// Returns `None` if this node is not the leader.
+    /// Reads this node's claim to leadership from the Raft state. Returns `None` if this node is
+    /// not the leader.
     fn of(state: &RaftState<TypeConfig>, node_id: u64) -> Option<Self> {
         let vote = *state.vote_ref();
         let leads = state.server_state == ServerState::Leader
@@ -113,10 +114,11 @@ impl Leadership {
         Ok(committed)
     }
 
-    /// Queries every other voter, and returns a channel of the voters that acknowledge the vote.
+    /// Asks every other voter to confirm this leader, and returns a channel with the ids of the
+    /// voters that do.
     ///
-    /// Each request runs to completion even if the round has ended, because the peer would treat
-    /// hundreds of reset streams as an attack.
+    /// Each request runs to completion even if the round has ended. Cancelling it would reset its
+    /// HTTP/2 stream, and a peer treats hundreds of reset streams as an attack.
     fn ask_all(&self, claim: &Claim, timeout: Duration) -> mpsc::UnboundedReceiver<u64> {
         let (acknowledged_by, answers) = mpsc::unbounded_channel();
         let voters: BTreeSet<u64> = claim.voter_sets.iter().flatten().copied().collect();
@@ -146,8 +148,8 @@ impl Leadership {
         answers
     }
 
-    /// Returns the claim to confirm and the commit index. A new leader first waits until it has
-    /// committed an entry of its own term.
+    /// Returns this node's claim to leadership and its commit index. A new leader first waits until
+    /// it has committed an entry of its own term.
     async fn claim(&self) -> Result<(Claim, u64), Unavailable> {
         let (node_id, mut metrics) = (self.node_id, self.raft.metrics());
         loop {
@@ -160,7 +162,7 @@ impl Leadership {
                 return Ok((claim, committed));
             }
             // Wait for a relevant change before querying again. Every query makes openraft publish
-            // metrics, which would cause a busy loop.
+            // its metrics, so querying after any change would be a busy loop.
             loop {
                 metrics.changed().await.map_err(|_| Unavailable::Stopped)?;
                 let now = metrics.borrow_watched();

@@ -1,4 +1,5 @@
-//! Read consistency: quorum rounds for linearizable reads, and staleness bounds for the others.
+//! Read consistency: quorum rounds for linearizable reads, and staleness bounds for reads that skip
+//! the quorum round.
 
 pub(crate) mod freshness;
 pub(crate) mod heartbeat_acks;

@@ -46,8 +46,8 @@ pub(in crate::raft) struct Rounds {
 }
 
 impl ReadGate {
-    /// Starts two tasks: one serves this node's readers, and one runs the rounds while it is the
-    /// leader.
+    /// Starts two tasks. The first obtains read indexes for this node's readers. The second runs
+    /// the quorum rounds while this node is the leader.
     pub(in crate::raft) fn start(raft: &Raft, peers: &Peers, node_id: u64) -> Self {
         let rounds = Arc::new(Rounds::default());
         let (leader_readers, waiting) = mpsc::channel(QUEUE);
@@ -95,11 +95,11 @@ async fn ask(readers: &mpsc::Sender<Reader>) -> Result<u64, Unavailable> {
     answer.await.map_err(|_| Unavailable::Stopped)?
 }
 
-/// Runs rounds for the waiting readers.
+/// Runs quorum rounds for the waiting readers.
 ///
 /// All readers that are waiting when a round begins share it. A later reader waits for the next
-/// round, because the current round's index may be too old for it. The next round begins when no
-/// round is in flight, or `ROUND_INTERVAL` after the previous one began.
+/// round, because the current round's read index may be too old for that reader. The next round
+/// begins when no round is in flight, or `ROUND_INTERVAL` after the previous round began.
 async fn serve<F>(mut waiting: mpsc::Receiver<Reader>, round: impl Fn() -> F)
 where
     F: Future<Output = Result<u64, Unavailable>>,

@@ -1,25 +1,28 @@
-//! Recovery epochs: this node's epoch, and its reaction to a peer in a different one.
+//! Recovery epochs: this node's epoch, and its reaction to a peer in a different epoch.
 //!
-//! Nodes in different epochs reject each other's calls. A node that hears of a later epoch requests
-//! the statement with which a survivor began that epoch. A node is superseded only by such a
-//! statement, signed by a survivor of a plan that a maker and a checker approved. An epoch number
-//! in a header or a file is not enough.
+//! Each recovery from the loss of a city begins a new epoch. Nodes in different epochs reject each
+//! other's calls. A node that hears of a later epoch requests the statement with which a survivor
+//! began that epoch. Only such a statement supersedes the node, which then stops voting and
+//! serving. The statement must be signed by a survivor of a plan that a maker and a checker
+//! approved. An epoch number in a header or a file is not enough.
 //!
-//! - A survivor signs the statement with its peer key before it closes its storage
-//!   (`recovery.epoch`). A node refuses to start if the signature is invalid, or if neither its own
-//!   recovery nor its ledger backs the statement. The statement must name this cluster.
+//! - A survivor signs the statement with its peer key before it closes its storage, and stores it
+//!   in `recovery.epoch`. A node refuses to start if that statement has an invalid signature or
+//!   names another cluster. It also refuses if it was not a survivor of that recovery and its
+//!   ledger contradicts the statement.
 //! - A superseded node stays superseded after a restart (`recovery.later`, shown as `aside` in its
 //!   status). If the plan names it as a survivor, it waits for the recovery to be completed on it.
 //!   Otherwise it may be wiped.
-//! - If two plans have the same epoch number, the one that the ledger recorded wins. Unless a loss
-//!   was accepted, any two plans share a survivor. A node begins only one plan, so at most one can
-//!   be recorded.
-//! - After an accepted loss, the missing voters could recover separately. Survivors therefore
-//!   refuse while a missing voter responds, and the plan names the missing voters.
+//! - If two plans have the same epoch number, the plan that the ledger recorded wins. Unless a loss
+//!   was accepted, any two plans share a survivor. A node begins only one plan, so at most one plan
+//!   can be recorded.
+//! - If the operators accept a loss, the voters that are missing from the plan could run a recovery
+//!   of their own. Survivors therefore refuse the plan while a missing voter responds, and the plan
+//!   names the missing voters.
 //! - One survivor may begin a recovery and then fail, while the lost city returns and the old epoch
-//!   continues. An unrecorded statement therefore does not supersede a node whose log has grown
-//!   since the plan.
-//! - The signer's certificate must have been valid at the time of signing. While the peer CA is
+//!   continues. A statement whose recovery is not recorded in the ledger therefore does not
+//!   supersede a node whose log has grown since the plan was made.
+//! - The signer's TLS certificate must have been valid at the time of signing. While the peer CA is
 //!   being replaced, both CAs must stay in `tls.peer_ca`, or old signatures cannot be verified.
 
 use std::sync::Arc;
@@ -39,7 +42,8 @@ use crate::security::signed::{SignError, sign};
 use crate::storage::recovery::epoch::{self, EpochId, FORMAT, RecoveryEpochRecord};
 use crate::storage::{LogEnd, StorageError};
 
-/// The purpose string under which an epoch statement is signed.
+/// The label that is signed together with an epoch statement, so that the signature cannot be
+/// reused for another kind of document.
 const PURPOSE: &str = "recovery-epoch";
 const PROOF_TIMEOUT: Duration = Duration::from_secs(2);
 /// Minimum interval between requests for an epoch proof.
@@ -63,7 +67,8 @@ pub(crate) struct Epochs {
     config: Arc<Config>,
     state: RwLock<State>,
     told: mpsc::Sender<u64>,
-    /// The queue of nodes to request a proof from. The `run` task takes it.
+    /// The queue of nodes to ask for proof of their recovery epoch. The `run` task takes this
+    /// receiver when it starts.
     to_ask: parking_lot::Mutex<Option<mpsc::Receiver<u64>>>,
 }
 
@@ -85,8 +90,9 @@ impl Epochs {
             tracing::error!(
                 %why,
                 folder = %data.display(),
-                "ignoring recovery.later because it is not a valid proof; if the cluster was \
-                 recovered, this node will learn of it again from its peers"
+                "ignoring the file recovery.later, because it is not a valid proof of a \
+                 recovery; if the cluster was recovered, this node will learn of that again \
+                 from its peers"
             );
         };
         let later = match epoch::read_later(data) {
@@ -135,7 +141,8 @@ impl Epochs {
         self.state.read().own.clone()
     }
 
-    /// Returns the statement that began a later epoch, if this node is superseded.
+    /// Returns the statement that began a recovery epoch later than this node's epoch, if this node
+    /// has received such a statement.
     pub(in crate::raft) fn later(&self) -> Option<Arc<RecoveryEpochRecord>> {
         self.state.read().later.clone()
     }
@@ -157,18 +164,19 @@ impl Epochs {
         }
     }
 
-    /// Checks that this node's epoch statement would verify at the next start, against the current
-    /// peer CA file.
+    /// Checks that this node's epoch statement still verifies against the current peer CA file, as
+    /// it must at the next start.
     ///
-    /// After the CA is replaced, a survivor signs the statement again with its renewed certificate.
-    /// Any other node requests the new statement from the survivors.
+    /// If the statement no longer verifies because the CA was replaced, a survivor signs it again
+    /// with its renewed TLS certificate. Any other node requests the new statement from the
+    /// survivors.
     pub(in crate::raft) fn check_proof(&self) -> Result<(), String> {
         let (config, Some(own)) = (&self.config, self.own()) else { return Ok(()) };
         let Err(why) = check(own.document.clone(), config) else { return Ok(()) };
         let needed = |why: String| format!("the proof of recovery epoch {}: {why}", own.id.number);
         if !own.names(config.node.id) {
             for survivor in &own.plan.survivors {
-                // If the queue is full, the next check requests it again.
+                // If the queue is full, the next call of this function requests the proof again.
                 let _ = self.told.try_send(survivor.node_id);
             }
             return Err(needed(format!(
@@ -182,7 +190,8 @@ impl Epochs {
         self.replace_own(anew).map_err(|error| needed(error.to_string()))
     }
 
-    /// Replaces this node's statement with one for the same epoch that has a valid certificate.
+    /// Replaces this node's epoch statement with a statement for the same epoch that is signed with
+    /// a valid TLS certificate.
     fn replace_own(&self, anew: RecoveryEpochRecord) -> Result<(), StorageError> {
         let mut state = self.state.write();
         epoch::write(&self.config.node.data_dir, &anew)?;
@@ -204,13 +213,14 @@ impl Epochs {
             && its != own
             && self.later().is_none_or(|later| later.id.number < its.number);
         if is_news {
-            // If the queue is full, the peer's next message triggers this again.
+            // If the queue is full, the proof is requested after the peer's next message.
             let _ = self.told.try_send(node_id);
         }
         its == own
     }
 
-    /// Verifies a proof, and stores it if it is for a later epoch.
+    /// Verifies a peer's proof of a recovery epoch, and stores it if that epoch is later than this
+    /// node's epoch.
     ///
     /// `log` is the end of this node's log, or `None` if the log is empty. `is_recorded` is true if
     /// the local ledger has recorded this node's epoch.
@@ -235,27 +245,29 @@ impl Epochs {
         let own = state.own.as_ref().map_or(0, |own| own.id.number);
         anyhow::ensure!(
             begun.id.number > own || !is_recorded,
-            "two different recoveries were recorded for epoch {own}: the cluster is split"
+            "two different recoveries were recorded for epoch {own}: the cluster has split into \
+             two separate clusters"
         );
         let (data, epoch) = (&self.config.node.data_dir, begun.id.number);
         let Some(log) = log else {
             epoch::write(data, &begun)?;
-            tracing::info!(epoch, "this empty node adopts the cluster's recovery epoch");
+            tracing::info!(epoch, "this node has no log yet, so it adopts the cluster's recovery epoch");
             state.own = Some(Arc::new(begun));
             return Ok(());
         };
         anyhow::ensure!(
             begun.recorded || !old_epoch_continued(&begun.plan, self.config.node.id, &log),
-            "node {} began recovery epoch {epoch}, which was never completed, and this cluster \
-             has continued since: replace that node (`registryctl runbook node-replaced`)",
+            "node {} began a recovery (epoch {epoch}) that was never completed, and the cluster \
+             has continued in the old epoch since then: replace that node (`registryctl runbook \
+             node-replaced`)",
             begun.said_by
         );
         epoch::write_later(data, &begun)?;
         match begun.id.number == own + 1 && begun.names(self.config.node.id) {
             true => tracing::error!(
                 epoch,
-                "other nodes began a recovery that includes this node, and it has not been \
-                 completed here: run the same `registryctl failover recover` again"
+                "other nodes began a recovery that includes this node, but this node has not \
+                 executed it yet: run the same `registryctl failover recover` command again"
             ),
             false => tracing::error!(
                 epoch,
@@ -282,10 +294,11 @@ pub(in crate::raft) fn state(
     sign(&config.tls, PURPOSE, statement.encode_to_vec())
 }
 
-/// Returns whether the previous epoch continued after the plan was made.
+/// Returns whether the cluster kept running in the old epoch after the recovery plan was made.
 ///
-/// If so, a majority of the surviving city continued with it, and too few nodes remain to execute
-/// the plan. This does not apply to a recorded plan, which was already executed.
+/// If so, a majority of the surviving city is still in the old epoch, and too few nodes remain to
+/// execute the plan. This does not apply to a plan that the ledger has recorded, because that plan
+/// was already executed.
 fn old_epoch_continued(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
     match plan.survivors.iter().find(|survivor| survivor.node_id == own) {
         Some(survivor) => survivor.position() != log.position(),
@@ -293,8 +306,11 @@ fn old_epoch_continued(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
     }
 }
 
-/// Returns whether `begun` supersedes `than`. For equal epoch numbers the recorded plan wins. The
-/// other can never be recorded, because two plans without an accepted loss share a survivor.
+/// Returns whether the epoch `begun` supersedes the epoch `than`.
+///
+/// If their numbers are equal, the plan that the ledger recorded wins. The other plan can never be
+/// recorded, because two plans that accept no loss share a survivor, and a survivor executes only
+/// one plan.
 fn is_later(begun: &RecoveryEpochRecord, than: Option<&RecoveryEpochRecord>) -> bool {
     let than = than.map_or_else(EpochId::default, |than| than.id);
     begun.id.number > than.number
@@ -306,24 +322,25 @@ fn check_own(begun: &RecoveryEpochRecord, config: &Config) -> anyhow::Result<()>
     let data = config.node.data_dir.display();
     anyhow::ensure!(
         begun.plan.cluster_id == config.cluster_id,
-        "recovery.epoch under {data} belongs to cluster {}, but this node is configured for {}: \
-         put the right data folder in its place",
+        "the file recovery.epoch under {data} belongs to cluster {}, but this node is \
+         configured for {}: start the node with its own data folder",
         begun.plan.cluster_id,
         config.cluster_id
     );
     anyhow::ensure!(
         !begun.names(config.node.id) || begun.said_by == config.node.id,
-        "recovery.epoch under {data} was written by node {}, but node {} is also a survivor and \
-         must have its own: the file comes from another node; move the data folder away and let \
-         the node rejoin empty under a new node id",
+        "the file recovery.epoch under {data} was written by node {}, but node {} survived that \
+         recovery too and must have its own file: move the data folder away, and let the node \
+         rejoin with an empty data folder under a new node id",
         begun.said_by,
         config.node.id
     );
     check(begun.document.clone(), config).map(drop).map_err(|why| {
         anyhow::anyhow!(
-            "recovery.epoch under {data} cannot be verified ({why}): if the peer CA was \
-             replaced, keep both the old and the new CA in tls.peer_ca; otherwise the file was \
-             modified or does not belong with this log and ledger: restore this node's own file"
+            "the file recovery.epoch under {data} cannot be verified ({why}). If the peer CA \
+             was replaced, keep both the old and the new CA in tls.peer_ca. Otherwise the file \
+             was modified or belongs to another data folder, and you must restore this node's \
+             own file"
         )
     })
 }
@@ -344,11 +361,11 @@ fn check(
     people.sort_unstable();
     people.dedup();
     match () {
-        () if begun.format != FORMAT => wrong("its format is not supported by this release"),
-        () if begun.plan.cluster_id != config.cluster_id => wrong("it belongs to another cluster"),
-        () if signer.node_id != begun.said_by => wrong("the signer is not the node that it names"),
-        () if !begun.names(signer.node_id) => wrong("the signer is not a survivor of the plan"),
-        () if people.len() < 2 => wrong("the plan was not approved by two people"),
+        () if begun.format != FORMAT => wrong("this release does not support the format of the recovery epoch's proof"),
+        () if begun.plan.cluster_id != config.cluster_id => wrong("the proof of the recovery epoch belongs to another cluster"),
+        () if signer.node_id != begun.said_by => wrong("the proof of the recovery epoch names one node, but was signed by another node"),
+        () if !begun.names(signer.node_id) => wrong("the signer is not a survivor in the recovery plan"),
+        () if people.len() < 2 => wrong("the recovery plan was not approved by two people"),
         () => Ok(begun),
     }
 }
@@ -373,7 +390,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         told = refused;
         step_down_if_superseded(&consensus);
         tokio::time::sleep(RETRY_AFTER).await;
-        // Drop the requests queued in the meantime. Those peers will call again.
+        // Drop the proof requests that were queued in the meantime. A peer in a later epoch will be
+        // queued again at its next call.
         while to_ask.try_recv().is_ok() {}
     }
 }
@@ -394,7 +412,7 @@ async fn ask(consensus: &Consensus, node_id: u64) -> anyhow::Result<()> {
     request.set_timeout(PROOF_TIMEOUT);
     let reply = tokio::time::timeout(PROOF_TIMEOUT, client.epoch_proof(request)).await??;
     let document = reply.into_inner().document;
-    anyhow::ensure!(!document.is_empty(), "the node has no proof");
+    anyhow::ensure!(!document.is_empty(), "the node has no proof of its recovery epoch");
     let document = SignedDocument::decode(document)?;
     let directory = consensus.directory();
     let log = consensus.has_log().then(|| consensus.log_end());

@@ -8,15 +8,15 @@ use registry_proto::LogPosition;
 use registry_proto::registry::{RecoveryPlan, Survivor};
 use sha2::{Digest as _, Sha256};
 
-/// Minimum increase of the term in a recovery. It exceeds any term that elections in a partitioned
-/// city could reach.
+/// Minimum amount by which a recovery raises the Raft term. It is larger than any increase that
+/// elections in a partitioned city could cause.
 pub(crate) const TERM_STEP: u64 = 1_000;
 
 /// Why this node refuses a recovery plan. Nothing was changed.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub(crate) enum RecoveryError {
     /// The bytes are not a valid plan.
-    #[error("not a valid recovery plan; create one with `registryctl failover recover`")]
+    #[error("the recovery plan is not valid; create a new plan with `registryctl failover recover`")]
     Malformed,
     /// This node does not belong to a bootstrapped cluster.
     #[error(
@@ -66,8 +66,8 @@ pub(crate) enum RecoveryError {
     OwnCity(String),
     /// Some nodes in the lost city still respond.
     #[error(
-        "{lost} is not lost, these nodes still respond: {answering}. Stop every node in {lost} \
-         permanently first; if both cities continued, their ledgers would diverge"
+        "{lost} is not lost, because these of its nodes still respond: {answering}. Stop every \
+         node in {lost} permanently first; if both cities continued, their ledgers would diverge"
     )]
     Answering {
         /// The city that the plan declares lost.
@@ -77,14 +77,14 @@ pub(crate) enum RecoveryError {
     },
     /// A surviving voter is not in the plan.
     #[error(
-        "the plan omits {0}, which still responds and may hold entries that the other survivors \
-         do not have: make a new plan while it is reachable, or stop it first"
+        "the recovery plan omits {0}, which still responds and may hold log entries that the \
+         other survivors do not have: make a new plan that includes it, or stop it first"
     )]
     LeftOut(String),
     /// The other city has the right to recover.
     #[error(
-        "{own} does not have the right to recover, {holder} does: use a sealed override that \
-         was issued to {own} in this recovery epoch (`--override FILE`)"
+        "{own} does not have the right to recover, because {holder} holds that right: use a \
+         sealed override that was issued to {own} in this recovery epoch (`--override FILE`)"
     )]
     NoRight {
         /// The city of the survivors.
@@ -92,11 +92,11 @@ pub(crate) enum RecoveryError {
         /// The city that has the right to recover.
         holder: String,
     },
-    /// The secret does not match any issued override.
+    /// The override's secret does not match any override that was issued.
     #[error(
-        "the override was not issued to {0} in this recovery epoch, or is incomplete: an \
-         override can be used once, and a newer one for the same city replaces it; use the most \
-         recently issued one"
+        "the override was not issued to {0} in this recovery epoch, or is incomplete: use the \
+         override that was issued most recently. An override can be used only once, and a newer \
+         override for the same city replaces it"
     )]
     Override(String),
     /// The override was not signed in both cities.
@@ -116,20 +116,22 @@ pub(crate) enum RecoveryError {
         /// The index of this node's last log entry.
         last_index: u64,
     },
-    /// This node's cluster topology may be out of date.
+    /// This node's cluster topology may be out of date, so the other city may have continued
+    /// without it.
     #[error(
-        "{0}: the other city may be running on its own, or may have the right to recover. \
-         Restore contact with it if it is alive; if it is definitely lost, the recovery needs a \
-         sealed override and --accept-loss"
+        "{0}: the other city may be running on its own, or may have the right to recover. If \
+         that city is still running, restore contact with it. If it is definitely lost, the \
+         recovery needs a sealed override and --accept-loss"
     )]
     Uncertain(String),
     /// The plan is internally inconsistent.
-    #[error("the plan contradicts itself: {0}; make a new one with `registryctl failover recover`")]
+    #[error("the recovery plan contradicts itself: {0}; make a new plan with `registryctl failover \
+         recover`")]
     Contradiction(&'static str),
     /// Too few voters survived.
     #[error(
-        "{survivors} of {voters} voters survived, but {needed} are needed to hold every \
-         acknowledged entry: bring back another voter, or accept the possible loss with \
+        "{survivors} of {voters} voters survived, but {needed} are needed to be sure that no \
+         acknowledged write is lost: bring back another voter, or accept the possible loss with \
          `--accept-loss`"
     )]
     TooFew {
@@ -155,19 +157,19 @@ pub(crate) enum RecoveryError {
     },
     /// This node cannot sign the epoch statement.
     #[error(
-        "this node cannot sign the statement for the new recovery epoch: {0}; correct its peer \
-         key"
+        "this node cannot sign the statement that begins the new recovery epoch: {0}; correct \
+         the node's peer key"
     )]
     NotSigned(String),
-    /// The preflight found that this node would fail.
+    /// A rehearsal of the recovery showed that this node could not complete it.
     #[error(
         "this node could not complete the recovery, so nothing was changed: {0}. Correct that, or stop this node and recover with the other survivors"
     )]
     Obstacles(String),
     /// Fewer than two people approved the plan.
     #[error(
-        "{0} approved this plan on this node, but two different people must approve it: have \
-         another operator run `registryctl failover approve`"
+        "two different people must approve the recovery plan, but so far {0} approved it on \
+         this node: have another operator run `registryctl failover approve`"
     )]
     Approvals(String),
 }
@@ -205,7 +207,8 @@ pub(in crate::raft) fn check_cities(
     if !can_be_lost {
         return Err(RecoveryError::City(lost.clone()));
     }
-    // Until the change of voters is confirmed, the quorum may still need the city.
+    // A city counts as out of the quorum only once the change of voters is confirmed. Until then,
+    // the quorum may still need that city.
     match &topology.one_city {
         Some(one) if one.city_out == *lost && !topology.is_changing() => {
             check_stopped(topology, plan)
@@ -214,10 +217,11 @@ pub(in crate::raft) fn check_cities(
     }
 }
 
-/// Checks a plan whose lost city is already out of the quorum.
+/// Checks a recovery plan whose lost city is already out of the quorum.
 ///
 /// A recovery is then needed only if the remaining voters have lost their majority. The operators
-/// must accept that the missing voters may be alive or have more entries.
+/// must accept that the missing voters may still be running, or may have entries that the survivors
+/// do not have.
 fn check_stopped(topology: &Topology, plan: &RecoveryPlan) -> Result<(), RecoveryError> {
     let survives = |id: &&u64| plan.survivors.iter().any(|of| of.node_id == **id);
     let count = |set: &BTreeSet<u64>| set.iter().filter(survives).count();
@@ -241,24 +245,25 @@ pub(in crate::raft) fn check_survivors(
     let greatest = plan.survivors.iter().map(Survivor::position).max();
     let chosen = plan.survivors.iter().find(|of| of.node_id == plan.chosen_node_id);
     if chosen.map(Survivor::position) != greatest {
-        return contradiction("the chosen node does not have the highest log position");
+        return contradiction("the survivor that was chosen to lead does not have the most recent log");
     }
     let voted = plan.survivors.iter().map(|of| of.vote_term.max(of.last_term)).max();
     if plan.new_term < voted.unwrap_or(0).saturating_add(TERM_STEP) {
-        return contradiction("the new term is not far enough above the old ones");
+        return contradiction("the new Raft term is not far enough above the survivors' terms");
     }
     let ids: BTreeSet<u64> = plan.survivors.iter().map(|of| of.node_id).collect();
     if ids.len() != plan.survivors.len() {
         return contradiction("a survivor is listed twice");
     }
-    // A node that was being replaced still votes and holds the log, but is about to leave.
+    // A node that was being replaced still votes and holds the log, but it will leave the cluster,
+    // so it does not count as staying.
     let stays = |id: &u64| {
         topology.members.get(id).is_some_and(|member| member.standing == Standing::Voter)
     };
     let voters = voters(topology);
     let may_go_on = |id: &u64| voters.contains(id) || (accepts_all_risks(plan) && stays(id));
     if !ids.iter().all(may_go_on) {
-        return contradiction("a survivor is not a voter");
+        return contradiction("one of the survivors is not a voter");
     }
     if !ids.iter().any(stays) {
         return contradiction("every survivor was being replaced: no voter would remain");
@@ -269,8 +274,8 @@ pub(in crate::raft) fn check_survivors(
     check_enough(topology, plan, &ids)
 }
 
-/// Checks that enough survivors remain when those that lost acknowledged entries are excluded.
-/// `held` has each member's watermark.
+/// Checks that enough survivors remain after excluding those that have lost acknowledged entries.
+/// `held` has the last entry that each member is known to have acknowledged.
 pub(in crate::raft) fn check_whole(
     topology: &Topology,
     plan: &RecoveryPlan,
@@ -296,8 +301,9 @@ fn check_enough(
     plan: &RecoveryPlan,
     ids: &BTreeSet<u64>,
 ) -> Result<(), RecoveryError> {
-    // An entry is acknowledged once a majority of every set has it. So it is enough that the
-    // survivors overlap every majority of one set. For example, 2 of 3 voters are needed.
+    // An entry is acknowledged once a majority of every voter set has it. It is therefore enough
+    // if, in any one set, every possible majority includes a survivor. For example, a set of 3
+    // voters needs 2 survivors.
     let enough = |set: &BTreeSet<u64>| {
         let needed = set.len() - (set.len() / 2 + 1) + 1;
         (set.intersection(ids).count(), set.len(), needed)
@@ -316,7 +322,8 @@ fn check_enough(
     Ok(())
 }
 
-/// Checks that the signers include a node from each main city, according to the ledger.
+/// Checks that an override was signed by a node in each main city. The signers' cities are taken
+/// from the ledger.
 pub(in crate::raft) fn check_signers(
     topology: &Topology,
     signed_by: &BTreeSet<u64>,
@@ -325,7 +332,7 @@ pub(in crate::raft) fn check_signers(
     let cities: BTreeSet<&str> = signed_by.iter().filter_map(city_of).collect();
     let mut leading = topology.seats.keys().filter(|city| !topology.is_witness(city));
     match leading.find(|city| !cities.contains(city.as_str())) {
-        Some(city) => Err(RecoveryError::NotSealed(format!("no node in {city} signed it"))),
+        Some(city) => Err(RecoveryError::NotSealed(format!("no node in {city} signed the override"))),
         None => Ok(()),
     }
 }

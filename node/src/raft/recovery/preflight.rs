@@ -1,7 +1,8 @@
 //! Checks, while a survivor is still running, that it could complete a recovery.
 //!
 //! A recovery closes the storage, copies it, and starts the node again from its files. Each of
-//! those steps is rehearsed here, so that a failure is a refusal and not a stopped node.
+//! those steps is rehearsed here. If a step would fail, the node refuses the recovery and keeps
+//! running, instead of stopping halfway.
 
 use std::sync::Arc;
 
@@ -15,10 +16,11 @@ pub(crate) async fn obstacles(config: &Arc<Config>) -> Vec<String> {
     let config = config.clone();
     let checked = blocking(move || {
         let copy = safety_copy::rehearse(&config.node.data_dir).err();
-        let copy = copy.map(|error| format!("it cannot copy its data directory: {error}"));
+        let copy = copy.map(|error| format!("the node cannot copy its data directory: {error}"));
         let restart = Certificates::load(&config).err();
         let restart = restart
-            .map(|error| format!("it could not start again with its certificate files: {error}"));
+            .map(|error| format!("the node would not be able to restart with its current certificate files: \
+                 {error}"));
         copy.into_iter().chain(restart).collect()
     });
     checked.await.unwrap_or_else(|error| vec![error.to_string()])

@@ -1,4 +1,4 @@
-//! This node's part in a recovery from the loss of a city.
+//! Executes a recovery from the loss of a city on this node.
 //!
 //! Two operators approve the same plan on every survivor. Before it executes the plan, each
 //! survivor checks that:
@@ -83,7 +83,8 @@ impl Consensus {
         self.inner.log.last()
     }
 
-    /// Returns this node's evidence of the entries that were acknowledged in its epoch.
+    /// Returns this node's record of the entries that each member acknowledged in the current
+    /// recovery epoch.
     pub(crate) fn evidence(&self) -> Evidence {
         self.inner.durability.evidence()
     }
@@ -100,8 +101,9 @@ impl Consensus {
         self.directory().epochs().later()
     }
 
-    /// Returns the names of the nodes in `city` that respond, even with a rejection. Nodes that are
-    /// superseded or in an earlier epoch do not count.
+    /// Returns the names of the nodes in `city` that respond, even with a rejection. A node does
+    /// not count if it is in an earlier recovery epoch, or knows that a later epoch has superseded
+    /// it.
     pub(crate) async fn answering_in(&self, city: &str) -> Vec<String> {
         let members = self.directory().present().into_iter().filter(|member| member.city == city);
         let asked = members.map(async |member| match self.probe_member(&member).await? {
@@ -153,7 +155,8 @@ impl Consensus {
         let (plan, sha256) = decode_plan(bytes)?;
         self.check_plan(&plan)?;
         let by_plan = &self.inner.recovering.approvals.by_plan;
-        // The first operator repeats the approval while waiting for the second.
+        // Skip the rehearsal for a repeated approval. The first operator's command repeats its
+        // approval while it waits for the second operator.
         let is_repeated = by_plan.lock().get(&sha256).is_some_and(|people| people.contains(&actor));
         if !is_repeated {
             self.check_no_obstacles().await?;
@@ -223,8 +226,8 @@ impl Consensus {
         }
     }
 
-    /// Returns the statement that this node signs for an override, if its ledger contains that
-    /// override.
+    /// Returns the statement with which this node attests that a failover override was issued.
+    /// Returns `None` if the local ledger does not contain that override.
     pub(crate) fn override_statement(&self, secret_sha256: &[u8]) -> Option<OverrideStatement> {
         let (config, topology) = (&self.inner.config, self.directory().topology()?);
         let issued = topology.overrides.iter().find(|of| of.secret_sha256[..] == *secret_sha256)?;
@@ -240,8 +243,8 @@ impl Consensus {
         })
     }
 
-    /// Checks that a node in each main city has signed a statement that its ledger contains the
-    /// override.
+    /// Checks that the override is sealed: in each main city, a node has signed a statement that
+    /// its ledger contains the override.
     fn check_sealed(
         &self,
         topology: &Topology,
@@ -257,7 +260,7 @@ impl Consensus {
         let own = self.override_statement(&Sha256::digest(secret));
         let own = own.map(|own| OverrideStatement { node_id, node_city, ..own });
         if own.as_ref() != Some(&said.statement) {
-            return Err(not_sealed("the signed statements do not match this node's ledger".into()));
+            return Err(not_sealed("the nodes' signed statements about the override do not match this node's ledger".into()));
         }
         check_signers(topology, &said.signed_by)
     }
@@ -288,11 +291,11 @@ impl Consensus {
         }
     }
 
-    /// Runs the checks on a plan that need no other node.
+    /// Runs the checks of a recovery plan that this node can make without contacting other nodes.
     fn check_plan(&self, plan: &RecoveryPlan) -> Result<Arc<Topology>, RecoveryError> {
         let config = &self.inner.config;
-        // Read this before the topology, so that a decision applied in between still counts as
-        // uncertain.
+        // Inspect the unapplied entries before reading the topology, so that a cluster change that
+        // is applied in between is not missed.
         let uncertain = self.uncertain();
         let topology = self.directory().topology().ok_or(RecoveryError::NotBootstrapped)?;
         if plan.cluster_id != config.cluster_id {

@@ -12,7 +12,8 @@ use crate::storage::LogCounters;
 
 /// The log counts as idle this long after the last entry.
 const QUIET_AFTER: Duration = Duration::from_millis(500);
-/// Maximum burst after a pause, as time at the configured rate.
+/// Size of the burst that may be sent after a pause, expressed as the time that it would take at
+/// the configured rate.
 const BURST: Duration = Duration::from_millis(50);
 
 /// The rate limiter that all of a node's snapshot transfers share.

@@ -31,8 +31,8 @@ pub(in crate::raft) async fn held(
     Ok(SnapshotHeld { files: files.collect() })
 }
 
-/// Receives a snapshot into the snapshot store, verifies and syncs it, reads it once, and installs
-/// it.
+/// Receives a snapshot into the snapshot store, verifies and syncs its files, checks that every
+/// record can be read, and installs it.
 ///
 /// Writing, hashing and reading run on a separate thread. Once all parts have arrived, the snapshot
 /// is installed even if the sender disconnects.
@@ -69,7 +69,8 @@ where
             }
         };
         let is_end = matches!(next, Arrival::End);
-        // If the writer has stopped, its result below gives the reason.
+        // If the writing task has stopped, leave the loop. The task's result, which is awaited
+        // below, gives the reason.
         if parts.send(next).await.is_err() || is_end {
             break;
         }
@@ -97,20 +98,20 @@ pub(crate) async fn write(
     let mut next =
         async || arriving.recv().await.ok_or_else(|| bad("the transfer was interrupted"));
     let Arrival::Part(Some(Part::File(start))) = next().await? else {
-        return Err(bad("no file follows its header"));
+        return Err(bad("no file follows the snapshot's header"));
     };
     if start.name != MANIFEST || start.length_bytes > MAX_MANIFEST_BYTES as u64 {
-        return Err(bad("its first file is not a valid manifest"));
+        return Err(bad("the snapshot does not begin with a valid manifest file"));
     }
     let mut manifest = Vec::new();
     while (manifest.len() as u64) < start.length_bytes {
         let Arrival::Part(Some(Part::Data(bytes))) = next().await? else {
-            return Err(bad("its manifest is shorter than announced"));
+            return Err(bad("the snapshot's manifest is shorter than announced"));
         };
         manifest.extend_from_slice(&bytes);
     }
     if manifest.len() as u64 > start.length_bytes {
-        return Err(bad("its manifest is longer than announced"));
+        return Err(bad("the snapshot's manifest is longer than announced"));
     }
     let mut snapshot = ArrivingSnapshot::begin(snapshots, sender, &manifest)?;
     let (missing_bytes, held_files) = (snapshot.missing_bytes(), snapshot.held().len());
@@ -121,7 +122,7 @@ pub(crate) async fn write(
             }
             Arrival::Part(Some(Part::Data(bytes))) => snapshot.data(&bytes)?,
             Arrival::Part(Some(Part::Header(_)) | None) => {
-                return Err(bad("one of its parts is neither a file nor data"));
+                return Err(bad("a message in the snapshot stream is neither a file nor data"));
             }
             Arrival::End => break,
         }

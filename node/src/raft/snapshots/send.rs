@@ -55,7 +55,8 @@ where
     let offer = SnapshotOffer { manifest: manifest.clone().into() };
     let held = match client.offer_snapshot(offer).await {
         Ok(held) => held.into_inner(),
-        // An older release without offers keeps no partial snapshot, so send everything.
+        // The receiver runs an older release, which does not have this RPC and keeps no partial
+        // snapshots. Send the whole snapshot.
         Err(status) if status.code() == Code::Unimplemented => SnapshotHeld::default(),
         Err(status) => return Err(status),
     };
@@ -79,8 +80,9 @@ where
     client.install_snapshot(paced).await
 }
 
-/// Verifies a snapshot after the receiver reported corruption, and aborts this node if its own copy
-/// is damaged. The live ledger shares these files, so another node must lead.
+/// Verifies this node's snapshot after the receiver reported corruption, and aborts this node if
+/// the snapshot is damaged here too. The live ledger shares the snapshot's files, so it cannot be
+/// trusted.
 pub(in crate::raft) async fn stop_if_damaged(snapshot: SnapshotFolder) {
     let path = snapshot.path.display().to_string();
     match blocking(move || damage(&snapshot)).await {
@@ -103,7 +105,7 @@ pub(in crate::raft) fn stop(path: &str, changed: &str) -> ! {
         path,
         changed,
         "a file of this node's snapshot is corrupt on disk; stopping this node: move its data \
-         folder away and let it join empty under a new node id"
+         folder away, and let it rejoin with an empty data folder under a new node id"
     );
     std::process::abort();
 }
@@ -188,7 +190,7 @@ fn open_missing(
         }
         let path = folder.path.join(&name);
         let file = File::open(&path).map_err(|error| {
-            std::io::Error::other(format!("opening {}: {error}", path.display()))
+            std::io::Error::other(format!("cannot open {}: {error}", path.display()))
         })?;
         missing.push((FileStart { name, length_bytes, sha256, offset_bytes }, file));
     }

@@ -1,10 +1,10 @@
-//! Detects snapshots that cannot be delivered although heartbeats can.
+//! Detects a follower that receives heartbeats, but cannot receive the snapshot that it needs.
 //!
 //! Log entries share a connection with heartbeats, so a link that drops large packets stops both
-//! and triggers an election. A snapshot has its own connection. A follower that needs one would
-//! keep receiving heartbeats and start no election, even if no entry can commit without it. A
-//! stalled leader therefore stops sending heartbeats to such a follower. It keeps offering the
-//! snapshot, in case no other node can become leader.
+//! and triggers an election. A snapshot has its own connection. A follower that needs a snapshot
+//! would therefore keep receiving heartbeats and start no election, even if no entry can commit
+//! without that follower. A leader that cannot commit therefore stops sending heartbeats to such a
+//! follower. It keeps offering the snapshot, in case no other node can become leader.
 
 use std::collections::BTreeMap;
 use std::error::Error as _;
@@ -17,8 +17,9 @@ use tonic::Status;
 
 use crate::consensus_types::LeaderId;
 
-/// Grace period after a connection failure, in which the next offer can show that the transfer made
-/// progress. A new leader would have to start over with different files.
+/// How long after a connection failure a snapshot transfer counts as stuck, unless the next attempt
+/// shows progress. A transfer that progresses should continue, because a new leader would have to
+/// start over.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The state of the snapshot transfer to each follower.
@@ -27,7 +28,7 @@ pub(in crate::raft) struct StuckSnapshots(Arc<Mutex<BTreeMap<u64, Transfer>>>);
 
 struct Transfer {
     leader: LeaderId,
-    /// Bytes that the follower had at the last offer.
+    /// Bytes of the snapshot that the follower already had when the snapshot was last offered.
     held_bytes: u64,
     /// Time of the first link failure since the transfer last made progress.
     failed_at: Option<Instant>,
@@ -44,7 +45,7 @@ impl StuckSnapshots {
         change(transfer);
     }
 
-    /// Records how many bytes the follower reported in response to an offer.
+    /// Records how many bytes of an offered snapshot the follower already has.
     pub(in crate::raft) fn holds(&self, id: u64, leader: LeaderId, held_bytes: u64) {
         self.with(id, leader, |transfer| {
             if std::mem::replace(&mut transfer.held_bytes, held_bytes) < held_bytes {
@@ -53,8 +54,9 @@ impl StuckSnapshots {
         });
     }
 
-    /// Records the end of an attempt. Only transport errors count as stuck, because a follower that
-    /// rejects a snapshot would reject any leader's.
+    /// Records the end of a transfer attempt. Only a transport error can make the transfer count as
+    /// stuck, because a follower that rejects a snapshot would also reject another leader's
+    /// snapshot.
     pub(in crate::raft) fn ended(&self, id: u64, leader: LeaderId, failure: Option<&Status>) {
         if failure.is_some_and(|status| status.source().is_some()) {
             self.with(id, leader, |transfer| {

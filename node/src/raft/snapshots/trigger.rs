@@ -31,8 +31,8 @@ pub(in crate::raft) async fn run(consensus: Consensus, snapshot_log_bytes: u64) 
     }
 }
 
-/// The index that the next snapshot must cover, including entries that are not applied yet. It is
-/// remembered because openraft ignores a trigger while it builds another snapshot.
+/// The log index that the next snapshot must reach, which may not be applied yet. Openraft ignores
+/// a trigger while it builds a snapshot, so the index is stored and the trigger is repeated.
 struct SnapshotTarget {
     every_bytes: u64,
     since_bytes: u64,
@@ -40,8 +40,9 @@ struct SnapshotTarget {
 }
 
 impl SnapshotTarget {
-    /// Returns the pending target index. The target is fixed until a snapshot covers it, because
-    /// the applied index would never catch up with the end of a busy log.
+    /// Returns the log index that the next snapshot must reach, if a snapshot is due. The index
+    /// stays fixed until a snapshot covers it, because applying would never catch up with the
+    /// moving end of a busy log.
     fn look(&mut self, appended_bytes: u64, last_index: u64, newest: Option<u64>) -> Option<u64> {
         if newest >= self.up_to && appended_bytes - self.since_bytes >= self.every_bytes {
             (self.since_bytes, self.up_to) = (appended_bytes, Some(last_index));
@@ -58,10 +59,11 @@ fn newest_and_purged(consensus: &Consensus) -> (Option<u64>, Option<u64>) {
     (index(&metrics.snapshot), index(&metrics.purged))
 }
 
-/// Returns the purged index if no snapshot covers it.
+/// Returns the last purged log index if the newest snapshot ends before it. A new snapshot must
+/// then close the gap.
 ///
-/// A power failure can leave the ledger ahead of the log. The log then restarts after the ledger,
-/// and a follower that received the older snapshot could not find the entries that follow it.
+/// A power failure can leave the ledger ahead of the log. The log then continues after the ledger's
+/// last entry. A follower that received the older snapshot could not get the entries in between.
 fn gap(newest: Option<u64>, purged: Option<u64>) -> Option<u64> {
     purged.filter(|_| purged > newest)
 }

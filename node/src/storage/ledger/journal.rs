@@ -16,12 +16,13 @@ use crate::storage::StorageError;
 
 /// The column family of the events.
 pub(in crate::storage) const JOURNAL_FAMILY: &str = "journal";
-/// Key prefix of an event; its number follows.
+/// Key prefix of an event. The rest of the key is the event's number.
 const EVENT: u8 = b'e';
-/// Key prefix of the index; the subject and the event's number follow.
+/// Key prefix of the index of events by subject, such as an account. The rest of the key is the
+/// subject and the event's number.
 const SUBJECT: u8 = b's';
-/// Key prefix for a range of accounts that were imported together. The last account's number and
-/// the event's number follow. The value is the first account's number.
+/// Key prefix for a range of accounts that were imported together. The rest of the key is the last
+/// account's number and the event's number. The value is the first account's number.
 const LOADED: u8 = b'l';
 const READ: &str = "read events";
 
@@ -41,13 +42,13 @@ pub(crate) struct Journal {
 #[derive(Default)]
 struct Tail {
     events: VecDeque<Arc<SealedEvent>>,
-    /// The number of leading events that were handed to the writer.
+    /// How many of the oldest entries of `events` were already handed to the writer thread.
     flushed: usize,
 }
 
 impl Tail {
-    /// Returns the number of the tail's first event, and up to `limit` events starting at `from`.
-    /// Event numbers have no gaps.
+    /// Returns the number of the first event that is held in memory, and up to `limit` of those
+    /// events, starting at `from`. Event numbers have no gaps.
     fn from(&self, from: u64, limit: usize) -> (u64, Vec<Arc<SealedEvent>>) {
         let first = self.events.front().map_or(u64::MAX, |event| event.ordinal);
         let before = usize::try_from(from.saturating_sub(first)).unwrap_or(usize::MAX);
@@ -82,7 +83,8 @@ impl Journal {
         tail.events.len() - tail.flushed
     }
 
-    /// Returns the events for the next write. They remain readable in the tail.
+    /// Returns the events for the next write to the database. They stay readable in memory until
+    /// they are written.
     pub(crate) fn take_unflushed(&self) -> Vec<Arc<SealedEvent>> {
         let mut tail = self.tail.lock();
         let taken = tail.events.range(tail.flushed..).cloned().collect();
@@ -90,7 +92,7 @@ impl Journal {
         taken
     }
 
-    /// Drops events from the tail after they have been written to the database.
+    /// Drops events from memory after they have been written to the database.
     pub(in crate::storage) fn written(&self, events: &[Arc<SealedEvent>]) {
         let mut tail = self.tail.lock();
         let written = events.len().min(tail.flushed);
@@ -103,7 +105,7 @@ impl Journal {
         tail.flushed -= written;
     }
 
-    /// Resets the tail after a snapshot has replaced the database.
+    /// Discards the events in memory after a snapshot has replaced the database.
     pub(in crate::storage) fn replaced(&self, last: u64) {
         #[cfg(feature = "planted")]
         if crate::planted::is(crate::planted::Bug::OldEventsKept) {
@@ -131,7 +133,8 @@ impl Journal {
         bytes: usize,
     ) -> Result<Vec<StoredEvent>, StorageError> {
         let from = *range.start();
-        // Read the tail before the database, so that an event written in between is not missed.
+        // Read the events in memory before the database. An event that moves to the database in
+        // between is then not missed.
         let (first_in_tail, tail) = self.tail.lock().from(from, limit);
         let mut page = Page::new(range, limit, bytes);
         if from < first_in_tail {
@@ -148,7 +151,8 @@ impl Journal {
                 Ok(())
             })?;
         }
-        // If the page was closed while reading the database, it accepts none of these.
+        // Continue with the events in memory. If the page already refused an event from the
+        // database, it accepts none of them.
         for event in &tail {
             if !page.take(event.ordinal, event.bytes.clone()) {
                 break;
@@ -174,7 +178,8 @@ impl Journal {
         after: u64,
         limit: usize,
     ) -> Result<Vec<u64>, StorageError> {
-        // Read the tail before the database, as in `read`.
+        // Read the events in memory before the database, so that an event that is written in
+        // between is not missed.
         let waiting: Vec<_> = {
             let tail = self.tail.lock();
             let about = |event: &&Arc<SealedEvent>| {
@@ -200,8 +205,8 @@ impl Journal {
             }
             Ok(())
         })?;
-        // The first `limit` events of each source together contain the first `limit` overall,
-        // possibly with duplicates. Truncate, because the database was not read beyond the limit.
+        // Merge the results from memory and from the database, which may overlap. Only the first
+        // `limit` merged events are known to have no gaps, because neither source was read further.
         found.extend(waiting);
         found.sort_unstable();
         found.dedup();
@@ -209,13 +214,15 @@ impl Journal {
         Ok(found)
     }
 
-    /// Returns the number of the event whose batch of trades covers the subject's sequence number:
-    /// the batch of that day with the greatest first sequence number that is not above it.
+    /// Finds the batch of trades that contains a trade's sequence number, and returns the number of
+    /// that batch's event.
     ///
-    /// Returns `None` for a subject that is not a sequence number.
+    /// That is the day's last batch that starts at or before the sequence number. Returns `None` if
+    /// `wanted` is not a sequence number.
     pub(crate) fn covering(&self, wanted: Subject) -> Result<Option<u64>, StorageError> {
         let Some((kind, date, place)) = places(wanted) else { return Ok(None) };
-        // Read the tail before the database, as in `read`.
+        // Read the events in memory before the database, so that an event that is written in
+        // between is not missed.
         let waiting = {
             let tail = self.tail.lock();
             let subjects = tail.events.iter().flat_map(|event| {
@@ -248,15 +255,15 @@ impl Journal {
         let Some(db) = guard.as_ref() else {
             return Err(StorageError::Corrupt {
                 what: "the journal".into(),
-                why: "its database is closed".into(),
+                why: "the ledger database is closed".into(),
             });
         };
         look(db, family(db)?)
     }
 }
 
-/// Collects consecutive events from the database and the tail. After refusing one event it accepts
-/// no more, so the next read starts where the page ends.
+/// Collects consecutive events from the database and from memory. After refusing one event it
+/// accepts no more, so the next read starts where this page ends.
 struct Page {
     events: Vec<StoredEvent>,
     /// The event numbers still to be read.
@@ -412,8 +419,9 @@ fn subject_key(subject: Subject, ordinal: Option<u64>) -> Vec<u8> {
     key
 }
 
-/// Returns the key kind, date and first sequence number of a batch of trades that were accepted or
-/// tried for delivery together.
+/// For a subject that identifies a batch of trades, returns the kind byte of its key, its date and
+/// its first sequence number. A batch is trades that were accepted, or tried for delivery,
+/// together.
 fn places(subject: Subject) -> Option<(u8, Date, u64)> {
     match subject {
         Subject::PlacesTaken(date, first) => Some((30, date, first)),

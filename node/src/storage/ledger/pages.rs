@@ -1,15 +1,16 @@
-//! Pages: stores records with dense (consecutive) numbers together under one RocksDB key.
+//! Stores records with dense (consecutive) numbers together, in pages of one RocksDB key each.
 //!
 //! A page holds up to 4,096 records whose keys differ only in their last number. A write contains
 //! only the page's changed records. RocksDB merges these writes during compaction or when the page
-//! is read. A changed account therefore costs only its bytes, not a RocksDB record.
+//! is read. Writing a changed account therefore costs only its bytes, without the overhead of a
+//! RocksDB record.
 //!
 //! A page is a list of slots in ascending order. Each slot has its index in the page (u16), the
-//! length of the value (u32) and the value. The page's key is that of its records with the last
-//! number divided by 4,096, and the remainder is the slot index.
+//! length of the value (u32) and the value. Dividing the last number of a record's key by 4,096
+//! gives the page's key, and the remainder is the slot index.
 //!
-//! Without pages, storing a changed account costs three times as much as its trade, and loading
-//! accounts takes most of the startup time.
+//! Without pages, storing a changed account would cost three times as much as processing its trade,
+//! and loading the accounts would take most of the startup time.
 
 use registry_ledger::{Changes, is_dense};
 use rocksdb::MergeOperands;
@@ -19,7 +20,7 @@ use crate::storage::StorageError;
 /// Maximum records per page.
 pub(in crate::storage) const SLOTS: u32 = 4_096;
 const NUMBER_BYTES: usize = size_of::<u32>();
-/// Bytes of a slot before its value.
+/// Size of a slot's header: the slot's index and the length of its value.
 const SLOT_HEADER_BYTES: usize = size_of::<u16>() + size_of::<u32>();
 
 /// The operation that a write performs on one RocksDB key.
@@ -55,7 +56,7 @@ pub(in crate::storage) fn steps(
         }
         match (dense, value) {
             (true, Some(value)) => push_slot(&mut slots, key, value)?,
-            (true, None) => return Err(unfit(key, "is dense and cannot be removed")),
+            (true, None) => return Err(unfit(key, "is stored in a page, so it cannot be removed")),
             (false, Some(value)) => take(key, Step::Put(value))?,
             (false, None) => take(key, Step::Delete)?,
         }
@@ -73,12 +74,12 @@ pub(crate) fn records(
     page: &[u8],
     mut take: impl FnMut(&[u8], &[u8]),
 ) -> Result<(), &'static str> {
-    const NO_PAGE: &str = "its key is not a valid page key";
+    const NO_PAGE: &str = "the page's key is not valid";
     let (prefix, number) = page_key.split_last_chunk::<NUMBER_BYTES>().ok_or(NO_PAGE)?;
     let first = u32::from_be_bytes(*number).checked_mul(SLOTS).ok_or(NO_PAGE)?;
     let mut key = prefix.to_vec();
     for slot in slots(page) {
-        let slot = slot.ok_or("its slots are malformed")?;
+        let slot = slot.ok_or("the page's records are malformed")?;
         let number = first.checked_add(slot.place.into()).ok_or(NO_PAGE)?;
         key.truncate(prefix.len());
         key.extend_from_slice(&number.to_be_bytes());
@@ -111,7 +112,7 @@ pub(crate) fn join_pages<'a>(pages: impl Iterator<Item = &'a [u8]>) -> Option<Ve
 struct Slot<'a> {
     place: u16,
     value: &'a [u8],
-    /// The value together with its header.
+    /// The whole encoded slot: its header followed by its value.
     whole: &'a [u8],
 }
 

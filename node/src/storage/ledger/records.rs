@@ -1,9 +1,9 @@
 //! Writes the ledger's records to RocksDB, and loads all of them at startup.
 //!
 //! A record is stored under its key with the prefix `r`, or in a page (`pages`). Each write
-//! atomically includes the applied-state marker (`AppliedMark`), which holds the log position and
-//! digests of the records. A node refuses to start if its records do not match those digests.
-//! Records are encoded when they are flushed, not for every log entry.
+//! atomically includes the applied-state marker (`AppliedMark`), which holds the last applied log
+//! entry and the digests of the records. A node refuses to start if its records do not match those
+//! digests. Records are encoded when they are flushed, not for every log entry.
 
 use std::fs;
 use std::hash::{BuildHasher as _, RandomState};
@@ -34,32 +34,32 @@ use crate::storage::{StorageError, direct_io, io_error};
 
 const RECORD_PREFIX: u8 = b'r';
 const MARK_KEY: &[u8] = b"mark";
-/// The latest format of the store that this release writes and reads. It has the records of version
-/// 13 of the rules, which an older release would report as corruption.
+/// The newest storage format that this release writes and reads. It is used from version 13 of the
+/// rules, whose new records an older release would otherwise report as corruption.
 pub(crate) const MARK_FORMAT: u32 = 11;
-/// The format under version 12 of the rules.
+/// The storage format of a ledger under version 12 of the rules.
 const MARK_FORMAT_OF_CONTROLS: u32 = 10;
-/// The format under version 11 of the rules.
+/// The storage format of a ledger under version 11 of the rules.
 const MARK_FORMAT_OF_PROOFS: u32 = 9;
-/// The format under version 10 of the rules.
+/// The storage format of a ledger under version 10 of the rules.
 const MARK_FORMAT_OF_FEWER_RECORDS: u32 = 8;
-/// The format under version 9 of the rules.
+/// The storage format of a ledger under version 9 of the rules.
 const MARK_FORMAT_OF_RULES_V9: u32 = 7;
-/// The format under version 8 of the rules.
+/// The storage format of a ledger under version 8 of the rules.
 const MARK_FORMAT_WITH_HOLDERS: u32 = 6;
-/// The format under version 7 of the rules.
+/// The storage format of a ledger under version 7 of the rules.
 const MARK_FORMAT_WITH_PARAMETERS: u32 = 5;
-/// The format before version 7 of the rules, if the ledger has payment records.
+/// The storage format before version 7 of the rules, if the ledger has payment records.
 const MARK_FORMAT_WITH_PAYMENTS: u32 = 4;
-/// The format before version 7 of the rules, if the ledger has no payment records.
+/// The storage format before version 7 of the rules, if the ledger has no payment records.
 const MARK_FORMAT_BEFORE_PAYMENTS: u32 = 3;
 /// Maximum overhead of one record in a write batch, in addition to its key and value.
 const FRAME_BYTES: usize = 16;
-/// A generous estimate of the applied-state marker's size.
+/// A generous estimate of the size of the `AppliedMark` that each write includes.
 const MARK_BYTES: usize = 1 << 10;
 /// Number of level-0 tables that may accumulate before compaction.
 const L0_FILES: i32 = 192;
-/// Target size of the base level into which those tables are compacted.
+/// Target size of RocksDB's base level, into which the level-0 tables are compacted.
 const L0_BYTES: u64 = 4 << 30;
 /// The compression of each RocksDB level.
 const PACKED_LEVELS: [DBCompressionType; 7] = [
@@ -82,17 +82,18 @@ const FILTER_BITS: f64 = 10.0;
 const ARRIVING: &str = "arriving-";
 const TABLE: &str = "write a table of ledger records";
 const READ: &str = "read ledger records";
-/// A write with at least this many records is ingested as table files.
+/// A write with at least this many records bypasses the memtable, and is written directly as table
+/// files.
 pub(in crate::storage) const MANY_RECORDS: usize = 20_000;
-/// A write with at least this many bytes is ingested as table files. The memtable would copy it
-/// twice and then write it anyway.
+/// A write with at least this many bytes is written directly as table files. Going through the
+/// memtable would only add two copies of the data.
 const MANY_BYTES: usize = 2 << 20;
 
-/// The changes between two applied-state markers.
+/// The ledger's changed records and new events since the previous write.
 pub(crate) struct LedgerWrite {
     pub(crate) changes: Changes,
     pub(crate) events: Vec<Arc<SealedEvent>>,
-    /// The applied state of the records after these changes.
+    /// The last applied log entry and the ledger's digests after these changes.
     pub(crate) mark: AppliedMark,
     /// Days whose trades the ledger may evict from memory after this write.
     pub(crate) finished: Vec<Date>,
@@ -101,7 +102,8 @@ pub(crate) struct LedgerWrite {
 /// The ledger as found on disk.
 pub(crate) struct OpenedLedger {
     pub(crate) ledger: Ledger,
-    /// The ledger's applied-state marker, or the default before the first write.
+    /// The last applied log entry and the digests that were stored with the records. A new database
+    /// has the default value.
     pub(crate) mark: AppliedMark,
 }
 
@@ -110,8 +112,8 @@ pub(crate) fn open_database(folder: &Path) -> Result<DB, StorageError> {
     let options = database_options(folder);
     let mut families = [("default", options.clone()), (JOURNAL_FAMILY, journal_options())];
     if simulation().is_some() {
-        // Background compaction is not determined by the seed, and it would change the size of
-        // snapshots.
+        // Disable background compaction in a simulation. Its timing does not depend on the seed,
+        // and it would change the size of snapshots.
         families.iter_mut().for_each(|(_, options)| options.set_disable_auto_compactions(true));
     }
     DB::open_cf_with_opts(&options, folder, families)
@@ -137,8 +139,8 @@ fn journal_options() -> Options {
 /// The name of RocksDB's first manifest file.
 const FIRST_MANIFEST: &str = "MANIFEST-000001";
 
-/// Removes tables that a crash left before or during ingestion. Refuses a used folder without
-/// `CURRENT`, which RocksDB would treat as a new database.
+/// Removes table files that a crash left behind before RocksDB had ingested them. Also refuses a
+/// used folder whose `CURRENT` file is missing, because RocksDB would treat it as a new database.
 fn tidy(folder: &Path) -> Result<(), StorageError> {
     let listing = match fs::read_dir(folder) {
         Err(e) if e.kind() == ErrorKind::NotFound => return Ok(()),
@@ -151,13 +153,14 @@ fn tidy(folder: &Path) -> Result<(), StorageError> {
         if name.starts_with(ARRIVING) {
             fs::remove_file(item.path()).map_err(|e| io_error("remove", &item.path(), e))?;
         }
-        // The first manifest is written before CURRENT, when there is nothing to lose.
+        // RocksDB writes its first manifest before `CURRENT`, while the database is still empty.
+        // That manifest alone therefore does not show that the folder was used.
         let is_later = name.starts_with("MANIFEST-") && name != FIRST_MANIFEST;
         was_used |= is_later || name.ends_with(".sst");
         is_usable |= name == "CURRENT";
     }
     if was_used && !is_usable {
-        let why = "its file CURRENT is missing".to_owned();
+        let why = "the database file CURRENT is missing".to_owned();
         return Err(StorageError::Corrupt { what: folder.display().to_string(), why });
     }
     Ok(())
@@ -180,10 +183,11 @@ fn record_options() -> Options {
     options.set_write_buffer_size(WRITE_BUFFER_BYTES);
     // Recent data is soon rewritten, so only the lower levels are compressed.
     options.set_compression_per_level(&PACKED_LEVELS);
-    // Only finished days are read while the node runs. Records therefore need no order before they
-    // are flushed, and files may accumulate before compaction.
+    // While the node runs, it reads only the trades of finished days from this database. The
+    // memtable therefore need not be sorted, and many files may accumulate before compaction.
     options.set_merge_operator_associative("registry.page", pages::join);
-    // A lookup of such a day searches all files. The prefix filter skips those without it.
+    // Reading a finished day would search all files. The prefix filter skips the files that have no
+    // trades of that day.
     options.set_prefix_extractor(SliceTransform::create_fixed_prefix(DAY_PREFIX_BYTES));
     let mut tables = BlockBasedOptions::default();
     tables.set_bloom_filter(FILTER_BITS, false);
@@ -198,7 +202,7 @@ fn record_options() -> Options {
     options
 }
 
-/// Writes the records and the applied-state marker atomically.
+/// Atomically writes the changed records and the marker of the last applied log entry.
 pub(crate) fn write(db: &DB, write: &LedgerWrite) -> Result<(), StorageError> {
     let many = is_many(write.changes.len(), write.changes.size_bytes());
     if many { ingest(db, write) } else { put(db, write) }
@@ -243,15 +247,15 @@ fn ingest(
     LedgerWrite { changes, events, mark, .. }: &LedgerWrite,
 ) -> Result<(), StorageError> {
     // There is no write-ahead log, so the memtable must be flushed before the new tables become
-    // durable. Events that end up ahead of the marker are rewritten identically when the log is
-    // replayed.
+    // durable. After a crash, the stored events may then be newer than the stored records. That is
+    // harmless, because replaying the log writes the same events again.
     let mut batch = WriteBatch::default();
     put_events(&mut batch, journal::family(db)?, events);
     write_batch(db, batch)?;
     flush(db)?;
     let options = table_options();
     let mut tables = ArrivingTables::new(db.path(), &options);
-    // The marker's key sorts before every record's key.
+    // A table's keys must be added in order, and `MARK_KEY` sorts before every record's key.
     tables
         .of_kind(None)?
         .put(MARK_KEY, mark.encode_to_vec())
@@ -287,8 +291,8 @@ fn table_options() -> Options {
     options
 }
 
-/// Table files that await ingestion, one per kind of record. This way a kind that only grows is
-/// never compacted together with one that changes.
+/// Table files that wait to be ingested by RocksDB, one file per kind of record. Separate files
+/// keep append-only records from being compacted together with records that change.
 struct ArrivingTables<'a> {
     folder: &'a Path,
     options: &'a Options,
@@ -401,7 +405,7 @@ pub(in crate::storage) fn read(db: &DB) -> Result<OpenedLedger, StorageError> {
 }
 
 fn read_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
-    let mark = match db.get(MARK_KEY).map_err(StorageError::rocks("read the ledger mark"))? {
+    let mark = match db.get(MARK_KEY).map_err(StorageError::rocks("read the ledger's marker of the last applied log entry"))? {
         None => AppliedMark { format: MARK_FORMAT, ..Default::default() },
         Some(bytes) => AppliedMark::decode(&bytes[..]).map_err(|e| corrupt(e.to_string()))?,
     };
@@ -411,8 +415,8 @@ fn read_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
     Ok(OpenedLedger { ledger: load_records(db, loader)?, mark })
 }
 
-/// Describes how the records differ from their applied-state marker, or returns `None` if they
-/// match.
+/// Checks the loaded ledger against the digests that were stored with it, and checks that its last
+/// event exists. Returns a description of the damage, or `None` if there is no damage.
 pub(in crate::storage) fn damage(
     db: &DB,
     OpenedLedger { ledger, mark }: &OpenedLedger,
@@ -422,7 +426,7 @@ pub(in crate::storage) fn damage(
     if mark.last_applied.is_some()
         && digests.iter().zip(expected).any(|(found, marked)| found[..] != marked[..])
     {
-        let why = "its records do not have the digest that was written with them";
+        let why = "the ledger's records do not match the digest that was written with them";
         return Ok(Some(why.to_owned()));
     }
     let events = ledger.journal().leaves();
@@ -483,8 +487,8 @@ fn full_scan_options() -> ReadOptions {
     options
 }
 
-/// Reads all records and events of an unused folder, which makes RocksDB verify every block's
-/// checksum.
+/// Reads all records and events in a folder that no node has open. This makes RocksDB verify every
+/// block's checksum.
 pub(in crate::storage) fn read_through(folder: &Path) -> Result<(), StorageError> {
     let db = open_read_only(folder)?;
     let records = db.cf_handle("default");

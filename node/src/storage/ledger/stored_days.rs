@@ -14,8 +14,8 @@ use registry_ledger::{Date, DayStore, Ledger, StoredRecords};
 use super::journal::SharedDb;
 use super::records::read_beginning;
 
-/// The records of the ledger database. A snapshot may replace the database, but it has the same
-/// finished days.
+/// Read access to the ledger database, for loading finished days. Installing a snapshot replaces
+/// the database, but the new database contains the same finished days.
 struct Records(SharedDb);
 
 impl fmt::Debug for Records {
@@ -45,7 +45,8 @@ impl StoredDays {
         Self { store: DayStore::new(Records(Arc::clone(db))), written: Arc::default() }
     }
 
-    /// Records that a write has completed, with the days that were finished when it began.
+    /// Records that a write to the database has completed. `finished` are the days that were
+    /// finished when the write began, which may now be evicted.
     pub(in crate::storage) fn written(&self, finished: &[Date]) {
         self.written.lock().extend_from_slice(finished);
     }

@@ -1,4 +1,5 @@
-//! Serves the Merkle tree of the journal's events as tiles.
+//! Serves the Merkle tree of the journal's events as tiles. A tile is a block of up to 256 hashes
+//! from one level of the tree.
 //!
 //! The root of each full tile is cached in the journal's column family, at 32 bytes per 256 events.
 //! A missing root is recomputed from the events, so no data folder, backup or snapshot needs to
@@ -14,18 +15,20 @@ use rocksdb::WriteOptions;
 use super::journal::{Journal, has_event};
 use crate::storage::StorageError;
 
-/// Key prefix of a full tile's root; its level and index follow.
+/// Key prefix for the cached root hash of a full tile (a block of 256 Merkle tree hashes). The rest
+/// of the key is the tile's level and index.
 const ROOT: u8 = b't';
-/// Number of tiles cached in memory. The tiles on the tree's right edge are requested repeatedly as
-/// they grow.
+/// Number of tiles (blocks of Merkle tree hashes) that are cached in memory. The tiles on the
+/// tree's right edge are requested repeatedly as they grow.
 const RECENT_TILES: usize = 64;
 
-/// Cached tiles by level and index, each at the greatest width requested so far.
+/// Cached tiles (blocks of Merkle tree hashes) by level and index. Each holds as many hashes as the
+/// largest request for it so far.
 #[derive(Default)]
 pub(in crate::storage) struct RecentTiles(Mutex<BTreeMap<(u8, u64), Vec<Hash>>>);
 
-/// The tile must be within this node's tree. The first request on a long journal reads the whole
-/// journal.
+/// Reads the Merkle tree's hashes from the journal. A requested tile must lie within this node's
+/// tree. The first request can be slow, because it may read the whole journal.
 impl Tiles for Journal {
     type Error = StorageError;
 
@@ -68,11 +71,12 @@ impl Journal {
         Ok(())
     }
 
-    /// Returns the root hash of a full tile, computing and caching it if needed.
+    /// Returns the root hash of a full tile (a block of 256 Merkle tree hashes), computing and
+    /// caching it if needed.
     fn root(&self, tile: Tile) -> Result<Hash, StorageError> {
         let key = [&[ROOT, tile.level][..], &tile.index.to_be_bytes()].concat();
         let kept = self.with_db(|db, family| {
-            db.get_cf(family, &key).map_err(StorageError::rocks("read the root of a tile"))
+            db.get_cf(family, &key).map_err(StorageError::rocks("read a cached hash of the Merkle tree"))
         })?;
         if let Some(root) = kept.and_then(|bytes| bytes.try_into().ok()) {
             return Ok(root);
@@ -80,8 +84,8 @@ impl Journal {
         let root = root_of(&self.hashes(tile)?);
         let last_event = (tile.index + 1) * u64::from(TILE_WIDTH).pow(u32::from(tile.level) + 1);
         self.with_db(|db, family| {
-            // Never store a root before its events, because a backup may be restored to an earlier
-            // position.
+            // Store a root only once its events are in the database. Otherwise a backup could
+            // contain the root of events that a restore to an earlier position discards.
             if has_event(db, last_event)? {
                 let mut lightly = WriteOptions::new();
                 lightly.disable_wal(true);

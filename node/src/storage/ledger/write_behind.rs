@@ -1,8 +1,8 @@
 //! Writes the ledger's records to RocksDB asynchronously, on one thread (write-behind).
 //!
-//! Each write atomically stores the changed records and the applied-state marker, without a
-//! write-ahead log. After a crash the store is at an earlier marker, and the Raft log is replayed
-//! from there.
+//! Each write atomically stores the changed records and a marker of the last applied log entry.
+//! There is no write-ahead log, so a crash may lose the latest writes. The node then replays the
+//! Raft log from the marker that survived.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -47,7 +47,8 @@ pub(crate) struct LedgerStore {
 }
 
 impl LedgerStore {
-    /// Returns whether a write of this size is ingested as table files.
+    /// Returns whether a write of this size is large enough to bypass the memtable and be written
+    /// directly as table files.
     pub(crate) fn is_many(records: usize, bytes: usize) -> bool {
         records::is_many(records, bytes)
     }
@@ -95,7 +96,7 @@ impl LedgerStore {
         self.send(Job::Write(Box::new(write))).await
     }
 
-    /// Queues a write and then a checkpoint of exactly that state.
+    /// Queues a write, followed by a RocksDB checkpoint of exactly the state after that write.
     pub(crate) async fn checkpoint(
         &self,
         write: LedgerWrite,
@@ -157,7 +158,7 @@ impl<T> PendingJob<T> {
 }
 
 fn stopped() -> StorageError {
-    StorageError::Corrupt { what: "the ledger writer".into(), why: "its thread has stopped".into() }
+    StorageError::Corrupt { what: "the ledger writer".into(), why: "the writer's thread has stopped".into() }
 }
 
 /// The only thread that writes to the database.
@@ -203,8 +204,8 @@ impl Writer {
         self.db.read().as_ref().map_or_else(|| Err(stopped()), work)
     }
 
-    /// Loads a snapshot's ledger. Its finished days refer to this node's database, because they are
-    /// read only after the snapshot's records have been swapped in.
+    /// Loads a snapshot's ledger. That ledger will read finished days from this node's database,
+    /// which is correct because it is used only after the snapshot's records have been swapped in.
     fn prepare(&self, from: &Path) -> Result<OpenedLedger, StorageError> {
         prepare(&self.folder, from, Loader::with_eviction(self.days.store.clone()))
     }
@@ -264,15 +265,16 @@ fn without_requests(mut opened: OpenedLedger, bug: crate::planted::Bug) -> Opene
     opened
 }
 
-/// Swaps the prepared records in for the live ones, by renaming folders.
+/// Replaces the live records with the prepared snapshot's records, by renaming folders.
 fn replace(folder: &Path) -> Result<DB, StorageError> {
     let next = sibling(folder, ARRIVING);
-    // Opening the database may have written or renamed files.
+    // Sync the files again, because opening the database may have written or renamed some of them.
     sync_files(&next)?;
     let complete = sibling(folder, NEXT);
     remove_if_there(&complete)?;
     fs::rename(&next, &complete).map_err(|e| io_error("rename", &next, e))?;
-    // Sync before removing the old records, so that one complete set exists at every moment.
+    // Sync the rename before removing the old records, so that a complete ledger is on disk at
+    // every moment.
     sync_parent(folder)?;
     finish_replacement(folder)?;
     open_database(folder)
@@ -288,15 +290,15 @@ fn sync_files(folder: &Path) -> Result<(), StorageError> {
     sync_folder(folder)
 }
 
-/// Completes a swap that a crash may have interrupted. A `.next` folder is always complete, so the
-/// old records can be discarded.
+/// Finishes replacing the ledger folder with a snapshot's records, which a crash may have
+/// interrupted. A `.next` folder is always complete, so the old records can be discarded.
 fn finish_replacement(folder: &Path) -> Result<(), StorageError> {
     let complete = sibling(folder, NEXT);
     if !complete.exists() {
         return Ok(());
     }
     if !complete.join("CURRENT").exists() {
-        let why = "it should replace the current ledger folder but is incomplete".to_owned();
+        let why = "this folder should replace the current ledger folder, but is incomplete".to_owned();
         return Err(StorageError::Corrupt { what: complete.display().to_string(), why });
     }
     remove_if_there(folder)?;

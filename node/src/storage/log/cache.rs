@@ -1,4 +1,4 @@
-//! Caches the newest log entries, so that replication and apply can read them while the writer
+//! Caches the newest log entries, so that they can be replicated and applied while the writer
 //! thread is still making them durable.
 
 use std::collections::VecDeque;
@@ -23,8 +23,8 @@ fn size(entry: &Entry) -> usize {
 }
 
 impl LogCache {
-    /// Appends the next entry. A gap means that the log was purged up to a snapshot, so the cache
-    /// is cleared first.
+    /// Appends an entry. If it does not follow the last cached entry, the log was purged up to a
+    /// snapshot, and the cache is cleared first.
     pub(in crate::storage) fn push(&mut self, entry: Entry) {
         #[cfg(feature = "planted")]
         if crate::planted::is(crate::planted::Bug::TruncationForgotten)
@@ -91,7 +91,8 @@ impl LogCache {
         (!self.entries.is_empty()).then_some(self.first_index)
     }
 
-    /// Clones the cached entries of `range`, up to `limit_bytes` but at least one.
+    /// Clones the cached entries in `range`, up to a total of `limit_bytes`. The first entry is
+    /// returned regardless of its size.
     pub(in crate::storage) fn read(&self, range: Range<u64>, limit_bytes: usize) -> Vec<Entry> {
         let start = range.start.max(self.first_index);
         let mut bytes = 0;

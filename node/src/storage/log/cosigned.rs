@@ -1,7 +1,8 @@
-//! Persists the last log checkpoint that this node signed for each origin.
+//! Persists the last log checkpoint that this node signed for each log name (origin).
 //!
-//! They are stored as a note in the log database, so installing a snapshot never replaces them. The
-//! note is a line with the format version, followed by the checkpoints' own lines.
+//! The checkpoints are stored as a metadata record (note) in the Raft log's database, so installing
+//! a snapshot never replaces them. The record is a line with the format version, followed by the
+//! checkpoints' own lines.
 
 use std::io;
 
@@ -13,7 +14,7 @@ use super::writer::Job;
 use crate::storage::StorageError;
 
 const FORMAT: u32 = 1;
-const WHAT: &str = "the note of signed checkpoints in the log database";
+const WHAT: &str = "the record of signed log checkpoints in the log database";
 
 impl LogStore {
     pub(crate) fn cosigned(&self) -> Result<Vec<Checkpoint>, StorageError> {

@@ -38,7 +38,7 @@ pub(crate) enum LogChange {
     CutFrom(u64),
     /// Removes every entry up to an index.
     CutThrough(u64),
-    /// Replaces a note.
+    /// Replaces a metadata record.
     Write(Note, Vec<u8>),
 }
 
@@ -47,7 +47,7 @@ pub(crate) type Take<'a> = dyn FnMut(u64, &[u8]) -> Result<bool, StorageError> +
 
 /// The storage of one log, with a single writer and many readers.
 pub(crate) trait LogDisk: Send + Sync {
-    /// Returns a note, if it was ever written.
+    /// Returns a metadata record, or `None` if it was never written.
     fn note(&self, note: Note) -> Result<Option<Vec<u8>>, StorageError>;
 
     /// Returns the entry with the greatest index.
@@ -74,7 +74,8 @@ pub(crate) trait LogDisk: Send + Sync {
     /// Releases the files and their lock, although other handles to this log may still exist.
     fn close(&self) {}
 
-    /// Returns the duration of a sync on a simulated disk, where I/O takes no time otherwise.
+    /// Returns how long a sync should take on a simulated disk, where I/O would otherwise take no
+    /// time. A real disk returns `None`.
     fn sync_takes(&self) -> Option<Duration> {
         None
     }

@@ -1,5 +1,5 @@
-//! The acknowledgement mark: a small file in the log's folder that records how far this node has
-//! acknowledged.
+//! The acknowledgement mark: a small file in the log's folder that records the last log entry and
+//! the last vote that this node acknowledged.
 //!
 //! RocksDB's point-in-time recovery can drop a damaged tail of the log without an error
 //! (facebook/rocksdb#6288). A voter that lost acknowledged entries could help elect a leader that
@@ -7,8 +7,8 @@
 //! a shorter log is refused.
 //!
 //! The mark is written after every group fsync, but is not itself synced. After a power cut it may
-//! be older than the log, which makes the check less strict but never wrong. Before a truncation
-//! the mark is lowered and synced first, because an old mark would demand the truncated entries.
+//! be older than the log, which makes the check less strict but never wrong. Before a truncation,
+//! the mark is lowered and synced. Otherwise the truncated entries would look lost after a crash.
 
 use std::fs::{File, OpenOptions};
 use std::io::ErrorKind;
@@ -23,12 +23,13 @@ use crate::consensus_types::LeaderId;
 use crate::storage::{StorageError, io_error, sync_folder};
 
 const NAME: &str = "acknowledged.mark";
-/// Size of the mark: five 8-byte numbers and the first eight bytes of their SHA-256.
+/// Size of the file `acknowledged.mark`: five 8-byte numbers and the first eight bytes of their
+/// SHA-256.
 pub(crate) const MARK_BYTES: usize = 48;
 const HASHED_BYTES: usize = 40;
 
-/// The last acknowledged vote and log position. It stores leader ids, because one term may have
-/// several successive leaders.
+/// The last vote and log position that this node acknowledged. It stores leader ids instead of
+/// terms, because in openraft one term may have several successive leaders.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Acknowledged {
     /// The candidate for which this node last voted.
@@ -45,7 +46,8 @@ pub(crate) enum DurabilityWatermark {
 }
 
 impl DurabilityWatermark {
-    /// Opens or creates the mark, and returns it with its content.
+    /// Opens or creates the file that records this node's last acknowledgement. Returns the open
+    /// file and its content.
     pub(crate) fn open(folder: &Path) -> Result<(Self, Acknowledged), StorageError> {
         if let Some(disk) = simulated_disk::simulated(folder) {
             return simulated(disk);
@@ -61,8 +63,8 @@ impl DurabilityWatermark {
         let length = file.metadata().map_err(|e| io_error("read", &path, e))?.len();
         if length == 0 {
             let mark = Self::File { file, path };
-            // Create it at full length, so that later writes only overwrite bytes and a power cut
-            // cannot leave the file without content.
+            // Create the file at its full length, so that later writes only overwrite bytes. A
+            // power cut then cannot leave the file empty.
             mark.write_durably(Acknowledged::default())?;
             sync_folder(folder)?;
             return Ok((mark, Acknowledged::default()));
@@ -71,7 +73,8 @@ impl DurabilityWatermark {
         Ok((Self::File { file, path }, acknowledged))
     }
 
-    /// Reads a folder's mark, if it has one, without modifying anything.
+    /// Reads the last acknowledgement that is recorded in a log folder, if any, without modifying
+    /// anything.
     pub(crate) fn look(folder: &Path) -> Result<Option<Acknowledged>, StorageError> {
         let path = folder.join(NAME);
         match File::open(&path) {
@@ -81,8 +84,8 @@ impl DurabilityWatermark {
         }
     }
 
-    /// Overwrites the mark in place, without syncing. It fits in one sector, so the write is
-    /// atomic.
+    /// Overwrites the recorded acknowledgement in place, without syncing. The file fits in one
+    /// sector, so the write is atomic.
     pub(crate) fn write(&self, acknowledged: Acknowledged) -> Result<(), StorageError> {
         let bytes = encode(acknowledged);
         match self {
@@ -96,7 +99,7 @@ impl DurabilityWatermark {
         }
     }
 
-    /// Writes the mark so that it survives a power cut.
+    /// Overwrites the recorded acknowledgement and syncs it, so that it survives a power cut.
     pub(crate) fn write_durably(&self, acknowledged: Acknowledged) -> Result<(), StorageError> {
         self.write(acknowledged)?;
         match self {
@@ -124,7 +127,7 @@ fn simulated(disk: SimulatedDisk) -> Result<(DurabilityWatermark, Acknowledged),
 }
 
 fn checksum_error(what: &str) -> StorageError {
-    StorageError::Corrupt { what: what.to_owned(), why: "its checksum is wrong".into() }
+    StorageError::Corrupt { what: what.to_owned(), why: "the file's checksum is wrong".into() }
 }
 
 fn encode(acknowledged: Acknowledged) -> [u8; MARK_BYTES] {

@@ -13,7 +13,7 @@ use crate::storage::StorageError;
 pub(crate) struct LogPage {
     /// The entries, starting at the requested index.
     pub(crate) entries: Vec<Bytes>,
-    /// The first available index, if the requested one has been purged.
+    /// The first available index, if the entry at the requested index has been purged.
     pub(crate) begins_at: Option<u64>,
 }
 

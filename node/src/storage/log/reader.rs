@@ -28,9 +28,8 @@ impl LogReader {
         loop {
             let truncations = self.shared.cache.read().truncations();
             let entries = self.read_once(range.clone(), limit_bytes)?;
-            // Retry after a concurrent truncation. The result could otherwise combine a truncated
-            // entry from disk with a later replacement from the cache, a sequence that no log ever
-            // had.
+            // Retry if the log was truncated during the read. Otherwise the result could mix old
+            // entries from disk with their replacements from the cache.
             if self.shared.cache.read().truncations() == truncations {
                 return Ok(entries);
             }
@@ -66,7 +65,7 @@ impl LogReader {
         Ok(entries)
     }
 
-    /// Appends entries from disk to `entries`, and returns whether it found any.
+    /// Reads entries from disk and appends them to `entries`. Returns whether it found any entry.
     fn read_stored(
         &self,
         range: Range<u64>,
@@ -80,7 +79,7 @@ impl LogReader {
             if index != entry.log_id.index {
                 return Err(StorageError::Corrupt {
                     what: format!("log entry {}", entry.log_id),
-                    why: "it is stored under a different index".into(),
+                    why: "the entry is stored under a different index".into(),
                 });
             }
             let gap = entries.last().is_some_and(|last| index != last.log_id.index + 1);
@@ -108,7 +107,7 @@ impl LogStore {
 /// Decodes a stored entry.
 pub(crate) fn decode_entry(bytes: &[u8]) -> Result<Entry, StorageError> {
     let corrupt = |why: String| StorageError::Corrupt { what: "a log entry".into(), why };
-    // One copy, after which the payload stays a slice of it.
+    // Copy the bytes once. The decoded payload then shares that buffer.
     let entry =
         peer::Entry::decode(Bytes::copy_from_slice(bytes)).map_err(|e| corrupt(e.to_string()))?;
     wire::entry_in(entry).map_err(|e| corrupt(e.to_string()))
@@ -134,8 +133,8 @@ impl RaftLogReader<TypeConfig> for LogReader {
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let entries = self.read(start..end, MESSAGE_BYTES)?;
-        // A message that starts after a purged entry would leave a gap in the follower's log. Given
-        // no entries, replication retries and then sends a snapshot.
+        // Return no entries if the entry at `start` was purged, because later entries would leave a
+        // gap in the follower's log. Openraft then retries, and finally sends a snapshot.
         let whole = entries.first().is_some_and(|first| first.log_id.index == start);
         Ok(if whole { entries } else { Vec::new() })
     }

@@ -15,8 +15,8 @@ pub(in crate::storage) const LOG_FAMILY: &str = "log";
 const META_FAMILY: &str = "meta";
 const READ: &str = "read the log";
 
-/// A database with the entries in one column family and the notes in another. It is `None` once it
-/// is closed.
+/// The log's RocksDB database, with the entries in one column family and the metadata records in
+/// another. It is `None` after it is closed.
 pub(in crate::storage) struct RocksLog(RwLock<Option<DB>>);
 
 impl RocksLog {
@@ -174,8 +174,8 @@ fn database_options(folder: &Path) -> Options {
 
 fn family_options() -> Options {
     let mut options = Options::default();
-    // Smaller memtables create more files, and made settlement up to 10% slower. An idle node
-    // flushes them.
+    // Smaller memtables would create more files, and made settlement up to 10% slower in
+    // measurements. An idle node flushes the memtables to release their memory.
     options.set_write_buffer_size(64 << 20);
     // Compression would not pay off, because entries are read soon after they are written and then
     // purged.

@@ -70,8 +70,8 @@ struct State {
     durable: Content,
     /// Entries that were purged after a snapshot, retained for the simulation's checks.
     purged: BTreeMap<u64, Vec<u8>>,
-    /// Synced entries that were lost to corruption or to a restored older copy, retained for the
-    /// simulation's checks.
+    /// Synced entries that were lost to corruption, or when the disk was rolled back to an older
+    /// copy. They are retained for the simulation's checks.
     gone: BTreeMap<u64, Vec<u8>>,
     /// The writes since the last sync. Each survives or is lost as a whole.
     unsynced: Vec<Vec<LogChange>>,
@@ -86,12 +86,13 @@ struct State {
 struct Content {
     entries: BTreeMap<u64, Vec<u8>>,
     notes: BTreeMap<Note, Vec<u8>>,
-    /// The acknowledgement mark.
+    /// The content of the file `acknowledged.mark`, which records the node's last acknowledgement.
     mark: Option<[u8; MARK_BYTES]>,
 }
 
 impl Content {
-    /// Returns the log index in a `Committed` or `Purged` note, or 0 if there is none.
+    /// Returns the log index in the metadata record `Committed` or `Purged`, or 0 if that record
+    /// does not exist.
     fn place(&self, note: Note) -> u64 {
         let bytes = self.notes.get(&note).map(|bytes| &bytes[..]);
         peer::LogId::decode(bytes.unwrap_or_default()).map_or(0, |id| id.index)
@@ -130,7 +131,8 @@ impl SimulatedDisk {
         self.0.lock().fault = fault;
     }
 
-    /// Returns whether a write has failed since the last start, which halts the node.
+    /// Returns whether a write has failed since the node last started. A failed write halts the
+    /// node.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.0.lock().has_failed
@@ -142,8 +144,8 @@ impl SimulatedDisk {
         std::mem::take(&mut self.0.lock().was_replaced)
     }
 
-    /// Returns whether the entry with this term was synced, in the log or in a snapshot, so that no
-    /// power cut can lose it.
+    /// Returns whether the entry with this term and index was synced to this disk, either in the
+    /// log or in a snapshot. A power cut cannot lose such an entry.
     #[must_use]
     pub fn has_synced(&self, term: u64, log_index: u64) -> bool {
         let state = self.0.lock();
@@ -163,8 +165,10 @@ impl SimulatedDisk {
         state.sync();
     }
 
-    /// Simulates a power cut, and returns the number of lost writes. Only the first `kept_writes`
-    /// unsynced writes survive, and an unsynced mark survives only if `keeps_mark` is set.
+    /// Simulates a power cut, and returns the number of lost writes.
+    ///
+    /// Only the first `kept_writes` unsynced writes survive. An unsynced update of
+    /// `acknowledged.mark` survives only if `keeps_mark` is set.
     pub fn power_cut(&self, kept_writes: usize, keeps_mark: bool) -> usize {
         let mut state = self.0.lock();
         let unsynced = std::mem::take(&mut state.unsynced);
@@ -201,7 +205,7 @@ impl SimulatedDisk {
         DiskCopy(self.0.lock().written.clone())
     }
 
-    /// Returns whether the node knows of committed entries after the end of the copy.
+    /// Returns whether this disk's node knows of committed entries that `copy` does not contain.
     #[must_use]
     pub fn has_committed_beyond(&self, copy: &DiskCopy) -> bool {
         let DiskCopy(older) = copy;
@@ -226,7 +230,7 @@ impl SimulatedDisk {
     pub fn committed(&self) -> anyhow::Result<Vec<Entry>> {
         let state = self.0.lock();
         let through = state.written.place(Note::Committed);
-        // A power cut can undo a purge, so an entry may be in both maps.
+        // A power cut can undo a purge, so an entry may be both in `purged` and in the log.
         let kept = state.written.entries.range(..=through);
         let all: BTreeMap<&u64, &Vec<u8>> = state.purged.iter().chain(kept).collect();
         let mut entries = Vec::new();
@@ -303,7 +307,8 @@ impl LogDisk for SimulatedDisk {
             if let LogChange::CutThrough(index) = change {
                 let kept = state.written.entries.split_off(&(index + 1));
                 let mut gone = std::mem::replace(&mut state.written.entries, kept);
-                // Later entries may be uncommitted ones that a snapshot replaced.
+                // Retain only the committed entries for the simulation's checks. The later entries
+                // may never have been committed, and a snapshot replaces them.
                 let committed = state.written.place(Note::Committed);
                 drop(gone.split_off(&(committed + 1)));
                 state.purged.append(&mut gone);

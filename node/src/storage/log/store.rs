@@ -1,4 +1,5 @@
-//! The replicated log in RocksDB: entries by index, the vote, the purge point.
+//! Stores the replicated log in RocksDB: the entries by index, the node's vote, and the last purged
+//! entry.
 
 use std::io;
 use std::path::Path;
@@ -69,8 +70,9 @@ impl LogStore {
     /// Opens the log in `folder`, creating it when new, and starts its writer.
     ///
     /// # Errors
-    /// Returns [`StorageError::LogTailLost`] if the log has less than this node acknowledged, and
-    /// another error if any entry is unreadable. A node that has lost an entry must not vote.
+    /// Returns [`StorageError::LogTailLost`] if the log is missing entries that this node
+    /// acknowledged, and another error if any entry is unreadable. A node that has lost an entry
+    /// must not vote.
     pub(crate) fn open(folder: &Path, threads: &StorageThreads) -> Result<Self, StorageError> {
         std::fs::create_dir_all(folder).map_err(|e| io_error("create", folder, e))?;
         let disk = open_disk(folder)?;
@@ -88,7 +90,8 @@ impl LogStore {
         }
         read_through(&shared)?;
         if found != acknowledged {
-            // A power cut may have left an older mark, which would fail to detect a later loss.
+            // Bring the recorded acknowledgement up to date. A power cut may have left an older
+            // value, which would fail to detect a later loss of entries.
             mark.write_durably(found)?;
         }
         let shared = Arc::new(shared);
@@ -116,9 +119,9 @@ impl LogStore {
 
     /// Purges the log up to the ledger's last applied entry, if the ledger is ahead of the log.
     ///
-    /// The process may have ended between installing a snapshot and purging the log before it. The
-    /// Raft library detects this by comparing the leader ids of the last entries, which fails if an
-    /// uncommitted tail has the later leader id.
+    /// The process may have ended after installing a snapshot, but before purging the entries that
+    /// the snapshot covers. Openraft tries to detect this by comparing the leader ids of the last
+    /// entries. That fails if the log ends in uncommitted entries of a later leader.
     pub(crate) async fn purge_if_ledger_is_ahead(
         &mut self,
         last_applied: Option<LogId>,
@@ -212,7 +215,7 @@ fn read_through(shared: &Shared) -> Result<(), StorageError> {
         let by = id.leader_id.unwrap_or_default();
         let by = Some(LeaderId::new(by.term, by.node_id));
         if id.index != found || by < leader {
-            let calls_itself = format!("it has index {} and leader {by:?}", id.index);
+            let calls_itself = format!("the entry has index {} and leader {by:?}", id.index);
             return Err(corrupt(format!(
                 "{calls_itself}, and the previous entry has leader {leader:?}"
             )));
@@ -231,11 +234,12 @@ struct Place {
 }
 
 fn missing(index: u64) -> StorageError {
-    let why = "it is missing, although later entries exist".into();
+    let why = "the entry is missing, although later entries exist".into();
     StorageError::Corrupt { what: format!("log entry {index}"), why }
 }
 
-/// Returns whether the log or its vote is behind the acknowledged state.
+/// Returns whether the log or the vote that was found on disk is older than the state that this
+/// node had acknowledged.
 pub(in crate::storage) fn is_behind_acknowledged(
     found: Acknowledged,
     acknowledged: Acknowledged,
@@ -287,7 +291,7 @@ impl LogExtent {
         if is_behind_acknowledged(found, acknowledged) {
             return Err(StorageError::Corrupt {
                 what: "the log".into(),
-                why: format!("it ends at {found:?}, but the node acknowledged {acknowledged:?}"),
+                why: format!("the log ends at {found:?}, but the node acknowledged {acknowledged:?}"),
             });
         }
         let index = |id: &Mutex<Option<LogId>>| id.lock().map_or(0, |id| id.index);
@@ -432,7 +436,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         self.shared.cache.write().truncate_from(from_index);
         *self.shared.last_log_id.lock() = last_log_id;
         self.call(|done| Job::Truncate { from_index, last, done }).await?;
-        // Count a second truncation, so that readers that read the disk in the meantime retry.
+        // Truncate the cache again, which increments its truncation counter. Readers that read the
+        // disk in the meantime then retry.
         self.shared.cache.write().truncate_from(from_index);
         Ok(())
     }

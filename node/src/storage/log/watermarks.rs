@@ -1,6 +1,7 @@
 //! Persists the watermarks: the log position that each member is known to have reached.
 //!
-//! They are a note in the log database, so they share the log's write batch and fsync.
+//! They are stored as a metadata record in the log database, so they share the log's write batch
+//! and fsync.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -18,7 +19,7 @@ use crate::storage::StorageError;
 use crate::storage::recovery::epoch::EpochId;
 
 const FORMAT: u32 = 1;
-const WHAT: &str = "the note of watermarks in the log database";
+const WHAT: &str = "the record of each member's acknowledged entries in the log database";
 
 /// For each member, the last committed entry that it is known to have had on disk.
 pub(crate) type Watermarks = BTreeMap<u64, LogId>;
@@ -37,14 +38,15 @@ impl LogStore {
         self.shared.committed.lock().filter(|committed| committed.index < next_index)
     }
 
-    /// Reads the stored watermarks. Those of another recovery epoch are ignored, because a recovery
-    /// resets them.
+    /// Reads each member's stored watermark (its last acknowledged entry). Watermarks from another
+    /// recovery epoch are ignored, because a recovery resets them.
     pub(crate) fn watermarks(&self, epoch: EpochId) -> Result<Watermarks, StorageError> {
         let stored = self.shared.disk.note(Note::Watermarks)?;
         stored.map_or_else(|| Ok(Watermarks::new()), |bytes| decode(&bytes, epoch))
     }
 
-    /// Stores the watermarks. They are durable when the call returns.
+    /// Stores each member's watermark (its last acknowledged entry). The watermarks are durable
+    /// when the call returns.
     pub(crate) async fn write_watermarks(
         &self,
         epoch: EpochId,
@@ -116,7 +118,7 @@ mod tests {
         assert_eq!(log.held(), Some(log_id(3, 4)));
         log.save_committed(Some(log_id(3, 6))).await.expect("noted");
         assert_eq!(log.held(), None, "the others have it, this disk has not");
-        // A snapshot that extends beyond the log determines its end.
+        // If a snapshot extends beyond the log's last entry, the log ends where the snapshot ends.
         log.purge(log_id(4, 9)).await.expect("purged");
         assert_eq!(log.end(), Some(log_id(4, 9)));
     }

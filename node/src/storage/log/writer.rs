@@ -15,10 +15,11 @@ use super::store::Shared;
 use crate::consensus_types::{LeaderId, LogId, TypeConfig};
 use crate::env::end_process;
 
-/// Maximum jobs per group. It bounds the memory of one fsync, not the throughput.
+/// Maximum number of jobs that share one write and one fsync. The limit bounds the memory of that
+/// write, and does not restrict throughput.
 const GROUP_LIMIT: usize = 256;
 
-/// Work for the writer, in order.
+/// A job for the log's writer thread. Jobs are executed in order.
 pub(in crate::storage) enum Job {
     Append {
         records: Vec<(u64, Vec<u8>)>,
@@ -42,7 +43,7 @@ pub(in crate::storage) enum Job {
     },
     /// Records the committed log id. It becomes durable with the next synced write.
     Committed(Vec<u8>),
-    /// Writes a note durably.
+    /// Writes a metadata record durably.
     Note {
         note: Note,
         bytes: Vec<u8>,
@@ -65,8 +66,8 @@ enum Waiter {
     Call(oneshot::Sender<()>),
 }
 
-/// Closes the log when its writer ends. A recovery then opens the log again in the same process, so
-/// closing must not depend on the last handle being dropped.
+/// Closes the log when its writer ends, even if other handles to the log still exist. A recovery
+/// needs this, because it opens the log again in the same process.
 struct CloseOnDrop<'a>(&'a dyn LogDisk);
 
 impl Drop for CloseOnDrop<'_> {
@@ -110,8 +111,8 @@ pub(in crate::storage) async fn write_group(
     let mut waiters = Vec::with_capacity(group.len());
     let mut purged_through = None;
     if let Some(from_index) = group.iter().filter_map(Job::cuts_from).min() {
-        // Lower the mark first, so that the truncated log satisfies it after a crash between the
-        // two writes.
+        // Lower the recorded acknowledgement before truncating. Otherwise, after a crash between
+        // the two writes, the truncated entries would look lost.
         let next_index = acknowledged.next_index.min(from_index);
         mark.write_durably(Acknowledged { next_index, last: None, ..*acknowledged })?;
     }
@@ -157,7 +158,8 @@ pub(in crate::storage) async fn write_group(
             }
         }
     }
-    // A commit note alone needs no fsync. The next synced write makes it durable.
+    // If the group only updates the commit index, it needs no fsync. The next synced write makes
+    // that update durable.
     let started = Instant::now();
     let durably = !waiters.is_empty();
     #[cfg(feature = "planted")]
@@ -177,12 +179,13 @@ pub(in crate::storage) async fn write_group(
     shared.counters.fsyncs.fetch_add(1, Ordering::Relaxed);
     shared.counters.fsync_total_us.fetch_add(micros, Ordering::Relaxed);
     shared.durable_next_index.store(acknowledged.next_index, Ordering::Release);
-    // Write the mark before acknowledging, so that it never lags behind an acknowledgement.
+    // Record the acknowledgement on disk before notifying the waiters, so that the record is never
+    // older than an acknowledgement that was sent.
     mark.write(*acknowledged)?;
     for waiter in waiters {
         match waiter {
             Waiter::Entries(flushed) => flushed.io_completed(Ok(())),
-            // The write is valid even if the caller has gone.
+            // The caller may have stopped waiting, which does not affect the write.
             Waiter::Call(done) => drop(done.send(())),
         }
     }

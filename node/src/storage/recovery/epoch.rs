@@ -1,10 +1,10 @@
-//! Stores a data folder's recovery epoch, as the signed statement that began it.
+//! Stores a data folder's recovery epoch, in the form of the signed statement that began the epoch.
 //!
 //! The statement has its own file, because it is needed before the ledger is read. A missing file
-//! means epoch 0. If other nodes recovered without this one, a second file has the statement of
+//! means epoch 0. If other nodes recovered without this node, a second file has the statement of
 //! their later epoch.
 //!
-//! Each file is a SHA-256 of the remaining bytes, followed by an encoded
+//! Each file starts with the SHA-256 of its remaining bytes, which are an encoded
 //! `registry.v1.SignedDocument`. The text form of an epoch is its number and the SHA-256 of its
 //! plan: `0`, or for example `1:` followed by 64 hexadecimal digits.
 
@@ -60,7 +60,7 @@ impl FromStr for EpochId {
     }
 }
 
-/// A recovery epoch, with a survivor's signed statement that it began.
+/// A recovery epoch, with the signed statement in which a survivor declared that the epoch began.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct RecoveryEpochRecord {
     pub(crate) id: EpochId,
@@ -72,8 +72,8 @@ pub(crate) struct RecoveryEpochRecord {
     pub(crate) evidence: Option<Evidence>,
     /// The id of the signing node, as claimed in the statement.
     pub(crate) said_by: u64,
-    /// Whether the ledger has recorded this recovery. If so, no other plan with its number can
-    /// succeed.
+    /// Whether the ledger has recorded this recovery. If so, no other plan with the same epoch
+    /// number can succeed.
     pub(crate) recorded: bool,
     /// The signed document, with purpose "recovery-epoch" and an `EpochStatement` as content.
     pub(crate) document: SignedDocument,
@@ -93,7 +93,7 @@ impl RecoveryEpochRecord {
         Ok(Self { id, plan, approved_by, format, evidence, said_by, recorded, document })
     }
 
-    /// Returns whether the plan lists this node as a survivor.
+    /// Returns whether the recovery plan lists `node_id` as a survivor.
     pub(crate) fn names(&self, node_id: u64) -> bool {
         self.plan.survivors.iter().any(|survivor| survivor.node_id == node_id)
     }
@@ -128,9 +128,9 @@ fn read_file(folder: &Path, name: &str) -> Result<Option<RecoveryEpochRecord>, S
         Err(e) => return Err(io_error("read", &path, e)),
     };
     let checked = bytes.split_at_checked(CHECK_BYTES);
-    let (check, document) = checked.ok_or_else(|| corrupt("it is truncated".to_owned()))?;
+    let (check, document) = checked.ok_or_else(|| corrupt("the file is truncated".to_owned()))?;
     if Sha256::digest(document)[..] != *check {
-        return Err(corrupt("its checksum is wrong".to_owned()));
+        return Err(corrupt("the file's checksum is wrong".to_owned()));
     }
     let document = SignedDocument::decode(document).map_err(|e| corrupt(e.to_string()))?;
     let begun = RecoveryEpochRecord::of(document).map_err(corrupt)?;

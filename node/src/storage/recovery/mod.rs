@@ -2,11 +2,12 @@
 //!
 //! It copies the data folder and stores the statement that begins the new epoch. Each survivor with
 //! the newest log then appends one entry that makes the survivors the voters. The storage is closed
-//! throughout, and an interrupted recovery resumes where it stopped.
+//! throughout.
 //!
-//! The epoch is written before the entry, so that the next start finishes an interrupted recovery.
-//! The new entry's term is higher by `TERM_STEP` of `raft/recovery/plan.rs`. Every survivor with
-//! the newest log writes the same entry, so a recovery does not depend on one node.
+//! The epoch is written before the entry, so that the next start can finish an interrupted
+//! recovery. The new entry's term exceeds the old terms by `TERM_STEP` (see
+//! `raft/recovery/plan.rs`). Every survivor with the newest log writes the same entry, so a
+//! recovery does not depend on one node.
 
 pub(crate) mod epoch;
 pub(crate) mod safety_copy;
@@ -30,7 +31,7 @@ use crate::consensus_types::{Entry, EntryContent, LeaderId, LogId, Membership, V
 /// Why a recovery did not begin at this node. The data directory is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum NotBegun {
-    #[error("the log has grown since the plan was made; make a new plan")]
+    #[error("this node's log has grown since the plan was made; make a new plan")]
     LogChanged,
     #[error("the data directory could not be copied: {0}")]
     NotCopied(StorageError),
@@ -49,7 +50,7 @@ pub(crate) fn begin(
     }
     let copy = safety_copy::create(folder, begun.id.number).map_err(NotBegun::NotCopied);
     if copy.is_ok() {
-        // From here on, nodes of the previous epoch are refused.
+        // Once the new epoch is stored, this node refuses nodes of the previous epoch.
         epoch::write(folder, begun)?;
     }
     Ok(copy)

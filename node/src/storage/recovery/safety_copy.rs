@@ -23,10 +23,11 @@ pub(in crate::storage) fn create(
     recovery_epoch: u64,
 ) -> Result<PathBuf, StorageError> {
     let copy = companion(data_dir, &format!("{RECOVERY_COPY}{recovery_epoch}"))?;
-    // An interrupted attempt may have left a copy. It changed nothing else.
+    // An interrupted attempt may have left a copy. Removing it is safe, because that attempt
+    // changed nothing else.
     remove_if_present(&copy)?;
     if let Err(error) = copy_entries(own_entries(data_dir)?, &copy) {
-        // On a full disk the node needs the space to start again.
+        // Remove the partial copy. If the disk is full, the node needs that space to start again.
         remove_if_present(&copy)?;
         return Err(error);
     }
@@ -37,7 +38,7 @@ pub(in crate::storage) fn create(
 /// Checks, while the node runs, that [`create`] would succeed: every file is readable, the
 /// target can be written and synced, and the copy fits.
 pub(crate) fn rehearse(data_dir: &Path) -> Result<(), StorageError> {
-    // Requests may arrive concurrently, and would remove each other's trial directory.
+    // Run one rehearsal at a time. Concurrent requests would remove each other's trial directory.
     static REHEARSING: parking_lot::Mutex<()> = parking_lot::Mutex::new(());
     let _only_one = REHEARSING.lock();
     let trial = companion(data_dir, &format!("{RECOVERY_COPY}trial"))?;
@@ -51,8 +52,8 @@ pub(crate) fn rehearse(data_dir: &Path) -> Result<(), StorageError> {
     check_space(data_dir, copied_bytes, free_bytes(data_dir)?)
 }
 
-/// The part of [`rehearse`] that is cheap enough for every status request. It writes nothing,
-/// and reads the top level of the directory only.
+/// Checks that the top-level entries of the data directory are readable. This is the part of
+/// [`rehearse`] that is cheap enough for every status request, and it writes nothing.
 pub(crate) fn check_readable(data_dir: &Path) -> Result<(), StorageError> {
     own_entries(data_dir)?.iter().try_for_each(|entry| readable_metadata(entry).map(drop))
 }
@@ -82,7 +83,8 @@ fn bytes_to_copy(listed: Vec<DirEntry>, can_link: bool) -> Result<u64, StorageEr
     Ok(total)
 }
 
-/// Returns `None` for an entry that the running node has removed since it was listed.
+/// Checks that a directory entry is readable, and returns its metadata. Returns `None` if the
+/// running node has removed the entry since it was listed.
 fn readable_metadata(entry: &DirEntry) -> Result<Option<fs::Metadata>, StorageError> {
     let path = entry.path();
     match access(&path, Access::READ_OK).map_err(Into::into).and_then(|()| fs::metadata(&path)) {
@@ -93,7 +95,8 @@ fn readable_metadata(entry: &DirEntry) -> Result<Option<fs::Metadata>, StorageEr
     }
 }
 
-/// Staging directories hold unfinished snapshots, which can be made again.
+/// Returns whether an entry is a staging directory. These hold unfinished snapshots, which can be
+/// made again and need not be copied.
 fn is_staging(entry: &DirEntry) -> bool {
     entry.file_name().to_string_lossy().starts_with(STAGING)
 }

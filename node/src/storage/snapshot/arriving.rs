@@ -22,8 +22,8 @@ use crate::storage::{StorageError, io_error, sync_folder};
 
 /// Prefix of a partial snapshot's folder. There is one folder for each recent sender.
 const ARRIVING: &str = "staging-arriving-";
-/// Prefix of a complete snapshot's folder, which awaits installation and is separate from the next
-/// transfer.
+/// Name prefix of a fully received snapshot's folder while it awaits installation. The separate
+/// name keeps the sender's next transfer from changing it.
 const ARRIVED: &str = "staging-arrived-";
 const PART: &str = ".part";
 /// Number of senders whose partial snapshots are retained, because a former leader may lead again.
@@ -77,8 +77,8 @@ pub(in crate::storage) fn is_half_arrived(name: &str) -> bool {
 }
 
 impl SnapshotStore {
-    /// Turns snapshots that were complete but not installed when the process ended back into
-    /// partial ones, so that their files are reused.
+    /// Handles snapshots that were fully received but not installed when the process ended. Each is
+    /// renamed to a partial snapshot, so that the next transfer reuses its files.
     pub(in crate::storage) fn keep_half_arrived(&self) -> Result<(), StorageError> {
         for name in self.names()? {
             let sender = name.strip_prefix(ARRIVED).and_then(|rest| rest.split('-').next());
@@ -100,8 +100,8 @@ impl SnapshotStore {
         Ok(half.collect())
     }
 
-    /// Removes the partial snapshots of all senders, except the one at `but` and the `kept` most
-    /// recent others.
+    /// Removes partial snapshots. It keeps the snapshot at the path `but`, and the `kept` most
+    /// recent of the other snapshots.
     fn forget_senders(
         &self,
         arrivals: &mut Arrivals,
@@ -135,7 +135,7 @@ impl SnapshotStore {
         let mut arrivals = self.arrivals.lock();
         for half in self.half_arrived()? {
             let manifest = fs::read(half.path.join(MANIFEST)).unwrap_or_default();
-            let manifest = decode_manifest(&manifest, "an unfinished manifest").ok();
+            let manifest = decode_manifest(&manifest, "the manifest of a partly received snapshot").ok();
             let index = manifest.and_then(|manifest| Some(manifest.mark?.last_applied?.index));
             if index.is_none_or(|index| index <= last_index) {
                 arrivals.forget(&half)?;
@@ -175,8 +175,8 @@ impl ArrivingSnapshot {
         };
         snapshot.retain_matching_files()?;
         if snapshot.check_free_space().is_err() {
-            // Other senders' partial snapshots may never be resumed, so free their space for this
-            // one.
+            // Other senders may never resume their partial snapshots, so remove those to make space
+            // for this snapshot.
             snapshots.forget_senders(&mut arrivals, &snapshot.folder, 0)?;
             snapshot.check_free_space()?;
         }
@@ -215,7 +215,7 @@ impl ArrivingSnapshot {
         self.end_of_file()?;
         let found = self.manifest.files.iter().find(|file| file.name == name).cloned();
         let wanted = found.filter(|file| file.length_bytes == length_bytes).ok_or_else(|| {
-            bad(format!("its manifest has no file {name:?} of {length_bytes} bytes"))
+            bad(format!("the snapshot's manifest has no file {name:?} of {length_bytes} bytes"))
         })?;
         let held = self.part_bytes(&wanted);
         if offset_bytes > held {
@@ -241,7 +241,7 @@ impl ArrivingSnapshot {
                 if bytes.is_empty() {
                     return Ok(());
                 }
-                return Err(bad("data outside of a file".to_owned()));
+                return Err(bad("the snapshot contains data outside of a file".to_owned()));
             };
             current.append(bytes)?;
             snapshot.verify_if_whole()
@@ -255,7 +255,7 @@ impl ArrivingSnapshot {
         if let Some(missing) =
             self.manifest.files.iter().find(|file| !self.verified.contains(&file.name))
         {
-            return Err(bad(format!("it ended without {}", missing.name)));
+            return Err(bad(format!("the transfer ended without {}", missing.name)));
         }
         self.exclusively(|snapshot| {
             sync_folder(&snapshot.folder)?;
@@ -271,8 +271,8 @@ impl ArrivingSnapshot {
         })
     }
 
-    /// Runs `work` under the lock, so that a later transfer from this sender never sees it half
-    /// done. Fails if such a transfer has already started.
+    /// Runs `work` under the lock, so that a later transfer from the same sender never sees the
+    /// work half done. Fails if a later transfer has already started.
     fn exclusively<T>(
         &mut self,
         work: impl FnOnce(&mut Self) -> Result<T, StorageError>,
@@ -294,10 +294,11 @@ impl ArrivingSnapshot {
         if found > file.length_bytes { 0 } else { found }
     }
 
-    /// Removes files that do not belong to this snapshot, and records the ones that are complete.
+    /// Removes files that do not belong to this snapshot, and records which of the remaining files
+    /// are complete.
     fn retain_matching_files(&mut self) -> Result<(), StorageError> {
         let before = match fs::read(self.folder.join(MANIFEST)) {
-            Ok(bytes) => decode_manifest(&bytes, "an earlier manifest").ok(),
+            Ok(bytes) => decode_manifest(&bytes, "the manifest of an earlier snapshot transfer").ok(),
             Err(_) => None,
         };
         let before = before.map(|manifest| manifest.files).unwrap_or_default();
@@ -363,13 +364,14 @@ impl ArrivingSnapshot {
         error
     }
 
-    /// Writes the manifest atomically, so that the folder never has a partial one.
+    /// Writes the manifest atomically, so that the folder never contains a partial manifest.
     fn write_manifest(&self, manifest: &[u8]) -> Result<(), StorageError> {
         let (path, part) = (self.folder.join(MANIFEST), self.part(MANIFEST));
         File::create(&part)
             .and_then(|mut file| {
                 file.write_all(manifest)?;
-                // Senders are ordered by this time, so a simulation must use its own clock.
+                // Set the modification time from the node's clock, which a simulation controls.
+                // This time decides which partial snapshots are retained.
                 file.set_modified(UNIX_EPOCH + Duration::from_millis(now_ms().unsigned_abs()))?;
                 file.sync_all()
             })
@@ -381,7 +383,7 @@ impl ArrivingSnapshot {
     fn end_of_file(&mut self) -> Result<(), StorageError> {
         match self.current.take() {
             Some(current) => {
-                Err(bad(format!("{} is {} bytes short", current.name(), current.missing_bytes())))
+                Err(bad(format!("file {} is {} bytes shorter than announced", current.name(), current.missing_bytes())))
             }
             None => Ok(()),
         }
@@ -411,12 +413,13 @@ fn bad(why: String) -> StorageError {
 fn check(snapshots: &SnapshotStore, manifest: &[u8]) -> Result<SnapshotManifest, StorageError> {
     if manifest.len() > MAX_MANIFEST_BYTES {
         return Err(bad(format!(
-            "its manifest has {} bytes, which exceeds the limit",
+            "the snapshot's manifest has {} bytes, which exceeds the limit",
             manifest.len()
         )));
     }
-    let manifest = match decode_manifest(manifest, "an arriving snapshot") {
-        // Report a bad snapshot, because this node's own data is not corrupt.
+    let manifest = match decode_manifest(manifest, "an incoming snapshot") {
+        // Report the error as `BadSnapshot`. `Corrupt` would wrongly say that this node's own data
+        // is damaged.
         Err(StorageError::Corrupt { why, .. }) => Err(bad(format!("its manifest: {why}"))),
         decoded => decoded,
     }?;
@@ -434,7 +437,7 @@ fn check(snapshots: &SnapshotStore, manifest: &[u8]) -> Result<SnapshotManifest,
     }
     let mut lengths = manifest.files.iter().map(|file| file.length_bytes);
     if lengths.try_fold(0_u64, u64::checked_add).is_none() {
-        return Err(bad("the total length of its files overflows 64 bits".to_owned()));
+        return Err(bad("the total length of the snapshot's files overflows 64 bits".to_owned()));
     }
     Ok(manifest)
 }

@@ -10,8 +10,9 @@ use sha2::{Digest as _, Sha256};
 
 use crate::storage::{StorageError, io_error};
 
-/// Bytes written between syncs. This bounds how much data the log's own fsync can wait for. One
-/// range is synced while the next is written.
+/// Number of bytes written between two syncs of an incoming file. This bounds how much snapshot
+/// data the log's own fsync may have to wait for. One range is synced while the next range is
+/// written.
 const SYNC_BYTES: u64 = 4 << 20;
 
 pub(in crate::storage) struct ArrivingFile {
@@ -25,7 +26,8 @@ pub(in crate::storage) struct ArrivingFile {
 }
 
 impl ArrivingFile {
-    /// Resumes after the first `offset_bytes` of `part`, which are hashed again.
+    /// Opens the partial file `part` to continue writing after its first `offset_bytes` bytes.
+    /// Those bytes are hashed again.
     pub(in crate::storage) fn open(
         wanted: SnapshotFile,
         part: PathBuf,
@@ -80,8 +82,8 @@ impl ArrivingFile {
         fs::rename(&self.part, whole).map_err(|e| io_error("rename", &self.part, e))
     }
 
-    /// Starts a background sync after the previous one has finished, so at most two ranges are
-    /// unsynced.
+    /// Starts a background sync after the previous sync has finished. At most two ranges of
+    /// `SYNC_BYTES` are therefore unsynced.
     fn begin_sync(&mut self) -> io::Result<()> {
         self.end_sync()?;
         let file = self.file.try_clone()?;
@@ -96,8 +98,8 @@ impl ArrivingFile {
         syncing.join().unwrap_or_else(|_| Err(io::Error::other("the syncing thread panicked")))
     }
 
-    /// Removes the whole file after a failed sync, because a later sync would not write the lost
-    /// pages.
+    /// Removes the whole file after a failed sync. The kernel may have dropped the unwritten pages,
+    /// so a later sync could succeed without writing them.
     fn not_synced(&self, error: io::Error) -> StorageError {
         self.remove();
         io_error("sync", &self.part, error)

@@ -36,8 +36,8 @@ pub(crate) struct SnapshotFolder {
 #[derive(Clone, Debug)]
 pub(crate) struct SnapshotStore {
     folder: PathBuf,
-    /// Serialises access to the folder, because a local snapshot may be published while one from
-    /// the leader arrives.
+    /// Serialises access to the folder, because this node may publish its own snapshot while a
+    /// snapshot from the leader arrives.
     order: Arc<Mutex<()>>,
     /// The transfers from other nodes.
     pub(super) arrivals: Arc<Mutex<Arrivals>>,
@@ -94,7 +94,8 @@ impl SnapshotStore {
         newest.map(|name| read_manifest(&self.folder.join(name))).transpose()
     }
 
-    /// Returns an unused staging path. `purpose` gives each user its own path.
+    /// Returns the staging path for `purpose`, after removing anything that was left there. Callers
+    /// with different purposes get different paths.
     pub(crate) fn staging(&self, purpose: &str) -> Result<PathBuf, StorageError> {
         let path = self.folder.join(format!("{STAGING}{purpose}"));
         match fs::remove_dir_all(&path) {
@@ -118,8 +119,9 @@ impl SnapshotStore {
         self.keep(staging)
     }
 
-    /// Moves a complete snapshot into place and removes older ones. A snapshot that is already in
-    /// place stays, because it may be installed from there after a crash.
+    /// Moves a complete snapshot to its final name and removes older snapshots. If the snapshot
+    /// already has its final name, it stays there. That happens when it is installed again after a
+    /// crash.
     pub(crate) fn keep(&self, staging: &Path) -> Result<SnapshotFolder, StorageError> {
         let kept = self.put(staging)?;
         self.forget_arrivals_up_to(kept.mark.last_applied.unwrap_or_default().index)?;
@@ -136,8 +138,8 @@ impl SnapshotStore {
             return Ok(staged);
         }
         if target.exists() {
-            // Move the old one away first, so that a crash never leaves a partial snapshot under a
-            // final name.
+            // Move the existing snapshot of that name away instead of deleting it in place, so that
+            // a crash never leaves a partial snapshot under a final name.
             let replaced = self.staging("replaced")?;
             fs::rename(&target, &replaced).map_err(|e| io_error("rename", &target, e))?;
         }
@@ -153,8 +155,8 @@ impl SnapshotStore {
         read_manifest(&target)
     }
 
-    /// Removes a received snapshot that is not needed. One that was retained has already left this
-    /// path.
+    /// Removes a received snapshot after the attempt to install it. If the snapshot was installed,
+    /// it has already been moved away, and this does nothing.
     pub(crate) fn discard(&self, arrived: &Path) {
         if arrived.parent() == Some(&self.folder)
             && let Err(error) = fs::remove_dir_all(arrived)
@@ -165,8 +167,8 @@ impl SnapshotStore {
     }
 }
 
-/// Turns a checkpoint into a snapshot in place, by writing a manifest and syncing. Tables shared
-/// with `before` are not hashed again.
+/// Turns a RocksDB checkpoint into a snapshot in place, by writing a manifest and syncing. Tables
+/// that it shares with the previous snapshot `before` are not hashed again.
 pub(super) fn seal(
     folder: &Path,
     mark: AppliedMark,
@@ -207,10 +209,11 @@ pub(super) fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), StorageErro
 }
 
 impl SnapshotFolder {
-    /// Returns this snapshot's table of which `item` is a hard link.
+    /// If `item` is a hard link to one of this snapshot's tables, returns that table's manifest
+    /// entry.
     ///
-    /// RocksDB never changes a table, so it is already durable and has the same hash. If the disk
-    /// has corrupted it since, the receiver detects that.
+    /// RocksDB never changes a table, so the table is already durable and its hash is still valid.
+    /// If the disk has corrupted it since, the node that receives the snapshot detects that.
     fn same_table(&self, item: &fs::DirEntry) -> Option<&SnapshotFile> {
         let name = item.file_name();
         let is_table = Path::new(&name).extension().is_some_and(|extension| extension == "sst");
@@ -240,8 +243,8 @@ impl SnapshotFolder {
             Err(StorageError::Corrupt { why, .. }) => why,
             read => return read.map(|()| None),
         };
-        // RocksDB also reports a missing table as corruption, as happens when the snapshot was
-        // replaced.
+        // RocksDB also reports a missing table as corruption. That happens when a newer snapshot
+        // has replaced this snapshot, so check that all files still exist.
         for file in &self.files {
             let path = self.path.join(&file.name);
             fs::metadata(&path).map_err(|e| io_error("get the metadata of", &path, e))?;
@@ -258,7 +261,7 @@ impl SnapshotFolder {
             let opened = File::open(&path).map_err(|e| io_error("open", &path, e))?;
             let (length_bytes, sha256) = hash(opened, &path)?;
             if length_bytes != file.length_bytes || sha256[..] != file.sha256[..] {
-                let why = "it does not match the snapshot's manifest".to_owned();
+                let why = "the file does not match the snapshot's manifest".to_owned();
                 return Err(StorageError::Corrupt { what: path.display().to_string(), why });
             }
         }
@@ -281,8 +284,8 @@ pub(crate) fn read_manifest(folder: &Path) -> Result<SnapshotFolder, StorageErro
     Ok(SnapshotFolder { path: folder.to_owned(), mark, files: manifest.files })
 }
 
-/// Decodes a manifest, and checks that it has an applied-state marker and formats that this release
-/// reads.
+/// Decodes a snapshot's manifest. It must name the last applied log entry, and use formats that
+/// this release can read.
 pub(super) fn decode_manifest(bytes: &[u8], what: &str) -> Result<SnapshotManifest, StorageError> {
     let corrupt = |why: String| StorageError::Corrupt { what: what.to_owned(), why };
     let manifest = SnapshotManifest::decode(bytes).map_err(|e| corrupt(e.to_string()))?;
