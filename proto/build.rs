@@ -48,8 +48,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let out = PathBuf::from(env::var("OUT_DIR")?);
     let mut served = descriptors.clone();
     served.file.retain(|file| file.name() != CCER_PROTO);
-    // A path of odd length locates a part of a declaration, such as its name or its number. No tool
-    // needs those locations, and every node and `registryctl` would decode them when it starts.
+    // Drop the source locations whose path has an odd length. They locate parts of a declaration,
+    // such as its name or its number. No tool needs them, and every node and `registryctl` would
+    // decode them at startup.
     for source in served.file.iter_mut().filter_map(|file| file.source_code_info.as_mut()) {
         source.location.retain(|at| at.path.len() % 2 == 0 || at.leading_comments.is_some());
     }
@@ -58,7 +59,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     // Code that displays messages looks up their descriptors by type name.
     names.enable_type_names();
     tonic_prost_build::configure()
-        // Payload bytes stay slices of the buffer they arrived in.
+        // Decode `bytes` fields as slices of the receive buffer, without copying.
         .bytes(".")
         // Boxed, because few commands have a signature and every command is moved often.
         .boxed(".storage.v1.LogCommand.signature")

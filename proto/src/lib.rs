@@ -43,8 +43,9 @@ pub use generated::storage::v1 as storage;
 /// The end of a log: the term and node id of the leader that wrote its last entry, and that entry's
 /// index.
 ///
-/// A term may have two leaders, of which the one with the greater id is later. Among the logs of a
-/// majority, the one with the greatest position therefore has every acknowledged entry.
+/// A term may have two leaders, and the leader with the greater id is the later. Among the logs of
+/// a majority of the voters, the log with the greatest position therefore has every acknowledged
+/// entry.
 pub type LogPosition = (u64, u64, u64);
 
 impl registry::Survivor {
@@ -56,7 +57,8 @@ impl registry::Survivor {
 }
 
 impl registry::RecoveryPlan {
-    /// Returns the last index of the newest survivor's log, which the other survivors will receive.
+    /// Returns the last index of the most up-to-date survivor's log, which the other survivors will
+    /// receive.
     ///
     /// Another survivor may have more entries, from an earlier leader, that were never
     /// acknowledged.
