@@ -21,7 +21,8 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
-    /// Cluster name, sent with every peer call. It is the same on every member and never changes.
+    /// Cluster name, sent with every call between nodes. It must be the same on every member, and
+    /// must never change.
     pub cluster_id: String,
     /// How the members form quorums: `dual-city`, `witnessed` or `single-city`. It is the same on
     /// every member.
@@ -42,15 +43,15 @@ pub struct Config {
     /// The members with which the cluster is bootstrapped, including this node. A node that joins
     /// later lists the current members and itself.
     pub members: Vec<MemberConfig>,
-    /// Peer address overrides for members that joined later. Needed only if this node cannot use
-    /// the address recorded in the ledger.
+    /// Overrides the peer address of members that joined after bootstrap. Needed only if this node
+    /// cannot reach a member at the address recorded in the ledger.
     #[serde(default)]
     pub dial: Vec<DialConfig>,
-    /// Newest rules version that this node applies. Not a key of the file: it is the newest version
-    /// that the binary supports, unless `--rules-up-to` lowers it to rehearse an upgrade.
+    /// Newest rules version that this node applies. It cannot be set in the file. It is the newest
+    /// version that the binary supports, unless `--rules-up-to` lowers it to rehearse an upgrade.
     #[serde(skip, default = "rules_known")]
     pub rules_known: u32,
-    /// Offset added to this node's clock. Not a key of the file: it is 0, unless
+    /// Offset added to this node's clock. It cannot be set in the file. It is 0, unless
     /// `--clock-offset-ms` simulates clock skew.
     #[serde(skip)]
     pub clock_offset_ms: i64,
@@ -114,8 +115,8 @@ pub struct TlsConfig {
     /// the peer key.
     #[serde(default)]
     pub cosigner_key: Option<PathBuf>,
-    /// The public log's keys, which all nodes share. Default: `log.key` in the directory of the
-    /// peer key.
+    /// The private keys that sign log checkpoints in the log's own name. All nodes have the same
+    /// keys. Default: `log.key` in the directory of the peer key.
     #[serde(default)]
     pub log_key: Option<PathBuf>,
 }
@@ -127,25 +128,26 @@ pub struct RaftConfig {
     /// Interval between the leader's heartbeats. It must exceed the round-trip time between the
     /// cities.
     pub heartbeat_interval_ms: u64,
-    /// Minimum time that a node waits before it starts an election, counted from the expiry of the
-    /// unreachable leader's lease.
+    /// Minimum time that a node waits before it starts an election. The wait begins when the lease
+    /// of the unreachable leader expires.
     pub election_timeout_min_ms: u64,
     /// Maximum time that a node waits before it starts an election. Also the length of the leader
     /// lease, during which followers do not vote for another node.
     pub election_timeout_max_ms: u64,
-    /// Number of log bytes written between snapshots.
+    /// Number of bytes written to the Raft log between two snapshots.
     pub snapshot_log_bytes: u64,
     /// Number of log entries retained after a snapshot, for lagging members.
     pub snapshot_keep_entries: u64,
-    /// Maximum log bytes retained for members that lag or are receiving a snapshot. A member that
-    /// lags further is sent a new snapshot. 0 retains no extra log.
+    /// Maximum bytes of extra log retained for members that lag or are receiving a snapshot. A
+    /// member that lags further is sent a new snapshot. With 0, no extra log is retained.
     pub lagging_log_bytes: u64,
     /// Rate limit for sending snapshots while entries are being written, in MB (millions of bytes)
     /// per second. An idle cluster has no limit, and 0 disables the limit.
     pub snapshot_rate_mb_per_s: u64,
     /// Maximum number of log entries that the leader has proposed but not yet applied.
     pub max_in_flight_batches: usize,
-    /// Largest difference between the leader's clock and the clocks of a majority of the voters.
+    /// Largest allowed difference between the leader's clock and the clocks of a majority of the
+    /// voters.
     pub clock_ahead_limit_ms: u64,
 }
 
@@ -159,10 +161,11 @@ pub struct LimitsConfig {
     pub request_timeout_ms: u64,
     /// Maximum number of concurrent calls on one connection.
     pub concurrent_requests_per_connection: u32,
-    /// Rate limit for one participant on this node while trades are being processed. 0 disables
-    /// the limit.
+    /// Rate limit for one participant's calls to this node. It applies only while trades are being
+    /// processed. 0 disables the limit.
     pub calls_per_second_per_caller: u32,
-    /// Maximum number of client connections. The node lowers it to half of its limit of open files.
+    /// Maximum number of client connections. The node never allows more than half of its process's
+    /// limit of open files.
     pub max_connections: u64,
     /// Maximum number of connections of one participant.
     pub connections_per_caller: u64,
@@ -170,8 +173,8 @@ pub struct LimitsConfig {
     pub open_calls_per_caller: u64,
     /// Maximum number of open streams of one participant.
     pub streams_per_caller: u64,
-    /// Maximum bytes of unfinished requests and unread responses of one participant. It must be at
-    /// least twice `limits.max_message_bytes`.
+    /// Maximum bytes that the node buffers for one participant, in unfinished requests and unread
+    /// responses. It must be at least twice `limits.max_message_bytes`.
     pub buffered_bytes_per_caller: u64,
 }
 
@@ -236,7 +239,7 @@ pub enum ConfigError {
         /// The parser's error, which names the key.
         source: Box<figment::Error>,
     },
-    /// A relative path cannot be resolved, because the working directory is gone.
+    /// A relative path cannot be resolved, because the working directory does not exist.
     #[error("cannot resolve {key} = {path}: {source}")]
     Path { key: &'static str, path: PathBuf, source: std::io::Error },
     /// A value is invalid.
@@ -244,7 +247,7 @@ pub enum ConfigError {
     Invalid {
         /// The key, e.g. `raft.heartbeat_interval_ms`.
         key: String,
-        /// The value found.
+        /// The invalid value.
         value: String,
         /// The problem and how to fix it.
         problem: &'static str,

@@ -137,7 +137,7 @@ impl Snapshots {
     }
 
     /// Receives the parts that follow a snapshot's header, and returns the names and lengths of the
-    /// received files. `whole` is true if the stream ended normally.
+    /// received files. Pass `whole` as false to simulate a stream that is cut off.
     ///
     /// # Errors
     /// If the snapshot is rejected.

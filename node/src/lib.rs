@@ -63,8 +63,8 @@ use storage::{StorageError, StorageThreads, data_dir};
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a stopping node waits for open calls.
 const DRAIN: Duration = Duration::from_secs(5);
-/// How long a node waits for open calls before a recovery. It is short because the node serves no
-/// requests in the meantime.
+/// How long a node waits for open calls before it closes its storage for a recovery. The wait is
+/// short because the node accepts no new requests in the meantime.
 const RECOVERY_DRAIN_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Runs a node until it receives SIGTERM or Ctrl-C, or fails.
@@ -76,7 +76,8 @@ const RECOVERY_DRAIN_TIMEOUT: Duration = Duration::from_millis(300);
 /// If the storage is corrupt, a port cannot be opened, or Raft stops.
 pub fn run(config: Config) -> anyhow::Result<()> {
     open_files::raise_limit();
-    // A second process for a running node must fail before it touches a file or calls a peer.
+    // If this node is already running, the second process must fail before it touches a file or
+    // calls a peer.
     check_ports_are_free(&config)?;
     let _lock = data_dir::lock(&config.node.data_dir)?;
     let config = Arc::new(config);
@@ -94,8 +95,8 @@ pub fn run(config: Config) -> anyhow::Result<()> {
     }
 }
 
-/// Binds and releases each port. The ports stay closed while the storage opens, so that callers
-/// go to another node immediately.
+/// Checks that every port is free, by binding and releasing it. The ports then stay closed while
+/// the storage opens, so that callers move to another node immediately.
 fn check_ports_are_free(config: &Config) -> anyhow::Result<()> {
     let ports = [
         ("node.peer_listen", Some(config.node.peer_listen)),
@@ -119,7 +120,7 @@ fn with_storage_closed(config: &Config, closed: Closed) -> anyhow::Result<bool> 
         Closed::Recover(begun) => {
             match storage::recovery::begin(data, config.node.id, &begun)? {
                 Ok(copy) => {
-                    tracing::warn!(copy = %copy.display(), "storage copied; restarting")
+                    tracing::warn!(copy = %copy.display(), "the data folder was copied before the recovery; restarting")
                 }
                 Err(why) => {
                     tracing::error!(%why, "the recovery was not started on this node; restarting")
@@ -131,7 +132,7 @@ fn with_storage_closed(config: &Config, closed: Closed) -> anyhow::Result<bool> 
             data_dir::wipe(data)?;
             tracing::warn!(
                 node = config.node.name,
-                "data removed; give this node a new id before it is started again"
+                "this node's data was removed; give the node a new id before it is started again"
             );
             Ok(false)
         }
@@ -193,10 +194,11 @@ pub fn run_simulated(
     })
 }
 
-/// Serves until the node stops. Returns the action, if any, to run once the storage is closed.
+/// Serves until the node stops. Returns the recovery or wipe, if any, to run once the storage is
+/// closed.
 ///
-/// This future and `stop_asked` are boxed to save compile time. A future is compiled wherever its
-/// type is named, and this one contains the whole node.
+/// This future and `stop_asked` are boxed to save compile time. A future is compiled again wherever
+/// its type is named, and this future contains the whole node.
 fn serve<'a>(
     config: Arc<Config>,
     threads: &'a StorageThreads,
@@ -222,7 +224,7 @@ async fn serve_until(
         Replica::Member(running.consensus.clone()),
         Arc::clone(&requests),
         Arc::clone(&quotas),
-        // An error means that the sender was dropped, which also means stop.
+        // Stop on an error too, because an error means that the sender was dropped.
         async move { drop(stopping.await) },
     );
     let mut client_port = Box::pin(async {
@@ -240,8 +242,8 @@ async fn serve_until(
         "node started"
     );
     let closed = tokio::select! {
-        ended = &mut peer_port => return ended.and(Err(anyhow!("the peer port closed"))),
-        ended = &mut client_port => return Ok(ended?).and(Err(anyhow!("the client port closed"))),
+        ended = &mut peer_port => return ended.and(Err(anyhow!("the peer port closed unexpectedly"))),
+        ended = &mut client_port => return Ok(ended?).and(Err(anyhow!("the client port closed unexpectedly"))),
         failure = running.failure() => return Err(failure),
         asked = stop_asked => { asked?; None },
         closed = running.consensus.to_be_closed() => Some(closed),
@@ -255,8 +257,8 @@ async fn serve_until(
         // Keep serving both ports during the transfer, so that callers are redirected to the new
         // leader.
         tokio::select! {
-            ended = &mut peer_port => return ended.and(Err(anyhow!("the peer port closed"))),
-            ended = &mut client_port => return Ok(ended?).and(Err(anyhow!("the client port closed"))),
+            ended = &mut peer_port => return ended.and(Err(anyhow!("the peer port closed unexpectedly"))),
+            ended = &mut client_port => return Ok(ended?).and(Err(anyhow!("the client port closed unexpectedly"))),
             stepped = leaving => {
                 if stepped.is_err() {
                     tracing::warn!("stopping as the leader because the leadership transfer timed out; the \
@@ -288,8 +290,10 @@ async fn serve_until(
 ///
 /// # Errors
 /// If the client port cannot be opened, or the folder is in use, damaged, in another format or from
-/// another cluster. With `despite_damage`, altered records are served as far as they are readable,
-/// so that an audit can identify them.
+/// another cluster.
+///
+/// With `despite_damage`, altered records are not an error. They are served as far as they are
+/// readable, so that an audit can identify them.
 pub fn serve_copy(config: Config, folder: &Path, despite_damage: bool) -> anyhow::Result<()> {
     open_files::raise_limit();
     let config = Arc::new(config);

@@ -48,7 +48,7 @@ struct Args {
     #[arg(long, value_name = "N", requires = "restore")]
     to_position: Option<u64>,
     /// Rehearse an upgrade: support the rules only up to this version, like an older release. The
-    /// node stops when a later version is activated.
+    /// node stops when a newer version is activated.
     #[arg(long, value_name = "VERSION", value_parser = clap::value_parser!(u32).range(1..=i64::from(RULES_KNOWN)))]
     rules_up_to: Option<u32>,
     /// Rehearse clock skew: add this many milliseconds to the node's clock. May be negative.
@@ -62,7 +62,8 @@ struct Args {
     clock_offset_ms: i64,
 }
 
-/// The node allocates and frees thousands of decoded requests and responses at a time.
+/// Uses jemalloc, because the node allocates and frees thousands of decoded requests and responses
+/// at a time.
 ///
 /// The system allocator kept returning that memory to the kernel and requesting it again, which
 /// cost a quarter of all CPU time.
@@ -181,8 +182,9 @@ fn in_full(error: &anyhow::Error) -> String {
 }
 
 fn start_logging(config: &Config) {
-    // The level was validated with the rest of the configuration. Openraft logs every opened stream
-    // and every missed heartbeat, so it is quietened. The node logs unreachable peers itself.
+    // The log level was validated with the rest of the configuration. Openraft's own logging is
+    // reduced, because it logs every opened stream and every missed heartbeat. The node logs
+    // unreachable peers itself.
     let quiet =
         "openraft=warn,openraft::core=error,openraft::engine=error,openraft::replication=error";
     let filter = EnvFilter::new(format!("{quiet},{}", config.log.level));

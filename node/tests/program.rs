@@ -29,7 +29,7 @@ fn a_node_that_is_not_there_is_not_healthy() {
     let asked =
         run(&["health", "--config", deploy], &[("REGISTRY__NODE__METRICS_LISTEN", &address)]);
     let told = String::from_utf8_lossy(&asked.stderr).into_owned();
-    assert!(asked.status.code() == Some(1) && told.contains("does not answer"), "{told}");
+    assert!(asked.status.code() == Some(1) && told.contains("does not respond"), "{told}");
     let asked = run(&["health", "--config", deploy], &[]);
     let told = String::from_utf8_lossy(&asked.stderr).into_owned();
     assert!(asked.status.code() == Some(2) && told.contains("node.metrics_listen"), "{told}");

@@ -148,7 +148,7 @@ async fn a_node_that_lost_its_disk_is_refused_under_its_old_id_and_the_others_go
     let operator = cluster.operator()?;
     eventually("the leader's alarm", CATCH_UP, || async {
         let alarms = operator.status(&cluster.endpoint(after.node_id)?, 0).await?.alarms;
-        let told = format!("(node {wiped}) came back with another data folder");
+        let told = format!("(node {wiped}) restarted with another data folder");
         Ok(alarms.iter().any(|alarm| alarm.contains(&told)).then_some(()))
     })
     .await?;

@@ -6,7 +6,7 @@ use std::fmt::Display;
 use super::{Config, ConfigError, Layout};
 
 impl Config {
-    /// Checks every value once.
+    /// Validates every configuration value.
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         name("cluster_id", &self.cluster_id)?;
         self.check_members()?;
@@ -90,7 +90,7 @@ impl Config {
             return invalid(
                 "node.peer_listen",
                 node.peer_listen,
-                "same as client_listen; clients and peers need separate ports",
+                "must differ from client_listen; clients and peers need separate ports",
             );
         }
         let ports = [node.client_listen, node.peer_listen];
@@ -158,14 +158,16 @@ impl Config {
             return invalid(
                 "raft.election_timeout_min_ms",
                 raft.election_timeout_min_ms,
-                "must be greater than heartbeat_interval_ms; five times as large is recommended",
+                "must be greater than heartbeat_interval_ms; choose a value well above that \
+                 interval plus the round-trip time between the cities",
             );
         }
         if raft.election_timeout_min_ms >= raft.election_timeout_max_ms {
             return invalid(
                 "raft.election_timeout_max_ms",
                 raft.election_timeout_max_ms,
-                "must be greater than election_timeout_min_ms, to avoid split votes",
+                "must be greater than election_timeout_min_ms, so that nodes do not start their \
+                 elections at the same time",
             );
         }
         within("raft.snapshot_log_bytes", raft.snapshot_log_bytes, 1_024, 1 << 40)?;
@@ -179,8 +181,8 @@ impl Config {
     fn check_limits(&self) -> Result<(), ConfigError> {
         let limits = &self.limits;
         let concurrent = u64::from(limits.concurrent_requests_per_connection);
-        // A client message is replicated in one peer message, which is limited to 64 MiB including
-        // overhead.
+        // A client's message is replicated in a single message between nodes, which is limited to
+        // 64 MiB including overhead. The upper limit here leaves room for that overhead.
         within("limits.max_message_bytes", limits.max_message_bytes as u64, 4_096, 32 << 20)?;
         within("limits.request_timeout_ms", limits.request_timeout_ms, 100, 600_000)?;
         within("limits.concurrent_requests_per_connection", concurrent, 1, 100_000)?;

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf, absolute};
 use super::{Config, ConfigError, TlsConfig};
 
 impl Config {
-    /// Makes every path absolute, starting at `directory`.
+    /// Makes every path absolute, resolving relative paths against `directory`.
     ///
-    /// Symbolic links are followed for the data directory only. Certificate files are often
+    /// Symbolic links are resolved here only for the data directory. Certificate files are often
     /// renewed by changing a link, as Kubernetes does, so their links are followed at each read.
     pub(super) fn resolve_paths(&mut self, directory: &Path) -> Result<(), ConfigError> {
         resolve("node.data_dir", &mut self.node.data_dir, |path| {
@@ -34,7 +34,8 @@ impl Config {
             ("tls.cosigner_key", cosigner_key.as_mut()),
             ("tls.log_key", log_key.as_mut()),
         ];
-        // An empty path stays empty: a node that serves a copy never reads its peer files.
+        // An empty path stays empty. A node that serves a read-only copy never reads the peer
+        // port's files, so it may leave them unset.
         for (key, path) in files {
             if let Some(path) = path.filter(|path| !path.as_os_str().is_empty()) {
                 resolve(key, path, |path| absolute(directory.join(path)))?;
@@ -54,8 +55,10 @@ fn resolve(
     Ok(())
 }
 
-/// Returns the absolute path of a directory without links or a trailing slash. The directory
-/// need not exist yet: its longest existing ancestor is resolved, and the rest is appended.
+/// Returns the absolute path of a directory, without symbolic links or a trailing slash.
+///
+/// The directory need not exist yet. Its longest existing ancestor is resolved, and the rest of the
+/// path is appended.
 fn real_directory(path: &Path) -> io::Result<PathBuf> {
     let path: PathBuf = absolute(path)?.components().collect();
     let resolved = path.ancestors().find_map(|ancestor| {

@@ -1,4 +1,5 @@
-//! Decodes commands for accounts and their free positions.
+//! Decodes the commands that open, change and import accounts, and that move allowances between an
+//! account's registered and trading positions.
 
 use registry_ledger::{
     Command, OPENING_ACCOUNTS_LIMIT, OpeningBooks, OpeningHolding, Quantity, Rejection, amount,

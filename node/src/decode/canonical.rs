@@ -3,8 +3,8 @@
 //!
 //! Each type of field has one rule, selected by the field's name in the protos, so the rules cover
 //! every command. The hash of the canonical form is stored with the response. Every release must
-//! therefore produce the same form for the same request: the rule for a field that has ever been in
-//! a log may change only with a new rules version.
+//! therefore produce the same form for the same request. Once a field has been in a log, its rule
+//! may change only with a new rules version.
 //!
 //! In the canonical form:
 //!
@@ -47,7 +47,7 @@ enum Compared {
     Message(usize),
 }
 
-/// Fields that hold an encoded message.
+/// The `bytes` fields that hold an encoded message, each with the type of that message.
 const ENCODED: [(&str, &str); 2] = [
     ("registry.v1.ProposeRequest.content", "registry.v1.ControlledCommand"),
     ("registry.v1.SubmitTradesRequest.chunk", CHUNK),
@@ -57,7 +57,8 @@ const SETS: [&str; 1] = ["registry.v1.SetHolidaysRequest.dates"];
 const CHUNK: &str = "registry.v1.TradeChunk";
 /// The message that has one field for each command.
 const COMMANDS: &str = "storage.v1.LogCommand";
-/// The field that holds the client's request in a command to which the node adds data.
+/// Name of the field that holds the client's original request, in commands to which the node adds
+/// data of its own.
 const REQUEST_FIELD: &str = "request";
 
 /// Returns the value that applies when the named field is omitted.
@@ -75,13 +76,14 @@ fn default_of(field: &str) -> Option<i64> {
 struct Messages {
     /// For each message, the rules of its fields, indexed by field number.
     fields: Vec<Vec<Compared>>,
-    /// For each command number, the index of the request message that the client sends.
+    /// The request message that a client sends for each command, as an index into `fields`. Indexed
+    /// by the command's field number.
     commands: Vec<Option<usize>>,
     chunk: usize,
 }
 
 static MESSAGES: LazyLock<Messages> = LazyLock::new(|| {
-    // The descriptors come from the same build, and a test checks that they decode.
+    // Decoding cannot fail: the descriptors come from the same build, and a test decodes them.
     let protos = FileDescriptorSet::decode(registry_proto::DESCRIPTORS).unwrap_or_default();
     Messages::of(&protos)
 });
@@ -177,7 +179,8 @@ impl Messages {
     }
 }
 
-/// Builds a table of one value per field, indexed by field number. Gaps hold `none`.
+/// Builds a table with one value per field, indexed by field number. Unused numbers get the value
+/// `none`.
 fn by_number<T: Clone>(
     fields: &[FieldDescriptorProto],
     none: T,

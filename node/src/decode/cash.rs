@@ -133,7 +133,7 @@ pub(crate) fn report_balance(message: &ReportBalanceRequest) -> Result<Command, 
     Ok(Command::ReportBalance { bank, as_of, balance })
 }
 
-/// Wraps the booking with the bank's payment reference, if the request has one.
+/// Attaches the bank's payment reference to the `booking` command, if the request has a reference.
 fn of_payment(reference: &str, booking: Command) -> Result<Command, Rejection> {
     if reference.is_empty() {
         return Ok(booking);

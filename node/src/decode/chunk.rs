@@ -1,9 +1,9 @@
 //! Decodes a trade chunk directly from its bytes.
 //!
-//! The generated code would allocate two strings and a message per trade, only to discard them.
-//! This decoder borrows the strings from the input instead. Both decoders give the same result,
-//! which a test checks on random messages. (This one accepts unknown groups nested one level
-//! deeper.)
+//! The generated protobuf code would allocate two strings and a message per trade, only to discard
+//! them. This decoder borrows the strings from the input instead. Both decoders give the same
+//! result, which a test checks on random messages. The only difference is that this decoder accepts
+//! unknown protobuf groups nested one level deeper.
 
 use registry_ledger::{Chunk, Date, Reason, Rejection, TRADES_PER_CHUNK_LIMIT, Trade};
 
@@ -20,8 +20,8 @@ pub(crate) fn chunk(bytes: &[u8]) -> Result<(Chunk, bool), Rejection> {
     }
 }
 
-/// Decodes on the fast path. Returns `None` for every invalid chunk and for most non-canonical
-/// encodings.
+/// Decodes a chunk in canonical form quickly. Returns `None` for every invalid chunk and for most
+/// other encodings, which the general decoder then handles.
 fn canonical_chunk(mut bytes: &[u8]) -> Option<Chunk> {
     /// Minimum encoded size of a trade that has all its fields.
     const TRADE_BYTES: usize = 30;
@@ -132,7 +132,8 @@ mod tests {
     use super::*;
     use crate::decode::canonical;
 
-    /// Asserts that all decoders agree, and returns whether the fast path accepted the bytes.
+    /// Asserts that the generated, general and fast decoders agree on `bytes`. Returns whether the
+    /// fast decoder accepted them.
     fn same(bytes: &[u8]) -> bool {
         let generated = registry::TradeChunk::decode(bytes);
         let own = RawChunk::read(bytes);
@@ -156,7 +157,7 @@ mod tests {
         true
     }
 
-    /// A small generator whose whole state is its seed.
+    /// A small deterministic random number generator (xorshift).
     struct Random(u64);
 
     impl Random {

@@ -27,7 +27,7 @@ fn city(name: &str, field: &str) -> Result<String, Rejection> {
     fields::text(name, field, fields::LINE_BYTES)
 }
 
-/// Decodes the first command of a cluster.
+/// Decodes the genesis command, which is the first command in a cluster's log.
 pub(crate) fn genesis(genesis: &Genesis) -> Decoded {
     let mut cities = Vec::with_capacity(genesis.cities.len());
     for city in &genesis.cities {

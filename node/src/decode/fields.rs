@@ -135,7 +135,7 @@ pub(crate) fn line(text: &str, field: &str) -> Result<String, Rejection> {
     self::text(text, field, LINE_BYTES)
 }
 
-/// Validates a number that starts at 1. Zero means that the field is missing.
+/// Validates an id or sequence number, which starts at 1. Zero means that the field is missing.
 pub(crate) fn number(number: u64, field: &str) -> Result<u64, Rejection> {
     if number == 0 { missing(field) } else { Ok(number) }
 }
@@ -174,7 +174,8 @@ pub(crate) fn account_kind(kind: i32, field: &str) -> Result<AccountKind, Reject
     }
 }
 
-/// Decodes one of the two free positions, registered or trading.
+/// Decodes a position, which must be `registered` or `trading`. These two hold an account's
+/// unencumbered allowances.
 pub(crate) fn position(position: i32, field: &str) -> Result<FreePosition, Rejection> {
     match registry::Position::try_from(position) {
         Ok(registry::Position::Registered) => Ok(FreePosition::Registered),
@@ -217,10 +218,10 @@ pub(crate) fn inside(path: &str, rejection: Rejection) -> Rejection {
     Rejection { field: format!("{path}.{}", rejection.field), ..rejection }
 }
 
-/// Validates the command nested in an order's field `name`.
+/// Validates the command that is nested in the field `name` of a maker-checker order.
 ///
-/// The nested command must have no request id. Such an id would not be deduplicated, so the same id
-/// sent directly would book the command again.
+/// The nested command must have no request id. The ledger would not remember that id, so a later
+/// direct request with the same id would book the command a second time.
 pub(crate) fn ordered<C>(
     name: &str,
     request_id: &str,

@@ -71,8 +71,10 @@ pub(crate) fn closure(message: &AccountClosure) -> Decoded {
     }))
 }
 
-/// Decodes a firm's order. The ledger checks that the command concerns the given account, because
-/// some commands name only a pledge.
+/// Decodes an order that a firm's representatives propose and approve.
+///
+/// Some nested commands name only a pledge, so the ledger checks that the command concerns the
+/// order's account.
 pub(crate) fn order(message: &FirmOrder) -> Decoded {
     let account = fields::account(message.account_id, "account_id")?;
     let Some(order) = &message.order else { return fields::missing("order") };

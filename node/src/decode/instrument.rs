@@ -11,7 +11,8 @@ pub(crate) fn register(message: &RegisterInstrumentRequest) -> Result<Command, R
     if message.instrument.is_empty() {
         return fields::missing(INSTRUMENT);
     }
-    // The reason is `Malformed`, not an unknown instrument, because this request creates it.
+    // A bad code is `Malformed`. It is not reported as an unknown instrument, because this request
+    // creates the instrument.
     let instrument = InstrumentCode::parse(&message.instrument).ok_or_else(|| {
         let message = "instrument must be CEA- and a vintage year of 2019 to 2099, or CCER";
         Rejection::new(Reason::Malformed, INSTRUMENT, message)

@@ -14,7 +14,7 @@ use super::fields;
 type Decoded = Result<Command, Rejection>;
 
 const ACCOUNT: &str = "account_id";
-/// Roles that can register a signing key.
+/// Roles whose members can have a registered signing key.
 const HOLDERS: [&str; 5] = ["registry", "exchange", "bank", "firm", "operator"];
 
 fn certify(about: CertificateSubject) -> Command {
@@ -95,7 +95,7 @@ pub(crate) fn public_key(text: &str, field: &str) -> Result<[u8; 32], Rejection>
     let key: PublicKey = text
         .parse()
         .map_err(|why| Rejection::new(Reason::Malformed, field, format!("{field}: {why}")))?;
-    // A retry is recognised by its text, so each key must have only one spelling.
+    // A retry is recognised by the text of its request, so each key must have only one spelling.
     if key.to_string() != text {
         let message = format!("{field} must be in lower case, without blanks");
         return Err(Rejection::new(Reason::Malformed, field, message));

@@ -187,8 +187,8 @@ pub(crate) fn settle_trade(message: &SettleTradeRequest) -> Result<Command, Reje
     })
 }
 
-/// Returns the request id, date and trade of an encoded `SettleTradeRequest`, if it is in canonical
-/// form and [`settle_trade`] would accept it.
+/// Decodes a `SettleTradeRequest` quickly into its request id, date and trade. Returns `None`
+/// unless the request is in canonical form and [`settle_trade`] would accept it.
 pub(crate) fn canonical_settle_trade<'a>(
     mut request: &'a [u8],
     trades: &mut CanonicalTrades<'a>,

@@ -78,8 +78,8 @@ pub(crate) fn trade(message: &TradeFields<'_>) -> Result<Trade, Rejection> {
 /// result as [`trade`], without building `TradeFields` first.
 #[derive(Default)]
 pub(crate) struct CanonicalTrades<'a> {
-    /// The previous trade's instrument, encoded and parsed. The next trade usually has the same
-    /// one.
+    /// The previous trade's instrument code, as bytes and parsed. It is cached because the next
+    /// trade usually has the same instrument.
     instrument: Option<(&'a [u8], InstrumentCode)>,
 }
 
@@ -117,7 +117,7 @@ impl<'a> CanonicalTrades<'a> {
 }
 
 /// Parses a positive price with two decimals and no redundant leading zero. Returns `None` for any
-/// other text, or one that is long enough to overflow.
+/// other text, and for a number that is long enough to overflow.
 #[inline]
 fn canonical_price(written: &[u8]) -> Option<Price> {
     const MOST_DIGITS: usize = 12;

@@ -67,8 +67,8 @@ fn shown(error: impl Display) -> String {
     error.to_string()
 }
 
-/// Reads the next field as a number, if it has the given tag and is encoded as encoders write it:
-/// in the fewest bytes, and not 0, which they omit.
+/// Reads the next field as a number. Returns `None` unless the field has the given tag, uses the
+/// fewest possible bytes and is not 0, because encoders omit a 0.
 #[inline(always)]
 pub(crate) fn plain_number(tag: u8, bytes: &mut &[u8]) -> Option<u64> {
     const VARINT: u8 = 0;

@@ -90,7 +90,7 @@ fn health(file: &Path) -> ExitCode {
     match ask(reached_at(listens)) {
         Ok(answer) if answer.starts_with("HTTP/1.1 200 ") => ExitCode::SUCCESS,
         Ok(_) => {
-            eprintln!("registry-node: {} does not serve", config.node.name);
+            eprintln!("registry-node: {} is running but does not serve requests", config.node.name);
             ExitCode::FAILURE
         }
         Err(error) => {

@@ -1,7 +1,8 @@
 //! Defines which role may call which RPC.
 //!
-//! Writes declare their roles in the table of operations, and all other calls are listed here. A
-//! call that is in neither list is denied. `docs/reference/access.md` shows the complete table.
+//! Writes declare their roles in the table of operations (`table.rs`), and all other RPCs are
+//! listed here. An RPC that is in neither file is denied. `docs/reference/access.md` shows the
+//! complete table.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -152,7 +153,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.BackupService/FollowLog", &[OPERATOR]),
     client("grpc.health.v1.Health/Check", EVERY_ROLE),
     client("grpc.health.v1.Health/Watch", EVERY_ROLE),
-    // Reflection exposes only the protos, which are public.
+    // Every role may use reflection, because it exposes only the protos, which are public.
     client("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", EVERY_ROLE),
     client("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", EVERY_ROLE),
     peer("peer.v1.RaftService/StreamAppend"),

@@ -16,7 +16,7 @@ pub(super) fn propose(message: &ProposeRequest) -> Result<Command, Rejection> {
     if message.content.len() > PROPOSAL_BYTES_LIMIT {
         return fields::too_long("content", message.content.len(), PROPOSAL_BYTES_LIMIT, "bytes");
     }
-    // Reject content that does not decode before a checker spends time on it.
+    // Reject invalid content now, so that no checker spends time on it.
     controlled(&message.content)?;
     let time_to_live_ms = fields::time_to_live_ms(message.time_to_live_ms);
     Ok(Command::Propose { content: message.content.to_vec(), time_to_live_ms })
@@ -56,12 +56,15 @@ fn controlled(content: &[u8]) -> Result<Command, Rejection> {
         return fields::missing(FIELD);
     }
     let decoded = ControlledCommand::decode(content).map_err(|error| {
-        let message = format!("the content is no ControlledCommand: {error}");
+        let message = format!("the proposal's content is not a valid ControlledCommand message: {error}");
         Rejection::new(Reason::Malformed, FIELD, message)
     })?;
-    // The bytes that are hashed and approved must contain nothing that the checker is not shown.
+    // The checker approves the hash of these bytes, so they must contain nothing that is hidden
+    // from the checker.
     if decoded.encode_to_vec() != content {
-        let message = "the content has fields that this version does not know, or is not in the order of field numbers without defaults";
+        let message = "the proposal's content has fields that this release does not know, or is not \
+             encoded canonically: write the fields in the order of their numbers, and omit \
+             default values";
         return Err(Rejection::new(Reason::Malformed, FIELD, message));
     }
     match &decoded.command {
@@ -70,7 +73,7 @@ fn controlled(content: &[u8]) -> Result<Command, Rejection> {
         None => Err(Rejection::new(
             Reason::Malformed,
             FIELD,
-            "the content has no command that this version knows",
+            "the proposal's content has no command that this release knows",
         )),
     }
 }
@@ -83,7 +86,7 @@ pub(crate) fn content(bytes: &[u8]) -> Option<Content> {
 /// Describes which callers may propose or decide a proposal.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ProposalAuthority {
-    /// The party that may propose it, in addition to registry officers.
+    /// The province, firm or exchange that may make the proposal, in addition to registry officers.
     pub(crate) party: Option<Party>,
     pub(crate) is_of_operators: bool,
 }

@@ -1,7 +1,7 @@
 //! Defines every operation that changes the registry.
 //!
-//! `table` has one row per operation. The row names the decoder, the roles that may call it, the
-//! party that it concerns and the rules version that introduced it.
+//! `table` has one row per operation. The row names the decoder, the roles that may call the
+//! operation, the party that it concerns and the rules version that introduced it.
 //!
 //! A service decodes a command before proposing it, so malformed commands never reach the log.
 //! Every node decodes the same bytes again when it applies them. The result depends only on the
@@ -48,7 +48,8 @@ pub(crate) fn log_entry(
     })
 }
 
-/// Decodes a log command into the ledger's command, with the client's request if a client sent it.
+/// Decodes a log command into the ledger's command. If a client sent the command, also returns the
+/// id and hash of its request.
 ///
 /// # Errors
 /// Returns a rejection that names the invalid field. It maps to `INVALID_ARGUMENT`, or to
@@ -70,8 +71,8 @@ fn wire_of(command: &LogCommand) -> Result<&Wire, Rejection> {
     command.command.as_ref().ok_or_else(empty)
 }
 
-/// Decodes a command before it is proposed. For trades it skips the fingerprint, which is not
-/// needed yet and would cost as much as all other checks together.
+/// Decodes a command to validate it before it is proposed. For trades it skips the request's hash,
+/// which is not needed yet and would cost as much as all other checks together.
 ///
 /// # Errors
 /// Fails like [`decode_command`].

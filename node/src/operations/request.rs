@@ -11,8 +11,8 @@ use crate::decode::{canonical, chunk, cluster, fields, proof, settlement};
 
 type DecodedRequest = Result<(Request, Command), Rejection>;
 
-/// Validates the request id and computes the message's fingerprints, as written and in canonical
-/// form.
+/// Validates the request id and computes the request's fingerprints. One hashes the message as it
+/// was written, and another hashes its canonical form if that differs.
 pub(super) fn request(tag: u32, id: &str, message: &impl Message) -> Result<Request, Rejection> {
     let id = fields::request_id(id)?;
     let content = message.encode_to_vec();
@@ -21,11 +21,11 @@ pub(super) fn request(tag: u32, id: &str, message: &impl Message) -> Result<Requ
     Ok(Request { canonical, ..Request::new(id, fingerprint(tag, &content)) })
 }
 
-/// Computes the hash that matches a retry to its stored response.
+/// Computes a request's fingerprint, which is the hash that matches a retry to its stored response.
 ///
-/// It covers the command's tag (its field number in `storage.v1.LogCommand`) and the protobuf
-/// encoding of the request. From rules version 5 the canonical form is hashed. Older responses are
-/// found by the hash of the request as written.
+/// The hash covers the command's tag (its field number in `storage.v1.LogCommand`) and the protobuf
+/// encoding of the request. Since rules version 5, the canonical form is hashed. Responses stored
+/// before that are found by the hash of the request as it was written.
 ///
 /// The tag distinguishes commands that share a message type, such as clearing a day and finalizing
 /// it.
@@ -58,21 +58,22 @@ pub(super) fn single_trade(tag: u32, message: &SettleTradeRequest) -> DecodedReq
     Ok((request, settlement::settle_trade(message)?))
 }
 
-/// Decodes an approval. The node added the proposal's content, so the fingerprint excludes it.
+/// Decodes an approval. The fingerprint covers only the client's request, and not the proposal's
+/// content that the node added.
 pub(super) fn approval(tag: u32, message: &Approve) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, control::approve(message)?))
 }
 
-/// Decodes the admission of a node. The leader added the storage id, so the fingerprint excludes
-/// it.
+/// Decodes the admission of a node. The fingerprint covers only the client's request, and not the
+/// storage id that the leader added.
 pub(super) fn newcomer(tag: u32, message: &AdmitNode) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, cluster::add_learner(message)?))
 }
 
-/// Decodes a request to certify a statement. The leader added the figures, so the fingerprint
-/// excludes them.
+/// Decodes a request to certify an account statement. The fingerprint covers only the client's
+/// request, and not the totals that the leader added.
 pub(super) fn statement(tag: u32, message: &CertifyStatement) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, proof::statement(message)?))

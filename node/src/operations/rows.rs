@@ -85,8 +85,8 @@ macro_rules! operations {
             }
         }
 
-        /// Returns whether the command is slow enough that it must not block other tasks on this
-        /// thread.
+        /// Returns whether the command takes so long to apply that it must not run on a thread
+        /// shared with other tasks.
         pub(crate) fn takes_long(wire: &Wire) -> bool {
             $($(if let Wire::$own_name(_) = wire {
                 return stringify!($own_long) == "long";
@@ -106,9 +106,13 @@ macro_rules! operations {
 ///     [, about account |message| id] [, since version];
 /// ```
 ///
-/// Two registry officers decide a command, or two operators if the row says `by operators`. `of`
-/// also lets the named province, firm or exchange propose it, and lets a firm decide it too. `about
-/// account` shows the proposal to officers and auditors in that account's overview.
+/// The optional parts of a row have these meanings:
+///
+/// - `by operators`: two operators propose and approve the command. Otherwise two registry officers
+///   do.
+/// - `of`: the named province, firm or exchange may also propose the command. A firm may also
+///   approve or decline it.
+/// - `about account`: officers and auditors see the proposal in that account's overview.
 macro_rules! controlled {
     ($(
         $tag:literal $name:ident: $decoder:expr
@@ -128,8 +132,9 @@ macro_rules! controlled {
             }
         }
 
-        /// Returns whether operators decide the command, as they do for voters and recovery rights.
-        /// Registry officers decide which rules version is in force.
+        /// Returns whether operators, and not registry officers, propose and approve the command.
+        /// That is so for changes of voters and of recovery rights, but not for activating a rules
+        /// version.
         pub(super) fn is_of_operators(content: &Content) -> bool {
             $($(if let Content::$name(_) = content {
                 return stringify!($operators) == "operators";
@@ -137,7 +142,7 @@ macro_rules! controlled {
             false
         }
 
-        /// Returns the party that may propose the command as its own business, in addition to
+        /// Returns the province, firm or exchange that may propose the command, in addition to
         /// registry officers.
         pub(super) fn party(content: &Content) -> Option<Party> {
             match content {

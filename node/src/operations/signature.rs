@@ -11,7 +11,8 @@ use super::table;
 
 const FIELD: &str = "signature";
 
-/// Returns the key and signature, and the request's bytes as the event stores them.
+/// Parses the public key and the signature. Also returns the request's bytes, as the journal's
+/// event will store them.
 pub(super) fn read(
     wire: &Wire,
     signature: &Signature,
@@ -24,10 +25,10 @@ pub(super) fn read(
         Wire::AcceptPledge(request) | Wire::AcceptSubstitution(request) => request.encode_to_vec(),
         Wire::ReleasePledge(request) => request.encode_to_vec(),
         Wire::DeclareDefault(request) => request.encode_to_vec(),
-        _ => return Err(malformed("this call takes no signature; send it without")),
+        _ => return Err(malformed("this call does not accept a signature; send the request unsigned")),
     };
     let read = RequestSignature::from_bytes(&signature.key_and_signature);
-    Ok((read.ok_or_else(|| malformed("a key with its signature has 96 bytes"))?, request))
+    Ok((read.ok_or_else(|| malformed("the public key and the signature must have 96 bytes together"))?, request))
 }
 
 /// Verifies the signature and attaches the result to the request for the ledger.

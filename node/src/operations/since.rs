@@ -1,11 +1,11 @@
 //! Tracks the rules version from which each command and field may appear in the log.
 //!
-//! An older binary decodes an unknown command as an empty one and ignores unknown fields, so it
-//! would reach a different result from the other nodes. The leader therefore admits a new command
-//! or field only when the rules version that introduced it is in force, which every member must
-//! support. A node stops if it finds anything in the log that it does not know.
+//! An older binary decodes an unknown command as an empty command and ignores unknown fields, so it
+//! would reach a different result from the other nodes. The leader therefore accepts a new command
+//! or field only when the rules version that introduced it is in force. Every member must support
+//! that version. A node stops if it finds anything in the log that it does not know.
 //!
-//! This also applies to the leader's own commands and to the content of proposals.
+//! The same applies to the leader's own commands and to the content of proposals.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -26,7 +26,7 @@ struct Later {
     of: &'static str,
     /// The numbers of the fields or values.
     numbers: &'static [u32],
-    /// The rules version that introduced them.
+    /// The rules version that introduced these fields or values.
     since: u32,
 }
 
@@ -35,9 +35,11 @@ struct Later {
 /// Commands declare their version in the table of operations instead. A test fails if a new field
 /// or value is missing here, and prints the row to add.
 const LATER: &[Later] = &[
-    // The salt. Older binaries ignore it, and it has an effect only from version 5.
+    // The entry's random salt. Older binaries may safely ignore it, because it has no effect before
+    // rules version 5.
     Later { of: "storage.v1.LogBatch", numbers: &[4], since: FIRST_RULES },
-    // The node that receives the request checks this field and omits it from the log.
+    // `issued_at_ms`. The node that receives the request checks this field and omits it from the
+    // log.
     Later { of: "registry.v1.AnswerInstructionRequest", numbers: &[5], since: 9 },
     // The bank's payment reference.
     Later { of: "registry.v1.DepositRequest", numbers: &[5], since: 5 },
@@ -65,7 +67,8 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.SecurityTaking", numbers: &[4], since: 13 },
 ];
 
-/// Returns the table that gives the versions of a message's fields, if those fields are commands.
+/// Returns the table of operations for a message whose fields are commands, and an empty table for
+/// any other message.
 fn operations_of(message: &str) -> &'static [Operation] {
     match message {
         COMMAND => OPERATIONS,
@@ -81,8 +84,8 @@ const INSIDE_BYTES: &[(&str, u32, &str)] = &[
     ("storage.v1.Approve", 2, CONTENT),
     (SUBMIT_TRADES, 2, "registry.v1.TradeChunk"),
 ];
-/// The chunk in this request is stored byte for byte, and every release ignores unknown fields in
-/// it.
+/// The request that carries a chunk of trades. The chunk is stored byte for byte, and every release
+/// ignores unknown fields in it.
 const SUBMIT_TRADES: &str = "registry.v1.SubmitTradesRequest";
 
 const BATCH: &str = "storage.v1.LogBatch";
@@ -92,16 +95,16 @@ const CONTENT: &str = "registry.v1.ControlledCommand";
 /// A command, field or enum value that is not allowed in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum UnsupportedContent {
-    /// It needs a rules version that is not in force yet.
+    /// The command, field or value needs a rules version that is not in force yet.
     Later {
         name: String,
-        /// The rules version that introduced it.
+        /// The rules version that is needed.
         since: u32,
     },
-    /// This binary does not know it.
+    /// This binary does not know the command, field or value.
     Unknown {
         number: u32,
-        /// The full name of the message or enum that contains it.
+        /// The full name of the message or enum that contains the unknown number.
         of: String,
     },
 }
@@ -111,7 +114,8 @@ pub(crate) fn check_in_force(
     command: &LogCommand,
     in_force: u32,
 ) -> Result<(), UnsupportedContent> {
-    // Earlier rules allow only one identity per firm, with no representatives.
+    // Older rules allow only one identity per firm, so they reject a representative's name such as
+    // `firm/17-li`.
     let firm = command.actor.strip_prefix("firm/");
     if in_force < ACCOUNT_LIFECYCLE && firm.is_some_and(|name| name.contains('-')) {
         return Err(UnsupportedContent::Later {
@@ -122,7 +126,8 @@ pub(crate) fn check_in_force(
     if in_force < PROOFS && command.signature.is_some() {
         return Err(UnsupportedContent::Later { name: "signature".to_owned(), since: PROOFS });
     }
-    // Most commands cannot contain anything newer, so they skip the encoding and scan.
+    // Most commands cannot contain anything newer than the rules in force, and need not be encoded
+    // and scanned.
     let newest = command.command.as_ref().map_or(0, |asked| SCHEMA.newest_in(tag(asked)));
     match newest <= in_force {
         true => Ok(()),
@@ -152,7 +157,8 @@ struct Kind {
     /// The fields or values, indexed by number.
     members: Vec<Option<Member>>,
     is_enum: bool,
-    /// The newest rules version that introduced anything in it, including nested messages.
+    /// The newest rules version that introduced any of the fields or values, including those of
+    /// nested messages.
     newest: u32,
 }
 
@@ -164,7 +170,8 @@ struct Member {
     is_chunk: bool,
 }
 
-/// The inputs of the schema: the protobuf descriptors by name, and the table of later fields.
+/// The inputs of the schema: the protobuf descriptors by name, and the table of fields that were
+/// added after the first release.
 struct Descriptors<'a> {
     messages: HashMap<String, DescriptorProto>,
     enums: HashMap<String, EnumDescriptorProto>,
@@ -226,7 +233,8 @@ impl Schema {
         let place = self.kinds.len();
         places.insert(name.to_owned(), place);
         let is_enum = descriptors.enums.contains_key(name);
-        // A recursive message sees `u32::MAX` here, so it is always scanned.
+        // `u32::MAX` is a placeholder until the fields are known. A message that contains itself
+        // inherits this value, so it is always scanned.
         let (members, newest) = (Vec::new(), u32::MAX);
         self.kinds.push(Kind { name: name.to_owned(), members, is_enum, newest });
         let mut members = Vec::new();
@@ -255,8 +263,10 @@ impl Schema {
         place
     }
 
-    /// Scans a message for fields that are not in force or, if `in_force` is `None`, for unknown
-    /// fields. Malformed bytes pass, because the decoder rejects them.
+    /// Scans a message for fields that are newer than the rules version `in_force`. If `in_force`
+    /// is `None`, scans for unknown fields instead.
+    ///
+    /// Malformed bytes pass this check, because the decoder rejects them later.
     fn check(
         &self,
         place: usize,

@@ -1,8 +1,8 @@
 //! Fast decoder for log entries that contain only single trades.
 //!
-//! It accepts an entry only if the generated code would encode it to exactly the same bytes, and
-//! every request is valid and in canonical form. The bytes can then be hashed directly for the
-//! fingerprint. Any other entry is decoded entirely by the generated code.
+//! It accepts an entry only if the generated protobuf code would encode it to exactly the same
+//! bytes, and every request is valid and in canonical form. Each request's bytes can then be hashed
+//! directly for its fingerprint. The generated code decodes all other entries.
 
 use registry_ledger::{LedgerTime, TradeRequest, TradeRequests, is_request_id};
 
@@ -11,7 +11,8 @@ use crate::decode::CanonicalTrades;
 use crate::decode::settlement::canonical_settle_trade;
 use crate::decode::wire::{plain_bytes, plain_bytes_with_key, plain_number, plain_text};
 
-/// The command's field number in `LogCommand`, followed by that field's encoded key.
+/// The field number of `SettleTrade` in `LogCommand`. The next constant is that field's encoded
+/// key.
 const SETTLE_TRADE: u32 = 33;
 const SETTLE_TRADE_KEY: [u8; 2] = [0x8a, 0x02];
 
@@ -31,7 +32,8 @@ pub(crate) fn read(
     while let Some(command) = plain_bytes(3, bytes) {
         requests.push(request(command, &mut trades)?);
         if requests.len() == 1 {
-            // The remaining commands have about the same length.
+            // Estimate the number of commands from the first command's length, because all have
+            // about the same length.
             requests.reserve(bytes.len() / command.len());
         }
     }

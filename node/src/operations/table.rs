@@ -76,7 +76,8 @@ operations! {
         30 FinalizeDay: settlement::finalize_day, by &[REGISTRY], takes long;
         33 SettleTrade: asked::single_trade, by &[EXCHANGE], with request;
     }
-    // The ledger checks which party may act, because it knows the parties of each pledge.
+    // Most rows have no `of`, because only the ledger knows the parties of a pledge and can check
+    // the caller.
     PledgeService {
         50 ProposePledge: pledge::propose, by &[FIRM_OWN],
             of account |asked| asked.pledgor_account;
@@ -92,8 +93,8 @@ operations! {
         60 TakeProceeds: pledge::take_proceeds, by &[BANK_OWN], of bank |asked| asked.bank_id;
         62 PayClaim: pledge::pay_claim, by &[FIRM], since 8;
     }
-    // Operators may handle only cluster proposals. For provinces, firms and the exchange, the
-    // content's row in `controlled!` decides.
+    // Operators may handle only proposals about the cluster. Provinces, firms and the exchange may
+    // handle a proposal only if its row in `controlled!` names them.
     ControlService {
         40 Propose: control::propose,
             by &[REGISTRY, OPERATOR, PROVINCE_OWN, FIRM_OWN, EXCHANGE_OWN], takes long;
@@ -116,7 +117,8 @@ operations! {
             of account |asked| asked.account_id;
         91 AskHelp: compliance::ask_help, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id, since 7;
-        // A single officer must not be able to give one holder's allowances to another.
+        // Officers may not call this, because a single officer must not be able to give one
+        // holder's allowances to another holder.
         92 GiveHelp: compliance::give_help, by &[FIRM_OWN],
             of account |asked| asked.account_id, since 7;
         93 DeclineHelp: compliance::decline_help, by &[REGISTRY, FIRM_OWN],
@@ -169,7 +171,7 @@ operations! {
         133 ReturnRepo: repo::give_back, by &[REGISTRY, EXCHANGE, FIRM_OWN],
             of account |asked| asked.account_id;
     }
-    // The ledger checks which pledges a firm may have certified.
+    // The ledger checks that a firm requests certificates only for its own pledges.
     ProofService {
         151 CertifyPledge: proof::pledge, by &[REGISTRY, EXCHANGE, BANK, FIRM], since 11;
         152 CertifyCompliance: proof::compliance, by &[REGISTRY, FIRM_OWN],

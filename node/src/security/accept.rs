@@ -20,7 +20,8 @@ use crate::env::{Connection, Incoming, open_files};
 
 /// Timeout for a handshake, so that a silent connection does not stay open.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Delay after an accept error, such as too many open connections.
+/// Delay before the next attempt after `accept` has failed, for example with too many open
+/// connections.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A connection with an authenticated remote end.
@@ -60,8 +61,8 @@ pub(crate) fn secured(
     connections.boxed()
 }
 
-/// Handles an accept error. Pauses unless the client just disconnected, because any other error is
-/// likely to recur immediately.
+/// Handles a failed `accept`. Pauses unless the client merely disconnected, because any other error
+/// is likely to recur immediately.
 async fn refused(error: io::Error) {
     tracing::debug!(%error, "cannot accept a connection");
     if !matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) {
@@ -81,9 +82,10 @@ async fn handshake(
         Ok(Ok(secured)) => {
             let (connection, tls) = secured.get_ref();
             let chain = tls.peer_certificates().unwrap_or_default();
-            // A revoked client is rejected at its first call instead, where it gets the reason.
+            // Only a revoked node is rejected here. A revoked client is rejected at its first call,
+            // where it can be told the reason.
             if port == Port::Peer && in_use.revoked.has(chain) {
-                tracing::warn!(?from, "a node's certificate is revoked");
+                tracing::warn!(?from, "refused a connection from a node whose certificate is revoked");
                 return None;
             }
             certificates.opened(port, connection, chain.to_vec());
@@ -92,7 +94,7 @@ async fn handshake(
         Ok(Err(error)) => {
             let why = error.get_ref().and_then(|inner| inner.downcast_ref::<RustlsError>());
             match why {
-                // The caller gets a TLS alert too, but may not report it.
+                // Log this here, because the caller gets only a TLS alert and may not report it.
                 Some(why @ RustlsError::InvalidCertificate(_)) => {
                     tracing::warn!(?from, %why, "a caller's certificate was rejected");
                 }

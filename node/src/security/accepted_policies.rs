@@ -1,9 +1,10 @@
-//! The signing policies that this node's operator has reviewed and accepted.
+//! The signing policies that this node's operator has reviewed and accepted. A policy lists the
+//! keys that verifiers trust to sign log checkpoints.
 //!
 //! A compromised leader can write a policy in the officers' names, and the ledger cannot detect
-//! that. A signature on a tree attests to the policies in it, for every verifier that trusts the
-//! key. Confirmation that a policy is genuine must therefore come from outside the cluster, as a
-//! file of SHA-256 hashes.
+//! that. By signing a checkpoint, this node would attest to every policy in the journal.
+//! Confirmation that a policy is genuine must therefore come from outside the cluster, as a file of
+//! SHA-256 hashes.
 
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -13,7 +14,8 @@ use sha2::{Digest as _, Sha256};
 
 use crate::config::TlsConfig;
 
-/// The file's name. It is in the directory of the peer CA certificate, like the revocation list.
+/// Name of the file that lists the accepted policies. It is in the directory of the peer CA
+/// certificate, like the revocation list.
 const FILE: &str = "accepted-policies.txt";
 
 pub(crate) struct AcceptedPolicies {
@@ -36,7 +38,7 @@ impl AcceptedPolicies {
         }
     }
 
-    /// Returns the path of the file if the file does not exist.
+    /// Returns the path where the file of accepted policies is expected, if no such file exists.
     pub(crate) fn missing_file(tls: &TlsConfig) -> Option<PathBuf> {
         let path = tls.peer_ca.with_file_name(FILE);
         matches!(path.try_exists(), Ok(false)).then_some(path)
@@ -48,7 +50,7 @@ impl AcceptedPolicies {
         let sha256 = hex(&Sha256::digest(policy));
         match self.lists(&sha256) {
             true => Ok(()),
-            false => Err(format!("{} does not list the policy {sha256}", self.path.display())),
+            false => Err(format!("{} does not list the policy with the hash {sha256}", self.path.display())),
         }
     }
 

@@ -44,8 +44,8 @@ const FILE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const LIST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// An alarm is raised when a certificate in use expires within this time (30 days).
 const CERTIFICATE_LEFT_S: i64 = 30 * DAY_S;
-/// An alarm is raised when a CA expires within this time (90 days). Its successor must be
-/// distributed first.
+/// An alarm is raised when a CA expires within this time (90 days). The warning is early because
+/// the new CA must be distributed to everyone before the old CA expires.
 const AUTHORITY_LEFT_S: i64 = 90 * DAY_S;
 const DAY_S: i64 = 24 * 3_600;
 /// Changed files are loaded once they have been stable for this long.
@@ -56,7 +56,7 @@ const SETTLED_AFTER: Duration = Duration::from_millis(200);
 pub(crate) enum Concern {
     /// A certificate in use, or a CA, expires soon.
     Ends,
-    /// The contents of the files could not be loaded.
+    /// The certificate files or the revocation list file could not be loaded.
     NotTaken,
     /// A revocation list is in force, but its file was lost or it could not be stored.
     ListAtRisk,
@@ -66,9 +66,9 @@ pub(crate) enum Concern {
 #[derive(Clone, Debug)]
 pub(crate) struct UnverifiedList {
     pub(crate) issuer: String,
-    /// This node's CA file for the port of the list.
+    /// This node's CA file for the port to which the list applies.
     pub(crate) authority_file: PathBuf,
-    /// This node's list file for that port.
+    /// This node's revocation list file for the port to which the list applies.
     pub(crate) list_file: PathBuf,
 }
 
@@ -80,7 +80,8 @@ pub(crate) struct Certificates {
     condition: OnceLock<Condition>,
 }
 
-/// A check on changed files. The error gives the reason for rejecting them.
+/// A check that must pass before changed certificate files are loaded. The error gives the reason
+/// for rejecting the files.
 type Condition = Box<dyn Fn() -> Result<(), String> + Send + Sync>;
 
 struct OfPort {
@@ -88,16 +89,19 @@ struct OfPort {
     node_id: u64,
     tls: TlsConfig,
     state: RwLock<State>,
-    /// Locked before `state`. Every change of `state.in_use` holds this lock.
+    /// The accepted revocation lists. Acquire this lock before `state`, and hold it for every
+    /// change of `state.in_use`.
     lists: Mutex<AcceptedLists>,
-    /// Unset until the storage is open, and always in a served copy.
+    /// Writes the accepted revocation lists to the data folder. Unset until the storage is open,
+    /// and never set on a read-only copy.
     store: OnceLock<ListStore>,
     open: OpenConnections,
 }
 
 struct State {
     in_use: Arc<InUse>,
-    /// Hash of the changed files at the last check, if they differed from those in use.
+    /// Hash of the certificate files at the last check. `None` if the files matched the
+    /// certificates in use.
     seen: Option<[u8; 32]>,
     /// Why the changed files were not loaded.
     not_taken: Option<String>,
@@ -106,7 +110,7 @@ struct State {
 /// One port's certificate and key, and the CAs that the port trusts.
 #[derive(Clone)]
 pub(crate) struct InUse {
-    /// Number of changes since the node started.
+    /// How many times the certificates or revocation lists have changed since the node started.
     pub(crate) number: u64,
     key: Arc<CertifiedKey>,
     roots: Arc<RootCertStore>,
@@ -128,8 +132,10 @@ impl Certificates {
     /// Loads the certificates of a cluster member.
     ///
     /// # Errors
-    /// If a file is unreadable, has the wrong content, or names another node. An unusable
-    /// revocation list file is an error only if the data folder has no stored list, and vice versa.
+    /// If a file is unreadable, has the wrong content, or names another node.
+    ///
+    /// Revocation lists come from a file and from the data folder. If one source is unusable, that
+    /// is an error only if the other source has no list.
     pub(crate) fn load(config: &Config) -> Result<Self, TlsError> {
         check_own_certificates(config)?;
         Self::of_ports(config, &[Port::Client, Port::Peer], &config.node.data_dir)
@@ -157,7 +163,7 @@ impl Certificates {
         &self,
         holds: impl Fn() -> Result<(), String> + Send + Sync + 'static,
     ) {
-        // Set once, when the node starts.
+        // This cannot fail, because the check is set only once, when the node starts.
         let _ = self.condition.set(Box::new(holds));
     }
 
@@ -176,7 +182,7 @@ impl Certificates {
         loop {
             tokio::time::sleep(LIST_CHECK_INTERVAL).await;
             let certificates = self.clone();
-            // The task fails only while the node stops.
+            // Ignore the error: the task fails only while the node is stopping.
             let _ = blocking(move || certificates.check_list_files()).await;
         }
     }
@@ -211,8 +217,8 @@ impl Certificates {
         self.persist_lists();
     }
 
-    /// Accepts the newer CA-signed lists of a peer. Returns a list that this node needs and cannot
-    /// verify, if there is one.
+    /// Accepts a peer's revocation lists if they are newer and signed by a trusted CA. Returns the
+    /// first list that this node needs but cannot verify, if any.
     pub(crate) fn accept_lists(&self, offered: &OfferedLists) -> Option<UnverifiedList> {
         let mut unverified = None;
         for of_port in &self.ports {
@@ -307,11 +313,12 @@ impl OfPort {
 
     fn check_list_file(&self) {
         let read = read_optional(&list_file(files(self.port, &self.tls).0));
-        // An unusable file is logged and raises an alarm.
+        // Ignore the error: an unusable file has already been logged, and raises an alarm.
         let _ = self.change_lists(|lists| lists.accept_file(read));
     }
 
-    /// Changes the accepted lists, enforces them, and ends the connections that they revoke.
+    /// Applies `change` to the accepted revocation lists, puts them in force, and closes the
+    /// connections whose certificates they revoke.
     fn change_lists<T>(&self, change: impl FnOnce(&mut AcceptedLists) -> T) -> T {
         let mut lists = self.lists.lock();
         let result = change(&mut lists);
@@ -326,8 +333,8 @@ impl OfPort {
         result
     }
 
-    /// Ends connections with a revoked certificate, and client connections with an expired one.
-    /// Peer connections survive expiry because they carry the log.
+    /// Closes connections with a revoked certificate, and client connections with an expired
+    /// certificate. Expiry does not close a peer connection, because that would stop replication.
     fn end_connections(&self, now_s: i64) {
         let revoked = self.state.read().in_use.revoked.clone();
         let has_expired = |der: &CertificateDer<'_>| {
@@ -452,7 +459,8 @@ impl OfPort {
         }
         if let Some(file) = lists.regressed_file().map(Path::display) {
             let text = format!(
-                "the revocation list {file} is missing or has lost entries; this node still enforces them: put the CA's current list there"
+                "the revocation list {file} is missing or has lost entries; this node still \
+                 enforces the lost revocations: copy the CA's current list to that path"
             );
             alarms.push((Concern::ListAtRisk, text));
         }
@@ -510,7 +518,7 @@ impl Pems {
 }
 
 impl InUse {
-    /// The caller sets `number` and `revoked`.
+    /// Parses and validates a port's PEM files. The caller must then set `number` and `revoked`.
     fn of(port: Port, tls: &TlsConfig, pems: &Pems) -> Result<Self, TlsError> {
         let (ca_path, path, key_path) = files(port, tls);
         let unusable = |path: &PathBuf, why: &dyn std::fmt::Display| TlsError::Unusable {
@@ -526,7 +534,7 @@ impl InUse {
         let validity = validity.ok_or_else(|| not_pem(path, "certificate"))?;
         let key = CertifiedKey::new(chain, key);
         match key.keys_match() {
-            // The match cannot be checked for some key types.
+            // For some key types, rustls cannot check that the key matches the certificate.
             Ok(()) | Err(rustls::Error::InconsistentKeys(InconsistentKeys::Unknown)) => {}
             Err(rustls::Error::InconsistentKeys(_)) => {
                 let (certificate, key) = (path.clone(), key_path.clone());
@@ -570,7 +578,8 @@ impl InUse {
     /// certificate must name `node_id`.
     ///
     /// # Errors
-    /// If no CA is trusted. Every node id yields a valid DNS name.
+    /// If no CA is trusted. Building the server name cannot fail, because every node id yields a
+    /// valid DNS name.
     pub(crate) fn dialling(
         &self,
         node_id: u64,

@@ -160,7 +160,7 @@ fn a_certificate_without_its_key_is_not_taken_and_an_alarm_until_the_key_is_ther
     assert!(half.files_differ && half.not_taken_because.contains("peer.key"), "{half:?}");
     let alarms = node.certificates.alarms(now_s);
     let is_told = |(concern, text): &(Concern, String)| {
-        *concern == Concern::NotTaken && text.contains("not taken")
+        *concern == Concern::NotTaken && text.contains("were not loaded")
     };
     assert!(alarms.len() == 1 && alarms.iter().all(is_told), "{alarms:?}");
 
@@ -179,7 +179,7 @@ fn what_would_not_be_good_for_this_node_is_not_taken() {
     let foreign = of_node_11(&Authority::new());
     let expired = node.peers.issue_until(2020, &[OWN], &[name]);
     for (holder, told) in
-        [(other, "names node/12"), (foreign, "did not certify it"), (expired, "2020")]
+        [(other, "issued to node/12"), (foreign, "did not issue it"), (expired, "2020")]
     {
         node.write("peer.pem", holder.certificate.pem());
         node.write("peer.key", holder.key.serialize_pem());

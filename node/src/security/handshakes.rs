@@ -1,8 +1,8 @@
-//! The unfinished TLS handshakes of one port, bounded in number.
+//! Limits the number of unfinished TLS handshakes on one port.
 //!
-//! Anybody who can reach the port can open a connection without a certificate. When the set is
-//! full, the oldest handshake of the address with the most handshakes is dropped, so that one
-//! machine cannot keep the others out.
+//! Anybody who can reach the port can open a connection without a certificate. At the limit, the
+//! node finds the IP address with the most handshakes and drops its oldest handshake. One machine
+//! therefore cannot lock out other callers.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -32,7 +32,8 @@ impl<T: Send + 'static> Handshakes<T> {
         self.running.push((from, self.tasks.spawn(handshake)));
         if self.running.len() > limit {
             self.drop_one();
-            // An aborted task closes its connection only when the runtime gets to it.
+            // Yield, because an aborted task closes its connection only when the runtime next polls
+            // it.
             tokio::task::yield_now().await;
         }
     }

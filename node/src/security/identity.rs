@@ -48,7 +48,8 @@ pub(crate) struct Principal {
     pub(crate) name: String,
 }
 
-/// The caller and its scope in the access table. The gate adds this to every request.
+/// An authenticated caller, and the extent of its access to the RPC. The authorization layer
+/// (`Gate`) attaches this to every request.
 #[derive(Clone, Debug)]
 pub(crate) struct Caller {
     pub(crate) principal: Principal,
@@ -173,8 +174,8 @@ impl Principal {
             .map_err(|_| refused("the client certificate cannot be parsed"))?;
         let names = certificate
             .subject_alternative_name()
-            .map_err(|_| refused("the certificate's alternative names cannot be parsed"))?
-            .ok_or(refused("the certificate has no alternative name with a role"))?;
+            .map_err(|_| refused("the certificate's subject alternative names cannot be parsed"))?
+            .ok_or(refused("the certificate has no subject alternative name, so it names no role"))?;
         let mut uris = names.value.general_names.iter().filter_map(|name| match name {
             GeneralName::URI(uri) => Some(*uri),
             _ => None,
@@ -183,8 +184,8 @@ impl Principal {
             (Some(uri), None) => {
                 Ok((Self::from_uri(uri)?, certificate.validity().not_after.timestamp()))
             }
-            (None, _) => Err(refused("the certificate has no URI with a role")),
-            // Two roles in one certificate would let its holder choose.
+            (None, _) => Err(refused("the certificate has no URI that names a role")),
+            // Each URI names a role, and a holder must not be able to choose between roles.
             (Some(_), Some(_)) => Err(refused("the certificate has more than one URI")),
         }
     }
@@ -202,7 +203,8 @@ impl Principal {
         let plain = |b: u8| b.is_ascii_alphanumeric() || b == b'-';
         if !(1..=64).contains(&name.len()) || !name.bytes().all(plain) {
             return Err(refused(
-                "the certificate's URI has a name that is not 1-64 of A-Z a-z 0-9 -",
+                "the name in the certificate's URI must have 1 to 64 characters from A-Z, a-z, \
+                 0-9 and -",
             ));
         }
         let principal = Self { role, name: name.to_owned() };
@@ -234,12 +236,12 @@ impl Principal {
 impl Caller {
     /// Returns the caller of an RPC that concerns no particular account.
     ///
-    /// A caller that is limited to its own account is denied, so a handler that forgets to name the
-    /// account fails closed.
+    /// A caller that may access only its own account is denied. A handler that forgets to check the
+    /// account therefore exposes nothing.
     pub(crate) fn of(extensions: &Extensions) -> Result<Self, AccessError> {
         let caller = Self::any(extensions)?;
         match caller.scope {
-            Scope::Own => Err(caller.denied("do this beyond its own account")),
+            Scope::Own => Err(caller.denied("do this for any account other than its own")),
             Scope::All | Scope::Names => Ok(caller),
         }
     }
@@ -283,26 +285,30 @@ impl Caller {
         }
     }
 
-    /// Returns the caller without a scope check, for an RPC whose parties are known only after a
-    /// lookup. The handler must then check them, for example with [`Caller::require_account`].
+    /// Returns the caller without checking which party it may act for.
+    ///
+    /// This is for an RPC whose parties are known only after a lookup. The handler must then check
+    /// the caller itself, for example with [`Caller::require_account`].
     pub(crate) fn of_party(extensions: &Extensions) -> Result<Self, AccessError> {
         Self::any(extensions)
     }
 
-    /// Returns whether the caller may see live totals even under strict controls.
+    /// Returns whether the caller may see current market totals under strict controls. Other roles
+    /// see only the totals as of the last publication cut-off.
     pub(crate) fn sees_live_totals(&self) -> bool {
         matches!(self.principal.role, Role::Registry | Role::Auditor)
     }
 
-    /// Allows cluster decisions only to operators, and all other decisions only to other roles.
+    /// Checks that only operators handle proposals about the cluster, and that operators handle no
+    /// other proposals.
     pub(crate) fn require_control_of_cluster(
         &self,
         about_cluster: bool,
     ) -> Result<(), AccessError> {
         match (self.principal.role == Role::Operator, about_cluster) {
             (true, true) | (false, false) => Ok(()),
-            (true, false) => Err(self.denied("decide on matters outside the cluster")),
-            (false, true) => Err(self.denied("decide about the cluster")),
+            (true, false) => Err(self.denied("handle proposals that do not concern the cluster")),
+            (false, true) => Err(self.denied("handle proposals that concern the cluster")),
         }
     }
 
@@ -316,18 +322,18 @@ impl Caller {
         }
     }
 
-    /// Denies another party's proposal to a caller that is limited to its own matters.
+    /// Checks that a caller with `Scope::Own` is the party that the proposal concerns.
     pub(crate) fn require_party(&self, party: Option<Party>) -> Result<(), AccessError> {
         match (self.scope == Scope::Own && !self.is_party(party), party, self.principal.role) {
             (false, ..) => Ok(()),
             (true, Some(Party::Province(_)), Role::Province) => {
                 Err(self.denied("act for a province other than itself"))
             }
-            (true, ..) => Err(self.denied("do this beyond its own account")),
+            (true, ..) => Err(self.denied("do this for any account other than its own")),
         }
     }
 
-    /// Denies access to another account to a caller that is limited to its own.
+    /// Checks that a caller with `Scope::Own` is the holder of this account.
     pub(crate) fn require_account(&self, account_id: u64) -> Result<(), AccessError> {
         match self.scope {
             Scope::Own if !self.is(Role::Firm, account_id) => {
@@ -337,8 +343,8 @@ impl Caller {
         }
     }
 
-    /// Returns whether the caller may read the loan contract of a pledge to `pledgee`. Other banks
-    /// and the exchange see only the collateral, the pledgee and the value.
+    /// Returns whether the caller may read the loan contract of a pledge to the bank `pledgee`.
+    /// Other banks and the exchange see only the collateral, the pledgee and the value.
     pub(crate) fn may_see_contract_of(&self, pledgee: u64) -> bool {
         match self.principal.role {
             Role::Bank => self.is(Role::Bank, pledgee),
@@ -346,8 +352,8 @@ impl Caller {
         }
     }
 
-    /// Returns the caller of an RPC about an account at a bank. A bank must name itself, and a firm
-    /// its own account. An id of 0 means unspecified.
+    /// Returns the caller of an RPC about an account at a bank. For a bank, `bank_id` must be its
+    /// own id. For a firm, `account_id` must be its own account. An id of 0 means no filter.
     pub(crate) fn of_account_at_bank(
         extensions: &Extensions,
         account_id: u64,
@@ -371,8 +377,8 @@ impl Caller {
         }
     }
 
-    /// Returns the caller of an RPC about an account in a province. A province must name itself,
-    /// and a firm its own account. An id of 0 means unspecified.
+    /// Returns the caller of an RPC about an account in a province. For a province, `province` must
+    /// be its own code. For a firm, `account_id` must be its own account. 0 means no filter.
     pub(crate) fn of_account_in_province(
         extensions: &Extensions,
         account_id: u64,
@@ -395,8 +401,8 @@ impl Caller {
         }
     }
 
-    /// Returns the caller of an RPC about a platform's vouchers at a bank. A bank or a platform
-    /// must name itself. An id of 0 or an empty name means unspecified.
+    /// Returns the caller of an RPC about a platform's vouchers at a bank. A bank must pass its own
+    /// id, and a platform its own name. An id of 0 or an empty name means no filter.
     pub(crate) fn of_platform_at_bank(
         extensions: &Extensions,
         platform: &str,

@@ -1,5 +1,5 @@
-//! Tracks open connections, so that one can be closed when its certificate is revoked or expires. A
-//! running stream is never authorized again.
+//! Tracks open connections, so that a connection can be closed when its certificate is revoked or
+//! expires. This is the only way to end a stream, which is authorized only when it starts.
 
 use std::io;
 use std::pin::Pin;
@@ -23,12 +23,12 @@ struct Switch {
     reader: AtomicWaker,
 }
 
-/// A connection that another task can close. It then fails on read, because HTTP/2 is always
-/// reading.
+/// A connection that another task can close. Closing makes the next read fail, which is enough
+/// because HTTP/2 always has a read pending.
 pub(crate) struct ClosableConnection {
     connection: Connection,
     switch: Arc<Switch>,
-    /// Dropped together with the connection.
+    /// A value, such as a quota permit, that is dropped together with the connection.
     guard: Option<Box<dyn Send + Sync>>,
 }
 

@@ -1,5 +1,5 @@
-//! The types of the access table. The rules themselves are defined with the write operations, and
-//! in `operations::access` for all other RPCs.
+//! The types of the access table. The rules for writes are in `operations::table`, and the rules
+//! for all other RPCs are in `operations::access`.
 
 use crate::security::identity::Role;
 
@@ -29,7 +29,7 @@ pub(crate) enum Scope {
     All,
     /// Only the caller's own account, bank or province.
     Own,
-    /// Ids and names only. Amounts are omitted, except for a bank's own.
+    /// Only ids and names. Amounts are omitted, except that a bank sees its own amounts.
     Names,
 }
 

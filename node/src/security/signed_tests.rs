@@ -116,5 +116,5 @@ fn nothing_is_signed_with_a_key_that_its_certificate_is_not_of() {
     let node = Node::new(&Authority::new(), "spiffe://carbon-registry/node/11", key());
     fs::write(&node.tls.peer_key, key().serialize_pem()).expect("written");
     let refused = sign(&node.tls, PURPOSE, Vec::new()).expect_err("no pair");
-    assert!(refused.to_string().contains("is not the certificate of the key"), "{refused}");
+    assert!(refused.to_string().contains("does not match the key"), "{refused}");
 }

@@ -1,8 +1,9 @@
 //! The keys with which this node signs log checkpoints. They are separate from the TLS keys, which
 //! change often.
 //!
-//! The files are read on each use, and each may hold several keys. The policy selects the key, so
-//! the next key can be stored with the current one before the policy changes.
+//! The key files are read on each use, and each file may hold several keys. The signing policy in
+//! the ledger selects the key. A new key can therefore be added to the file before the policy
+//! changes.
 
 use std::path::PathBuf;
 
@@ -25,18 +26,17 @@ fn read(tls: &TlsConfig, kind: KeyKind) -> Result<Vec<SecretKey>, String> {
     SecretKey::all_in_pem(&pem).map_err(|why| format!("{}: {why}", path.display()))
 }
 
-/// Returns the public key of the file's first key, which a new policy should name. Empty if there
-/// is no key.
+/// Returns the public key of the first key in the key file, which is the key that a new signing
+/// policy should list. Returns an empty string if there is no key.
 pub(crate) fn newest(tls: &TlsConfig, kind: KeyKind) -> String {
     let keys = read(tls, kind).unwrap_or_default();
     keys.first().map(|key| key.public().to_string()).unwrap_or_default()
 }
 
-/// Returns the first of a policy's keys for which this node has the secret key, with that secret
-/// key.
+/// Finds the first of the `named` public keys whose secret key this node has. Returns both keys.
 ///
 /// # Errors
-/// If the key file cannot be read, or has none of the keys.
+/// If the key file cannot be read, or has the secret key for none of the `named` keys.
 pub(crate) fn among<'a>(
     tls: &TlsConfig,
     kind: KeyKind,
@@ -46,6 +46,6 @@ pub(crate) fn among<'a>(
     let secret = |key: &NamedKey| own.iter().find(|own| own.public() == key.public()).cloned();
     let found = named.find_map(|key| Some((key, secret(key)?)));
     found.ok_or_else(|| {
-        format!("the policy names none of the keys in {}", path(tls, kind).display())
+        format!("the signing policy lists none of the keys in {}", path(tls, kind).display())
     })
 }

@@ -40,7 +40,8 @@ pub(crate) enum TlsError {
         /// The path of the key.
         key: PathBuf,
     },
-    /// A renewed certificate is expired or not yet valid, while the current one is valid.
+    /// The renewed certificate has expired or is not valid yet, while the certificate in use is
+    /// still valid.
     #[error("{path} is valid only from {from} to {until}")]
     NotGoodNow {
         path: PathBuf,
@@ -53,7 +54,7 @@ pub(crate) enum TlsError {
     #[error("the previous peer CA is still needed: {0}")]
     StillNeeded(String),
     /// This node's certificate does not name this node.
-    #[error("{path} must name node/{node_id}, but: {problem}")]
+    #[error("the certificate {path} must be issued to node/{node_id}: {problem}")]
     WrongIdentity {
         path: PathBuf,
         /// `node.id` of the configuration.
@@ -64,8 +65,9 @@ pub(crate) enum TlsError {
     /// The peer CA did not issue this node's peer certificate.
     #[error(
         "tls.peer_cert {path} is not a valid peer certificate: the CA {authority} (tls.peer_ca) \
-         did not issue it for {name} ({problem}), so every other node would reject this one; \
-         configure this node's certificate from that CA, which `registryctl pki` names peer.pem"
+         did not issue it for {name} ({problem}), so every other node would reject this node; \
+         set tls.peer_cert to this node's certificate from that CA, which `registryctl pki` \
+         names peer.pem"
     )]
     NotOfPeers {
         path: PathBuf,
@@ -83,8 +85,8 @@ pub(super) fn peer_name(node_id: u64) -> String {
     format!("node-{node_id}.carbon-registry")
 }
 
-/// Checks that both certificates name this node. Mixed-up files then fail at startup, instead of
-/// causing rejections by peers.
+/// Checks that the client port's and the peer port's certificates both name this node. Mixed-up
+/// files then fail at startup, instead of causing rejections by peers.
 pub(crate) fn check_own_certificates(config: &Config) -> Result<(), TlsError> {
     let (tls, node_id) = (&config.tls, config.node.id);
     for path in [&tls.client_cert, &tls.peer_cert] {
@@ -107,7 +109,7 @@ pub(super) fn check_name(
         Principal::from_certificate(leaf).map_err(|error: AccessError| wrong(error.to_string()))?;
     match principal.role == Role::Node && principal.id() == Some(node_id) {
         true => Ok(()),
-        false => Err(wrong(format!("it names {}", principal.actor()))),
+        false => Err(wrong(format!("it was issued to {}", principal.actor()))),
     }
 }
 

@@ -68,11 +68,11 @@ fn the_client_port_s_certificate_does_not_do_for_the_peer_port() {
 fn somebody_else_s_certificate_is_told_with_whose_it_is() {
     let files = Files::new();
     for (uri, told) in [
-        ("spiffe://carbon-registry/node/12", "it names node/12"),
-        ("spiffe://carbon-registry/operator/operator-1", "it names operator/operator-1"),
+        ("spiffe://carbon-registry/node/12", "it was issued to node/12"),
+        ("spiffe://carbon-registry/operator/operator-1", "it was issued to operator/operator-1"),
     ] {
         files.issue("other.pem", &files.peers, uri, PEER_NAME);
         let error = files.check("client.pem", "other.pem").unwrap_err().to_string();
-        assert!(error.contains("must name node/11") && error.contains(told), "{error}");
+        assert!(error.contains("must be issued to node/11") && error.contains(told), "{error}");
     }
 }

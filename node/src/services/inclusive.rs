@@ -14,8 +14,8 @@ use crate::security::Caller;
 use crate::services::rpc::gateway::{Gateway, page_size, page_size_of};
 use crate::services::rpc::writes::writes;
 
-/// Maximum page size for accounts, followed by the default. Pages are long because each account is
-/// small.
+/// Maximum number of accounts on one page. The next constant is the default. Both are high because
+/// each account's entry is small.
 const MOST_ACCOUNTS: u32 = 8_192;
 const USUAL_ACCOUNTS: u32 = 1_000;
 

@@ -98,16 +98,20 @@ const SERVICES: &[&str] = &[
     "registry.v1.ProofService",
 ];
 
-/// HTTP/2 windows of a stream and of a connection for the market's own institutions. A chunk of
-/// trades and more can be in flight while the log is busy, so that the latency between the
-/// cities does not limit the exchange.
+/// HTTP/2 flow-control windows, per stream and per connection, for the exchange, officers, auditors
+/// and operators.
+///
+/// They hold more than one chunk of trades, so that the latency between the cities does not limit
+/// the exchange's throughput.
 const INSTITUTION_WINDOWS: (u32, u32) = (2 << 20, 8 << 20);
-/// HTTP/2 windows for participants. A window also bounds the bytes that a caller can make the node
-/// buffer before a handler reads them. At 30 ms round-trip time, one stream still carries 8 MB a
-/// second.
+/// HTTP/2 flow-control windows, per stream and per connection, for firms, banks and other
+/// participants.
+///
+/// They are small because a window bounds the bytes that a caller can make the node buffer. At a
+/// round-trip time of 30 ms, one stream still carries 8 MB a second.
 const PARTICIPANT_WINDOWS: (u32, u32) = (256 << 10, 512 << 10);
-/// Extra size allowed for a proposal's envelope, because its content alone may reach the message
-/// size limit.
+/// Bytes by which a proposal request may exceed the message size limit, because its content alone
+/// may reach that limit.
 const PROPOSAL_FRAME_BYTES: usize = 1 << 10;
 /// A dead connection is detected after this interval plus `KEEPALIVE_TIMEOUT`.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
@@ -197,7 +201,8 @@ pub(crate) async fn serve_client_port(
         serve(connections.institutions, INSTITUTION_WINDOWS),
         serve(connections.participants, PARTICIPANT_WINDOWS),
     );
-    // The port closes as soon as the node stops, while open calls may still end.
+    // Stop accepting connections as soon as the node begins to stop. Calls that are already open
+    // may still finish.
     let admitting = async {
         let mut stopped = stopped.clone();
         select(connections.admitting, pin!(stopped.wait_for(|stopped| *stopped))).await;

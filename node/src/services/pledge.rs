@@ -209,7 +209,8 @@ async fn verify(
     let PledgeView { pledge, .. } = &view;
     let (mut shown, mut value) = (pledges::pledge(pledge), pledges::value(&view));
     if !caller.may_see_contract_of(pledge.pledgee.0.into()) {
-        // The loan terms are private to the parties.
+        // Only the pledgor and the pledgee may see the loan terms, besides registry officers and
+        // auditors.
         (shown.terms, shown.substitution) = (None, None);
         // During enforcement the exchange needs the outstanding claim, so that it sells no more
         // than necessary.

@@ -75,7 +75,7 @@ fn state_out(state: RepoState) -> proto::RepoState {
     }
 }
 
-/// Returns the reason code of a shortage.
+/// Returns the reason code for a repo's shortage of allowances or money.
 pub(super) fn shortage(reason: RepoShortage) -> String {
     reason.reason().code().to_owned()
 }

@@ -1,9 +1,12 @@
 //! The rules that decide which revocation lists of a port are in force.
 //!
-//! A list from a peer must be signed by a CA in the port's CA file. A list from the local file need
-//! not be: anyone with write access to that file can write the CA file too, and the list may come
-//! from an intermediate CA that the CA file does not contain. An unverified list never replaces a
-//! verified list.
+//! A list from a peer must be signed by a CA in the port's CA file. A list from the local file
+//! needs no such signature, for two reasons:
+//!
+//! - Anyone who can write the list file can write the CA file too.
+//! - The list may come from an intermediate CA that the CA file does not contain.
+//!
+//! An unverified list never replaces a verified list.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -29,7 +32,8 @@ struct Entry {
     list: Arc<RevocationList>,
     /// The public key of the trusted CA that signed the list, if any did.
     signer: Option<Vec<u8>>,
-    /// Whether this node's own file has contained the list. Retiring a list resets this.
+    /// Whether the list has been in this node's own list file. `retire_replaced_lists` resets this
+    /// flag.
     was_in_file: bool,
 }
 
@@ -37,7 +41,7 @@ struct Entry {
 struct ListFile {
     path: PathBuf,
     bytes: Option<Vec<u8>>,
-    /// Empty if the file is missing or unusable.
+    /// The lists in the file. Empty if the file is missing or unusable.
     lists: Vec<Arc<RevocationList>>,
     /// Why the file is unusable.
     fault: Option<String>,
@@ -53,8 +57,9 @@ impl AcceptedLists {
     /// Accepts the lists that an earlier run stored, and the lists in the file at `path`.
     ///
     /// # Errors
-    /// If one source is unusable and the other has no list. The node would otherwise start with
-    /// no revocations, although it is known to have had some.
+    /// If the file is unusable and no list is stored, or the stored lists are unusable and the file
+    /// has no list. The node would otherwise start without revocations that it is known to have
+    /// had.
     pub(in crate::security) fn load(
         path: PathBuf,
         authorities: &[CertificateDer<'static>],
@@ -73,7 +78,7 @@ impl AcceptedLists {
             if lists.entries.is_empty() {
                 return Err(error);
             }
-            tracing::error!(%error, "starting with the revocation lists that could be read");
+            tracing::error!(%error, "some revocation lists cannot be read; starting with the remaining lists");
         }
         Ok(lists)
     }
@@ -85,10 +90,10 @@ impl AcceptedLists {
         }
     }
 
-    /// Accepts the lists in the result of reading the list file.
+    /// Accepts the lists from the list file. `read` is the result of reading that file.
     ///
     /// # Errors
-    /// If the file is unreadable, or has changed to something unusable. The lists accepted
+    /// If the file is unreadable, or its new content is not a revocation list. The lists accepted
     /// earlier stay in force.
     pub(in crate::security) fn accept_file(
         &mut self,
@@ -154,9 +159,11 @@ impl AcceptedLists {
         self.retire_replaced_lists();
     }
 
-    /// Retires each unverified list that the operator has replaced with a verified list or with the
-    /// list of another CA. A retired list stays in force, but is not offered to peers: they could
-    /// never verify it, and would raise an alarm that nobody can clear.
+    /// Retires each unverified list that the operator has replaced with a verified list or with
+    /// another CA's list.
+    ///
+    /// A retired list stays in force, but is not offered to peers. They could never verify it, and
+    /// would raise an alarm that nobody can clear.
     fn retire_replaced_lists(&mut self) {
         let in_file = &self.file.lists;
         let unverified: Vec<_> =
@@ -190,7 +197,7 @@ impl AcceptedLists {
         self.entries.iter().map(|entry| entry.list.clone()).collect()
     }
 
-    /// The entries that other nodes need too. This leaves out retired lists.
+    /// Returns the lists that other nodes need too, which are all except the retired lists.
     fn current(&self) -> impl Iterator<Item = &Entry> {
         self.entries.iter().filter(|entry| entry.signer.is_some() || entry.was_in_file)
     }
@@ -218,10 +225,12 @@ impl AcceptedLists {
         self.file.fault.as_deref()
     }
 
-    /// The list file, if it has lost revocations that it once contained.
+    /// Returns the path of the list file if revocations that it once contained are now missing from
+    /// it.
     pub(in crate::security) fn regressed_file(&self) -> Option<&Path> {
         let is_lost = |entry: &Entry| {
-            // A later edition with a valid signature would have replaced the entry.
+            // Ignore lists in the file that claim to supersede this entry. If their signature were
+            // valid, they would have replaced it already.
             let genuine = self.file.lists.iter().filter(|list| !list.supersedes(&entry.list));
             entry.was_in_file && !entry.list.is_covered_by(&genuine.cloned().collect::<Vec<_>>())
         };

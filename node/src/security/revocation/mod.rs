@@ -37,7 +37,7 @@ impl OfferedLists {
         self.client.is_empty() && self.peer.is_empty()
     }
 
-    /// Whether a node that holds `other` gains nothing from these lists.
+    /// Returns whether `other` already revokes every certificate that these lists revoke.
     pub(crate) fn is_covered_by(&self, other: &Self) -> bool {
         let is_covered = |port| self.of(port).iter().all(|list| list.is_covered_by(other.of(port)));
         is_covered(Port::Client) && is_covered(Port::Peer)

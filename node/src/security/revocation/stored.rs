@@ -27,7 +27,8 @@ pub(in crate::security) struct StoredList {
 /// Writes the accepted lists of one port to the data folder.
 pub(in crate::security) struct ListStore {
     path: PathBuf,
-    /// The generation of the lists that is on disk. The lock is held during a write.
+    /// The value of `AcceptedLists::generation` that was last written to disk. The lock is held
+    /// during a write.
     written: Mutex<u64>,
     /// Why the last write failed.
     fault: Mutex<Option<String>>,
@@ -46,7 +47,8 @@ pub(in crate::security) fn read_stored(
     port: Port,
 ) -> Result<Vec<StoredList>, TlsError> {
     let path = stored_file(data_dir, port);
-    // A data folder that cannot be listed is an error of the storage, which reports it better.
+    // If the data folder cannot be listed, leave the error to the storage, which explains it
+    // better.
     if fs::read_dir(data_dir).is_err() {
         return Ok(Vec::new());
     }
@@ -87,8 +89,8 @@ impl ListStore {
         Self { path: stored_file(data_dir, port), written: Mutex::new(0), fault: Mutex::new(None) }
     }
 
-    /// Writes the lists if they have changed. The caller retries periodically, so this returns
-    /// immediately while another write waits for the disk.
+    /// Writes the lists if they have changed. Returns immediately if another write is in progress,
+    /// because the caller retries periodically.
     pub(in crate::security) fn persist(&self, lists: &Mutex<AcceptedLists>) {
         let Some(mut written) = self.written.try_lock() else { return };
         let (generation, stored) = {
@@ -121,7 +123,7 @@ impl ListStore {
         self.path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
     }
 
-    /// Why the lists in force are not on disk.
+    /// Returns the error of the last write, if that write failed.
     pub(in crate::security) fn fault(&self) -> Option<String> {
         self.fault.lock().clone()
     }

@@ -4,12 +4,15 @@ use registry_ledger::{Date, Ledger};
 
 use super::{Alarm, Code};
 
-/// Active from 1 December until the end of January. A registry under `basic` that has no calendar
-/// for the year before either, such as a test system, gets no alarm.
+/// Returns an alarm from 1 December to 31 January if the new year has no trading calendar.
+///
+/// Under `basic` controls, there is no alarm if the previous year has no calendar either, as on a
+/// test system.
 pub(super) fn of(ledger: &Ledger, today: Date) -> Option<Alarm> {
     let year = missing_year(today, ledger.is_strict_on(today), |year| ledger.has_calendar(year))?;
     let text =
-        format!("the closed days of {year} are missing, so its holidays count as trading days");
+        format!("the trading calendar for {year} has not been entered, so that year's holidays \
+             count as trading days");
     Some(Alarm::new(Code::CalendarMissing, text))
 }
 

@@ -38,16 +38,17 @@ macro_rules! codes {
 }
 
 codes! {
-    /// Nothing was committed in the last few seconds. A node that reaches no other voter cannot
-    /// know this, and raises only `CITY_WITHOUT_QUORUM`.
+    /// Nothing was committed in the last few seconds. A node that cannot reach any other voter does
+    /// not know whether the cluster commits, so it raises only `CITY_WITHOUT_QUORUM`.
     CommitsStall "COMMITS_STALL" "commits-stall";
-    /// Too few voters of a city respond to form a majority.
+    /// Fewer than a majority of a city's voters respond.
     CityWithoutQuorum "CITY_WITHOUT_QUORUM" "commits-stall";
     /// A write to the Raft log has waited for the disk for more than three seconds.
     DiskStalls "DISK_STALLS" "disk";
     /// Less than 5% of the data folder's disk is free.
     DiskLow "DISK_LOW" "disk";
-    /// A recovery would be unable to copy the data folder.
+    /// The node cannot read part of its data folder, so the safety copy before a recovery would
+    /// fail.
     DataFolderNotCopyable "DATA_FOLDER_NOT_COPYABLE" "disk";
     /// The leader cannot reach some voters, which were not shut down deliberately.
     MemberUnreachable "MEMBER_UNREACHABLE" "member-unreachable";
@@ -55,21 +56,22 @@ codes! {
     MemberStopped "MEMBER_STOPPED" "member-unreachable";
     /// A member responds but does not keep up with the log.
     MemberLags "MEMBER_LAGS" "member-lags";
-    /// A voter restarted with some or all of its data missing, and is fenced.
+    /// A voter restarted with some or all of its data missing. It is fenced, which means that it no
+    /// longer votes or acknowledges entries.
     MemberFenced "MEMBER_FENCED" "node-replaced";
     /// At least half of a city's voters are fenced, so nothing can be committed.
     CityFenced "CITY_FENCED" "city-lost";
-    /// The cluster was recovered without this node.
+    /// The cluster has failed over without this node.
     Superseded "SUPERSEDED" "node-replaced";
     /// This node was retired.
     Retired "RETIRED" "node-replaced";
-    /// A city has fewer voters than voter slots.
+    /// A city has fewer voters than the cluster topology provides for.
     VotersMissing "VOTERS_MISSING" "node-replaced";
     /// A membership change is waiting for nodes that do not respond.
     VotersChangeWaits "VOTERS_CHANGE_WAITS" "node-replaced";
     /// The actual voters differ from the desired membership in the ledger.
     MembershipWrong "MEMBERSHIP_WRONG" "membership-wrong";
-    /// A commit is durable in one city only.
+    /// One city is out of the quorum, so committed writes are stored only in the other city.
     OneCity "ONE_CITY" "city-returns";
     /// A city cannot rejoin the quorum until its nodes respond.
     ReturnWaits "RETURN_WAITS" "city-returns";
@@ -92,23 +94,25 @@ codes! {
     RevocationListUnconfirmed "REVOCATION_LIST_UNCONFIRMED" "certificates";
     /// A revocation list is in force, but its file was lost or it could not be stored.
     RevocationListAtRisk "REVOCATION_LIST_AT_RISK" "certificates";
-    /// Log checkpoints are missing signatures, or the signed log has ended.
+    /// Log checkpoints do not get enough signatures, or no signing policy is valid any longer.
     CheckpointsStall "CHECKPOINTS_STALL" "checkpoints";
     /// This node has no key that the signing policy lists.
     CannotCosign "CANNOT_COSIGN" "checkpoints";
-    /// The ledger has a policy, and this node has no list of accepted policies.
+    /// The ledger has a signing policy, but this node has no file that lists the policies which its
+    /// operator has accepted.
     AcceptedPoliciesMissing "ACCEPTED_POLICIES_MISSING" "checkpoints";
     /// This node has seen two conflicting histories of the journal.
     HistoriesDiffer "HISTORIES_DIFFER" "checkpoints";
     /// Records of the ledger contradict each other.
     LedgerInconsistent "LEDGER_INCONSISTENT" "ledger-fault";
-    /// A caller was refused at a limit of connections, calls, streams or bytes.
+    /// A caller was refused because a limit on connections, calls, streams or buffered bytes was
+    /// reached.
     LimitReached "LIMIT_REACHED" "requests-fail";
     /// Log archiving has stopped or fallen behind.
     ArchiveBehind "ARCHIVE_BEHIND" "backup-behind";
     /// A settlement day is not final although its date is over.
     DayLate "DAY_LATE" "day-late";
-    /// The closed days of the coming year have not been entered.
+    /// The trading calendar for the new year has not been entered.
     CalendarMissing "CALENDAR_MISSING" "calendar-missing";
     /// The exchange's clearing result for a settlement day differs from the registry's.
     DayDisputed "DAY_DISPUTED" "day-late";

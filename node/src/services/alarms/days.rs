@@ -6,8 +6,8 @@ use registry_ledger::{DayState, DaySummary, LedgerTime};
 use super::{Alarm, Code};
 use crate::raft::now_ms;
 
-/// Returns the alarms for the latest day. Earlier days are final, because a day cannot open before
-/// the previous one is.
+/// Returns the alarms for the latest settlement day. Earlier days need no check, because a day
+/// cannot open until the previous day is final.
 pub(super) fn of(day: &DaySummary) -> Vec<Alarm> {
     judged(day, LedgerTime(now_ms()))
 }
@@ -22,7 +22,8 @@ fn judged(day: &DaySummary, now: LedgerTime) -> Vec<Alarm> {
         );
         alarms.push(Alarm::new(Code::DayDisputed, text));
     }
-    // The top-up window for held trades may extend into the next day.
+    // The day is not late while its top-up window for held trades is open, which may extend past
+    // midnight.
     let may_top_up = day.topup_deadline.is_some_and(|until| until > now);
     if day.state != DayState::Final && now > beijing_day_end(date) && !may_top_up {
         let text = format!(

@@ -9,8 +9,8 @@ use super::{Alarm, Code};
 use crate::config::Config;
 use crate::raft::{Directory, RaftStatus, Replica};
 
-/// A node that has learned of a quorum within this time raises no alarm about peers that it cannot
-/// reach itself.
+/// If this node has heard of a quorum within this time, it raises no alarm about a missing quorum,
+/// even if it cannot reach some peers itself.
 const QUORUM_FRESHNESS_TIMEOUT: Duration = Duration::from_secs(3);
 
 fn named(directory: &Directory, id: u64) -> String {
@@ -23,7 +23,8 @@ fn all_named<'a>(directory: &Directory, ids: impl IntoIterator<Item = &'a u64>) 
     names.join(", ")
 }
 
-/// Returns alarms if this node is superseded, retired or part of an unfinished recovery.
+/// Returns alarms if this node was left out of a recovery, was retired, or is part of an unfinished
+/// recovery.
 pub(super) fn of_epochs(directory: &Directory) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     if let Some(epoch) = directory.superseded_by() {
@@ -46,7 +47,7 @@ pub(super) fn of_epochs(directory: &Directory) -> Vec<Alarm> {
         let text = format!(
             "the recovery of epoch {} was started on this node and is not finished: run the \
              same `registryctl failover recover --lost {}` again; if the other nodes have \
-             continued without it, replace this node instead (`registryctl runbook \
+             already continued on their own, replace this node instead (`registryctl runbook \
              node-replaced`)",
             begun.id.number, begun.plan.lost_city
         );
@@ -166,8 +167,8 @@ pub(super) fn fenced_member_alarms(own: u64, replica: &Replica, raft: &RaftStatu
 pub(super) fn peer_alarms(config: &Config, directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     let fenced = raft.forgetful.iter().map(|id| {
         let text = format!(
-            "{} restarted with another data folder and is refused: it counts as lost, so \
-             replace it under a new node id (`registryctl runbook node-replaced`)",
+            "{} restarted with another data folder, so the cluster refuses it and it counts as \
+             lost: replace it under a new node id (`registryctl runbook node-replaced`)",
             named(directory, *id)
         );
         Alarm::new(Code::MemberFenced, text)
@@ -194,14 +195,15 @@ fn of_city_out(topology: &Topology, directory: &Directory, raft: &RaftStatus) ->
     let out = &one.city_out;
     let text = match one.returning {
         true => {
-            format!("{out} is rejoining the quorum; a commit is still durable in {durable} only")
+            format!("{out} is rejoining the quorum; until it has rejoined, writes are durable in \
+                 {durable} only")
         }
         false if topology.is_changing() => {
             format!(
                 "{out} is leaving the quorum: keep its nodes running until the change is complete"
             )
         }
-        false => format!("a commit is durable in {durable} only: {out} is out of the quorum"),
+        false => format!("writes are durable in {durable} only: {out} is out of the quorum"),
     };
     let mut alarms = vec![Alarm::new(Code::OneCity, text)];
     let is_there = |id: &&u64| topology.members.get(*id).is_some_and(|member| member.city == *out);
@@ -218,8 +220,8 @@ fn of_city_out(topology: &Topology, directory: &Directory, raft: &RaftStatus) ->
     alarms
 }
 
-/// Returns an alarm if a membership change is waiting for unreachable nodes. Only the leader can
-/// tell.
+/// Returns an alarm if a membership change is waiting for unreachable nodes. Only the leader raises
+/// it.
 fn membership_change_alarm(
     topology: &Topology,
     directory: &Directory,
@@ -276,9 +278,8 @@ fn of_lagging(directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     let is_told = |id: &u64| raft.unreachable.contains(id) || raft.lacking.contains(id);
     let too_slow = raft.too_slow.iter().filter(|id| !is_told(id)).map(|id| {
         let text = format!(
-            "{} replicates the log more slowly than it is written, and fell behind again after \
-             a snapshot: check its disk and network link, or replace it (`registryctl runbook \
-             member-lags`)",
+            "{} cannot keep up with new log entries, and fell behind again after a snapshot: \
+             check its disk and network link, or replace it (`registryctl runbook member-lags`)",
             named(directory, *id)
         );
         Alarm::new(Code::MemberLags, text)
@@ -298,8 +299,8 @@ fn of_lagging(directory: &Directory, raft: &RaftStatus) -> Vec<Alarm> {
     too_slow.chain(lagging).collect()
 }
 
-/// Returns an alarm if all nodes support newer rules. An upgrade is complete only when its rules
-/// version is in force.
+/// Returns an alarm if all nodes support a rules version that is not in force yet. An upgrade is
+/// complete only when its rules version is activated.
 fn of_rules(in_force: u32, known_by_all: Option<u32>) -> Option<Alarm> {
     let known = known_by_all.filter(|known| *known > in_force)?;
     let next = in_force.saturating_add(1);

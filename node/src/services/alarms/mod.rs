@@ -66,7 +66,7 @@ pub(super) async fn of(
     };
     let directory = replica.directory();
     let mut alarms = members::of_epochs(directory);
-    // A retired node's topology is frozen at the time of its retirement.
+    // Skip a retired node, whose copy of the topology has not been updated since its retirement.
     if let Some(topology) = directory.topology().filter(|_| !directory.is_retired()) {
         alarms.extend(members::of_commits(config.node.id, &topology, directory, raft));
         alarms.extend(members::of_cluster(&topology, directory, raft));
@@ -77,7 +77,7 @@ pub(super) async fn of(
     alarms.extend(node::of(config, certificates, raft));
     alarms
         .extend(quotas.recent_refusal().map(|why| Alarm::new(Code::LimitReached, why.to_string())));
-    // A read-only copy never advances, so these alarms do not apply to it.
+    // These alarms do not apply to a read-only copy, whose state never changes.
     if let Replica::Member(consensus) = replica {
         alarms.extend(revocation::of(consensus));
         alarms.extend(proofs::of(consensus).await);

@@ -11,7 +11,8 @@ use crate::storage::recovery::safety_copy;
 
 /// The disk alarm is raised when less than 1/20 of the disk is free.
 const DISK_PARTS: u64 = 20;
-/// A log write that takes longer raises an alarm. A healthy disk needs milliseconds.
+/// An alarm is raised when a log write takes longer than this. A healthy disk needs only
+/// milliseconds.
 const LOG_WRITE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Free and total space of the file system that holds the data folder.
@@ -28,11 +29,13 @@ pub(in crate::services) fn disk(config: &Config) -> Option<Disk> {
     Some(Disk { free_bytes, total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize) })
 }
 
-/// Reports an obstacle to a recovery before a city is lost.
+/// Returns an alarm text if the data folder could not be copied for a recovery, so that operators
+/// can fix this before a city is lost.
 fn not_copyable(data_dir: &Path) -> Option<String> {
     let error = safety_copy::check_readable(data_dir).err()?;
     Some(format!(
-        "a recovery could not copy the data directory: {error}; make the entry readable for the node, or move it elsewhere"
+        "a recovery would fail to copy the data directory: {error}; make that file or folder \
+         readable for the node, or move it elsewhere"
     ))
 }
 

@@ -5,8 +5,8 @@ use registry_ledger::{LedgerTime, OffsetInstruction};
 
 use super::{Alarm, Code};
 
-/// How long an instruction may stay open before the alarm. It exceeds a restart of the bridge or of
-/// the CCER registry.
+/// An alarm is raised when an instruction is unanswered for this long (one hour). That is longer
+/// than a restart of the bridge or of the CCER registry takes.
 const INSTRUCTION_TIMEOUT_MS: i64 = 3_600_000;
 
 /// Returns an alarm if the oldest open instruction has waited too long.

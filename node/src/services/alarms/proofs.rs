@@ -27,7 +27,8 @@ pub(super) async fn of(consensus: &Consensus) -> Vec<Alarm> {
     });
     let unguarded = consensus.missing_accepted_policies().await.map(|path| {
         let text = format!(
-            "{} does not exist, so this node signs under any policy that a leader writes: check the policies and list their hashes in that file",
+            "{} does not exist, so this node trusts any signing policy that a leader writes: \
+             review the policies and list their hashes in that file",
             path.display()
         );
         Alarm::new(Code::AcceptedPoliciesMissing, text)

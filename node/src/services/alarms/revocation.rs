@@ -1,4 +1,4 @@
-//! Revocation lists that differ between this node and the other members.
+//! Alarms about revocation lists that differ between this node and the other members.
 
 use super::{Alarm, Code};
 use crate::raft::Consensus;
@@ -20,7 +20,9 @@ pub(super) fn of(consensus: &Consensus) -> Vec<Alarm> {
     if !unconfirmed.is_empty() {
         let members = unconfirmed.into_iter().map(name).collect::<Vec<_>>().join(", ");
         let text = format!(
-            "this node's revocation lists are not confirmed by {members}, which may still accept revoked certificates: restore the connection, or copy the list files there"
+            "this node's revocation lists are not confirmed by {members}, which may still \
+             accept revoked certificates: restore the connection, or copy the list files to \
+             those nodes"
         );
         alarms.push(Alarm::new(Code::RevocationListUnconfirmed, text));
     }

@@ -15,14 +15,15 @@ use crate::services::rpc::status::{self, BackupRefusal};
 
 /// Maximum bytes of entries in one message, unless a single entry is larger.
 const MESSAGE_BYTES: usize = 1 << 20;
-/// Polling interval while applied entries are not on disk yet. No notification signals that write.
+/// How often to check whether applied entries have reached the disk. Polling is needed because that
+/// write sends no notification.
 const DURABILITY_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How often a node without a quorum checks whether it has regained one.
 const QUORUM_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a node without a quorum stays silent before it ends the stream.
 ///
-/// Clients switch away from a silent node after ten seconds and keep trying indefinitely, whereas
-/// they tolerate only a few streams that end.
+/// This is longer than the ten seconds after which a client leaves a silent node. A client retries
+/// indefinitely after silence, but gives up after a few streams that end.
 const NO_QUORUM_SILENCE_TIMEOUT: Duration = Duration::from_secs(13);
 
 struct Following {
@@ -34,7 +35,8 @@ struct Following {
     /// it follows.
     pulse: HeartbeatTimer,
     comes_daily: bool,
-    /// A log index that is not archived yet, and the time at which it was the last applied index.
+    /// The next log index that the archive must reach to count as up to date, and the time at which
+    /// that index was the last applied.
     goal: Option<(u64, i64)>,
 }
 
@@ -80,8 +82,8 @@ impl Following {
             if is_quiet && !self.more(applied_log_index).await? {
                 continue;
             }
-            // Even a node without a quorum sends a first message, so that its entries can be
-            // archived.
+            // Even a node without a quorum sends the first message, so that its log entries can
+            // still be archived.
             let (stamp, _) = self.gateway.applied_here().await;
             let first_index = self.next_index;
             self.next_index += page.entries.len() as u64;
@@ -97,8 +99,8 @@ impl Following {
         }
     }
 
-    /// Records archiving progress when the caller has passed the `goal` index. A caller that
-    /// requests more entries is assumed to have stored the earlier ones.
+    /// Records that the archive is up to date once the caller has passed the `goal` index. A caller
+    /// that requests more entries is assumed to have stored all earlier entries.
     fn note(&mut self, applied_log_index: u64) {
         let (index, at_ms) = *self.goal.get_or_insert_with(|| (applied_log_index, now_ms()));
         if self.next_index > index {

@@ -26,7 +26,8 @@ const ID_DIGITS: usize = 32;
 
 pub(super) struct Backups {
     gateway: Gateway,
-    /// The retained checkpoint. `None` on a read-only copy, whose files must not change.
+    /// The RocksDB checkpoint that is retained for a backup. `None` on a read-only copy, whose
+    /// files must not change.
     pins: Option<Pins>,
 }
 
@@ -41,7 +42,7 @@ impl Backups {
         match (&self.gateway.replica, &self.pins) {
             (Replica::Member(consensus), Some(_)) if !consensus.has_genesis() => {
                 let message =
-                    "this node holds no ledger yet; ask another node, or bootstrap the cluster";
+                    "this node has no ledger yet; use another node, or bootstrap the cluster";
                 let unformed = Rejection::new(Reason::NotBootstrapped, "", message);
                 Err(status::rejected(&unformed))
             }

@@ -37,7 +37,7 @@ const CHUNK_BYTES: usize = 256 << 10;
 #[derive(Clone)]
 pub(in crate::services) struct Pins {
     backups: BackupStore,
-    /// The retained checkpoint. The lock is held while one is being created.
+    /// The retained RocksDB checkpoint. The lock is held while a checkpoint is being created.
     kept: Arc<Mutex<Option<RetainedCheckpoint>>>,
 }
 
@@ -132,7 +132,7 @@ impl Pins {
     ) -> Result<impl Stream<Item = Result<FetchBackupReply, Status>> + Send + use<>, Status> {
         let length_bytes = self.length_of(id, name).await?;
         if offset > length_bytes {
-            let message = format!("offset = {offset}: {name} has {length_bytes} bytes");
+            let message = format!("offset = {offset} is beyond the end of {name}, which has {length_bytes} bytes");
             return Err(status::rejected(&Rejection::new(Reason::OutOfRange, "offset", message)));
         }
         let opened = async {
@@ -166,7 +166,7 @@ impl Pins {
         (kept.asked_at, kept.was_fetched) = (Instant::now(), true);
         let file = kept.files.iter().find(|file| file.name == name);
         file.map(|file| file.length_bytes).ok_or_else(|| {
-            let message = format!("file = {name:?}: the manifest has no such file");
+            let message = format!("file = {name:?}: the backup's manifest lists no such file");
             status::rejected(&Rejection::new(Reason::Malformed, "file", message))
         })
     }

@@ -21,7 +21,8 @@ use crate::services::rpc::status;
 const LINES_PER_MESSAGE: usize = 16_384;
 /// Trades scanned per acquisition of the ledger's lock, which takes a few milliseconds.
 const TRADES_PER_SCAN: usize = 1 << 16;
-/// Attempts to scan a day in batches, before scanning it under one lock that blocks writes.
+/// How many times to try scanning a day in batches. After that, the day is scanned under a single
+/// lock, which blocks writes.
 const TRIES: usize = 5;
 
 type Reply<T> = Result<Response<T>, Status>;
@@ -157,7 +158,8 @@ async fn added_up(
     gateway.look(basis, at_once).await
 }
 
-/// Returns the number of messages. A day without lines still needs one message for its totals.
+/// Returns the number of messages needed for `lines` payment lines. A day without lines still needs
+/// one message for its totals.
 fn messages_of(lines: usize) -> usize {
     lines.div_ceil(LINES_PER_MESSAGE).max(1)
 }

@@ -19,8 +19,9 @@ use crate::services::rpc::writes::writes;
 pub(super) struct Cash(pub(super) Gateway);
 
 impl Cash {
-    /// Under `basic` only officers book receipts, so a registry that has not chosen `strict` gives
-    /// no bank the power to create money.
+    /// Denies a bank the right to book incoming money, unless `strict` controls are in force.
+    ///
+    /// Under `basic` controls only officers book receipts, so that no bank can create money.
     async fn require_may_book(&self, caller: Caller) -> Result<(), Status> {
         if caller.principal.role != Role::Bank {
             return Ok(());
@@ -29,7 +30,7 @@ impl Cash {
         match self.0.read(Consistency::Linearizable.into(), is_strict).await? {
             (_, true) => Ok(()),
             (_, false) => {
-                Err(caller.denied("book money while the parameter controls is basic").into())
+                Err(caller.denied("book money while the market parameter `controls` is `basic`").into())
             }
         }
     }

@@ -12,7 +12,7 @@ use tonic_health::server::HealthReporter;
 use crate::raft::Replica;
 use crate::services::rpc::feed::{HEARTBEAT_INTERVAL, HeartbeatTimer};
 
-/// How often the node's health is checked. It is well below an election timeout.
+/// How often the node's health is checked. The interval is well below the election timeout.
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// Keeps the reporter up to date with the node's health, until the future is dropped.
@@ -28,7 +28,8 @@ pub(in crate::services) async fn report(
         interval.tick().await;
         let serving = replica.is_serving() && !*stopping.borrow();
         let changed = reported != Some(serving);
-        // Watchers get every change, and the unchanged status as a heartbeat.
+        // Watchers get every change of status. An unchanged status is repeated periodically as a
+        // heartbeat.
         if changed || pulse.quiet_for() >= HEARTBEAT_INTERVAL {
             reported = Some(serving);
             set(&reporter, services, serving).await;

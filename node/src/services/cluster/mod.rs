@@ -46,7 +46,8 @@ impl ClusterService for Cluster {
         let _caller = Caller::of(request.extensions())?;
         let Gateway { config, certificates, replica, quotas, .. } = &self.0;
         let directory = replica.directory();
-        // These are read first, so a status never has one of them without its alarm.
+        // Read these three values before the alarms, so that the response never shows one of these
+        // conditions without its alarm.
         let superseded_by_epoch = directory.superseded_by().unwrap_or(0);
         let unfinished_epoch = directory.unfinished().map_or(0, |begun| begun.id.number);
         let lacks_log_index = replica.lacks().unwrap_or(0);
@@ -107,7 +108,7 @@ impl ClusterService for Cluster {
             lacks_log_index,
             strict_controls: view.ledger.is_strict_on(today(&view.ledger)),
             alarm_list: alarms.iter().map(Alarm::encoded).collect(),
-            // Never 0, which is the value from an older node without this field.
+            // Never send 0, because clients read 0 as an older node that does not have this field.
             commit_age_ms: raft.commit_age.map_or(-1, |age| milliseconds(Some(age)).max(1)),
         }))
     }
@@ -124,7 +125,8 @@ impl ClusterService for Cluster {
         let formed = consensus.bootstrap(actor.clone(), recovery_city, *rules_version).await;
         let log_index = formed.map_err(|error| status::bootstrap(&error))?;
         if *strict_controls && let Err(error) = consensus.begin_with_strict_controls(&actor).await {
-            // The cluster exists, so the reply reports this instead of failing.
+            // The cluster has been bootstrapped, so the call succeeds. Its response shows that
+            // strict controls are off.
             tracing::warn!(%error, "strict controls were not switched on");
         }
         let strict_controls = consensus.ledger().read().await.ledger.is_strict();
@@ -144,8 +146,8 @@ impl ClusterService for Cluster {
         let caller = Caller::of(request.extensions())?;
         let asked = request.into_inner();
         let consensus = self.consensus()?;
-        // A node that does not respond is not admitted. The leader must reach it, because the
-        // leader will send it the log.
+        // A new node is admitted only if it responds. The leader makes this check, because the
+        // leader will send the log to that node.
         consensus.must_lead().map_err(|reason| self.0.unavailable(&reason))?;
         let storage_id = consensus
             .meet(asked.node_id, &asked.city, &asked.peer_address)
@@ -188,7 +190,8 @@ impl ClusterService for Cluster {
             let view = consensus.ledger().read().await;
             let MoveNodeRequest { node_id, peer_address, client_address, .. } = &asked;
             let moved = view.ledger.member_to_move(*node_id, peer_address, client_address);
-            // A retry gets its stored response, regardless of the node's current state.
+            // Skip the check for a retry, which must get its stored response even if the moved node
+            // is unreachable now.
             let actor = caller.principal.actor();
             let is_repeated = view.ledger.has_answered(&actor, &asked.request_id);
             moved.filter(|_| !is_repeated).cloned()

@@ -131,7 +131,7 @@ fn encoded(begun: &RecoveryEpochRecord) -> bytes::Bytes {
 }
 
 impl Recovery {
-    /// Returns this node's signed report on the recovery that it survived.
+    /// Returns this node's signed report on the recovery in which it participated, if any.
     async fn report(
         &self,
         consensus: &Consensus,

@@ -1,5 +1,5 @@
-//! The carry-over service. It also checks holdings at the cut-off date, the one input of a limit
-//! that the ledger cannot check.
+//! The carry-over service. It also checks firms' holdings at the cut-off date against the journal.
+//! A carry-over limit depends on those past holdings, which the ledger does not store.
 
 use registry_ledger::calendar::beijing_day_end;
 use registry_ledger::history::{self, End};
@@ -99,10 +99,11 @@ async fn standing(
     LiveHistory::of(gateway, basis).read(read).await
 }
 
-/// Rejects an order whose holdings at the cut-off date differ from the journal.
+/// Rejects an order of carry-over limits if the holdings that it states for the cut-off date differ
+/// from the journal.
 ///
 /// Past events never change, so every node gives the same result at any time. The caller must have
-/// completed a quorum round.
+/// just made a linearizable read, so that this node's journal is up to date.
 pub(in crate::services) async fn check_holdings(
     gateway: &Gateway,
     order: proto::CarryOverLimits,

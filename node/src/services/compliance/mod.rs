@@ -51,8 +51,8 @@ impl ComplianceService for Compliance {
         let ComplianceReceipt::Cancelled { cancellation, holding } = receipt else {
             return Err(unexpected(&receipt.into()));
         };
-        // Read the name from local state. A failed quorum read would hide that the cancellation
-        // succeeded.
+        // Read the holder's name from local state. If a linearizable read failed here, the caller
+        // would get an error although the cancellation succeeded.
         let stale = proto::Consistency::StaleOk.into();
         let (_, name) = self
             .0
@@ -273,7 +273,8 @@ struct PageQuery {
 }
 
 impl Compliance {
-    /// Reads a page, limited to its own firms for a province and to its own account for a firm.
+    /// Reads one page of a list. A province sees only its own firms, and a firm only its own
+    /// account.
     async fn page<T>(
         &self,
         request: &Request<proto::ListComplianceRequest>,

@@ -31,8 +31,9 @@ impl OffsetService for Offsets {
         mut request: Request<proto::AnswerInstructionRequest>,
     ) -> Result<Response<proto::OffsetInstructionReply>, Status> {
         let _caller = Caller::of(request.extensions())?;
-        // An instruction number can be reused only after a recovery, which restarts this node. The
-        // node can therefore check the issue time itself and omit it from the log.
+        // The issue time tells apart two instructions with the same number. A number can be reused
+        // only after a recovery, which restarts this node. The node can therefore check the issue
+        // time here and omit it from the log.
         let issued_at_ms = std::mem::take(&mut request.get_mut().issued_at_ms);
         if issued_at_ms != 0 {
             let number = request.get_ref().instruction_id;
@@ -97,8 +98,8 @@ fn require_issued_at(ledger: &Ledger, number: u64, issued_at_ms: i64) -> Result<
         return Ok(());
     }
     let message = format!(
-        "this response is for an earlier instruction {number}, which was lost in a recovery; \
-         the two registries must reconcile their books"
+        "this response is for an earlier instruction that also had the number {number} and was \
+         lost in a recovery; this registry and the CCER registry must reconcile their books"
     );
     Err(Rejection::new(Reason::OffsetConflict, "issued_at_ms", message))
 }

@@ -28,7 +28,7 @@ use crate::services::rpc::writes::Reply as _;
 use crate::services::settlement::auction;
 use crate::services::{holder, inclusive, lock, repo};
 
-/// Maximum page size for proposals, followed by the default.
+/// Maximum number of proposals on one page. The next constant is the default.
 const MOST_PER_PAGE: u32 = 100;
 const USUAL_PER_PAGE: u32 = 20;
 /// Maximum bytes of proposal content on one page, unless a single proposal is larger.
@@ -56,8 +56,8 @@ impl ControlService for Control {
         let caller = Caller::of_party(request.extensions())?;
         let message = request.into_inner();
         let id = ProposalId(message.proposal_id);
-        // A closed proposal has no content. The request still enters the log, so that a retry gets
-        // its stored response.
+        // If the proposal is no longer open, `content` is empty. The approval still goes into the
+        // log, so that a retry gets its stored response.
         let (_, content) = self
             .0
             .read(Consistency::Linearizable.into(), |ledger| {
@@ -139,7 +139,8 @@ impl ControlService for Control {
         let (_, matter) = self
             .0
             .read(Consistency::Linearizable.into(), |ledger| {
-                // The caller's right to decline cannot be checked before the proposal exists.
+                // Reject an unknown proposal here. It might be created before this request is
+                // applied, and the caller's right to decline it would then be unchecked.
                 if !ledger.was_proposed(id) {
                     let message = format!("proposal {} does not exist", id.0);
                     return Err(Rejection::new(Reason::UnknownProposal, "proposal_id", message));
@@ -204,7 +205,7 @@ impl ControlService for Control {
     }
 }
 
-/// Refuses content that the caller may not propose or decide.
+/// Checks that the caller may propose, approve or decline this kind of proposal.
 fn require_own_matter(caller: &Caller, matter: ProposalAuthority) -> Result<(), AccessError> {
     caller.require_party(matter.party)?;
     caller.require_control_of_cluster(matter.is_of_operators)
@@ -263,8 +264,8 @@ impl Control {
                 Approved::Surrender(obligations::surrender(&surrender))
             }
             ComplianceReceipt::Cancelled { cancellation, .. } => {
-                // Read the name from local state. A failed quorum read would hide that the
-                // cancellation succeeded.
+                // Read the holder's name from local state. If a linearizable read failed here, the
+                // caller would get an error although the cancellation succeeded.
                 let view = self.0.replica.ledger().read().await;
                 let name = holder::public_name(&view.ledger, cancellation.account);
                 Approved::Cancellation(obligations::cancellation(&cancellation, name))

@@ -49,8 +49,8 @@ fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParameters
         Scoped::ByInstrument => instrument,
         Scoped::ByYear | Scoped::AlwaysByYear => Scope::Year(year),
     };
-    // Hide parameters of newer rules versions, so that clients of an older release get the list
-    // that they expect.
+    // Hide the parameters of rules versions that are not in force yet, so that clients of an older
+    // release get the list that they expect.
     let newest = ledger.rules_version().max(RULES_V9);
     let names = ParameterName::ALL.iter().filter(|name| name.since() <= newest);
     Ok(ListParametersReply {
@@ -62,8 +62,10 @@ fn list(ledger: &Ledger, asked: &ListParametersRequest) -> Result<ListParameters
     })
 }
 
-/// Returns the date on which a command would be decided now. Ledger time alone is not enough,
-/// because it stops while nothing is written, for example over New Year.
+/// Returns today's date in Beijing, as the ledger would see it for a command submitted now.
+///
+/// Ledger time alone is not enough, because it does not advance while nothing is written, for
+/// example over New Year.
 pub(in crate::services) fn today(ledger: &Ledger) -> Date {
     beijing_date(LedgerTime(now_ms())).map_or(ledger.today(), |now| now.max(ledger.today()))
 }

@@ -11,7 +11,10 @@ use crate::services::query::LiveHistory;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
 
-/// Events never change, so every node gives the same result. The caller has made a quorum round.
+/// Checks that the event to reverse exists and has the figures that the reversal states.
+///
+/// Events never change, so every node gives the same result. The caller must have just made a
+/// linearizable read, so that this node's journal is up to date.
 pub(in crate::services) async fn check_original(
     gateway: &Gateway,
     reversal: Reversal,
@@ -22,7 +25,8 @@ pub(in crate::services) async fn check_original(
         if event <= end.event && Reversible::of(&source.event(event)?) == Some(claimed) {
             return Ok(());
         }
-        let message = format!("event {event} is not a deposit, fee or issuance with these figures");
+        let message = format!("event {event} is not a deposit, fee or issuance that matches the figures in this \
+             reversal");
         Err(Rejection::new(Reason::NotReversible, "event", message).into())
     };
     LiveHistory::of(gateway, Basis::Quorum).read_without_permit(compare).await

@@ -26,8 +26,10 @@ pub(in crate::services) fn event(event: &Event, canonical: Vec<u8>) -> proto::Ev
     }
 }
 
-/// Maps each event's fields, in rows of the form `Event { proto_field: ledger_field }`. An event
-/// needs no other code, because displays take their field names from the protos.
+/// Maps each ledger event to its proto message, in rows of the form `Event { proto_field:
+/// ledger_field }`.
+///
+/// A new event needs no display code, because clients take the field names from the protos.
 macro_rules! events {
     (
         by_hand {$($by_hand:pat => $shown:expr;)+}
@@ -53,7 +55,8 @@ events! {
             let proposed = pledges::proposed(&pledge, *instrument, *quantity, terms, *expires_at);
             What::PledgeProposed(proposed)
         };
-        // One party must not learn which other accounts have held trades.
+        // `parties` is omitted, because one party must not learn which other accounts have held
+        // trades.
         Ledger::TopupsShortened { date, deadline, document, parties: _ } => {
             let (date, document) = (date.on_wire(), document.clone());
             What::TopupsShortened(proto::TopupsShortened { date, deadline_ms: deadline.0, document })

@@ -49,7 +49,8 @@ pub(super) fn holding(instrument: InstrumentCode, holding: &Holding) -> proto::H
     ];
     proto::Holding {
         instrument: instrument.to_string(),
-        // The ledger keeps every instrument's total within an i64.
+        // The sum cannot overflow, because the ledger keeps every instrument's total within an
+        // `i64`.
         total_tco2e: parts.iter().fold(0, |sum, part| sum.saturating_add(part.0)),
         registered_tco2e: holding.registered.0,
         trading_tco2e: holding.trading.0,
@@ -261,7 +262,8 @@ pub(super) fn daily_price(price: &DailyPrice) -> proto::DailyPrice {
     }
 }
 
-/// Wraps the status that a unary call would have returned, for one item of a stream.
+/// Encodes the error for one item of a stream. It carries the gRPC status that a unary call would
+/// have returned.
 pub(super) fn refusal(status: &Status) -> proto::Refusal {
     proto::Refusal {
         code: status.code().into(),

@@ -136,7 +136,7 @@ pub(in crate::services) fn obligation(ledger: &Ledger, line: &Obligation) -> pro
         deadline_passed: terms.is_late,
         first_vintage: terms.vintages.0.into(),
         last_vintage: terms.vintages.1.into(),
-        // The share is at most 100%, so it always fits.
+        // The conversion cannot fail, because the limit is at most 100% of the verified emissions.
         reductions_limit_tco2e: i64::try_from(reductions_limit).unwrap_or(line.verified.0),
     }
 }

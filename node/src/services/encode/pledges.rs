@@ -8,8 +8,8 @@ use registry_ledger::{
 use registry_proto::registry as proto;
 use registry_proto::registry::freeze_target::Target;
 
-/// The legal notice on every pledge response: no law states that registering a pledge of allowances
-/// here creates a property right.
+/// The legal notice in every pledge response. It warns that no law says that registering a pledge
+/// of allowances here creates a property right.
 pub(in crate::services) const NOTICE: i32 = proto::PledgeNotice::PriorityNotAssured as i32;
 
 pub(in crate::services) fn pledge(pledge: &Pledge) -> proto::Pledge {

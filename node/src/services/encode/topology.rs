@@ -6,7 +6,7 @@ use registry_proto::registry as proto;
 use crate::raft::Directory;
 use crate::services::encode;
 
-/// Encodes the origin of a restored registry.
+/// Encodes the cluster and log position from which this registry was restored.
 pub(in crate::services) fn restoration(of: &Restoration) -> proto::Restoration {
     proto::Restoration {
         source_cluster_id: of.source_cluster_id.clone(),
@@ -20,8 +20,8 @@ pub(in crate::services) fn restoration(of: &Restoration) -> proto::Restoration {
     }
 }
 
-/// Encodes the topology. Names and addresses that the genesis did not record come from the
-/// configuration.
+/// Encodes the topology. The ledger has no names or addresses for the nodes that bootstrapped the
+/// cluster, so those come from the configuration.
 pub(in crate::services) fn topology(topology: &Topology, directory: &Directory) -> proto::Topology {
     let cities = topology.seats.iter().map(|(city, seats)| proto::CityRecord {
         city: city.clone(),

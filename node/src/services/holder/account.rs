@@ -1,5 +1,5 @@
-//! The account service: opens accounts, moves allowances between free positions, and reads
-//! accounts.
+//! The account service: opens and reads accounts, and moves allowances between the registered and
+//! trading positions.
 
 use registry_ledger::{AccountId, Reason, Rejection};
 use registry_proto::registry::account_service_server::AccountService;

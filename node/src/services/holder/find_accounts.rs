@@ -16,7 +16,8 @@ use crate::services::{encode, holder};
 
 /// Names scanned per acquisition of the ledger's lock, which takes a few milliseconds.
 const NAMES_PER_SCAN: u32 = 1 << 14;
-/// Maximum names scanned for one response. The caller continues with the next page.
+/// Maximum names scanned for one response. If more names remain, the caller must request the next
+/// page.
 const NAMES_PER_RESPONSE: u32 = 1 << 20;
 
 /// The accounts that a caller may find.
@@ -45,7 +46,7 @@ impl SearchScope {
             Role::Province => fields::province(short, "province").map(Self::FirmsOf),
             _ => {
                 return Err(status::fault(
-                    "the caller's role has no accounts of its own to search",
+                    "cannot determine which accounts the caller's role may search",
                 ));
             }
         };

@@ -10,8 +10,8 @@ use crate::services::alarms::{self, Alarm, Code};
 use crate::services::quota::{Quotas, Resource};
 use crate::services::rpc::requests::{BOUNDS, Requests};
 
-/// A writer for the Prometheus text format. It is hand-written because it takes 17 lines, whereas
-/// `prometheus-client` 0.26 would add three crates.
+/// A writer for the Prometheus text format. It has only 17 lines, whereas `prometheus-client` 0.26
+/// would add three crates.
 struct Text(String);
 
 impl Text {
@@ -114,17 +114,20 @@ fn of_cluster(text: &mut Text, replica: &Replica, raft: &RaftStatus, applied: u6
         ),
         (
             "membership_as_layout",
-            "1 if the voters match the desired membership in the ledger. 0 is an alarm.",
+            "1 if the voters match the desired membership in the ledger. A value of 0 raises an \
+             alarm.",
             flag(raft.membership_as_layout),
         ),
         (
             "one_city",
-            "1 while a commit is durable in one city only.",
+            "1 while one city is out of the quorum, so that writes are durable in the other \
+             city only.",
             flag(directory.is_one_city()),
         ),
         (
             "is_leader",
-            "1 on the leader. 0 on a leader that lost its quorum, because it may have been replaced.",
+            "1 on the leader and 0 on other nodes. A leader that has lost its quorum reports 0, \
+             because it may have been replaced.",
             flag(raft.state == "leader" && !replica.is_cut_off()),
         ),
         ("term", "Raft term.", raft.term as f64),

@@ -18,7 +18,8 @@ use crate::services::query::{HistoryError, LiveHistory};
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
 
-/// Maximum entries in one statement, so that they can be totalled within one attempt's timeout.
+/// Maximum entries in one certified statement, so that the node can total them before the client's
+/// attempt times out.
 const ENTRIES_LIMIT: u64 = 100_000;
 const ENTRIES_PER_PAGE: usize = 10_000;
 
@@ -41,7 +42,7 @@ pub(super) async fn sum_up(
         let from = fields::date(&asked.from_date, "from_date")?;
         let to = fields::date(&asked.to_date, "to_date")?;
         if from > to {
-            let text = "the period ends before it begins; swap from and to";
+            let text = "the period's end is before its start; swap the two";
             return Err(Rejection::new(Reason::PeriodReversed, "to_date", text));
         }
         Ok((account, (from, to), ledger.journal().leaves(), ledger.ledger_time()))

@@ -1,4 +1,5 @@
-//! Serves inclusion proofs, log checkpoints and tiles from the journal's Merkle tree.
+//! Serves inclusion proofs, log checkpoints and tiles from the journal's Merkle tree. A tile is a
+//! block of up to 256 hashes from one level of the tree.
 
 use std::sync::Arc;
 
@@ -18,8 +19,8 @@ use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
 use crate::services::rpc::status;
 
-/// The consistency of most reads here. Anything missing from local state is looked up again after a
-/// quorum round.
+/// Most reads here use this node's local state. If something is missing there, the read is repeated
+/// as a linearizable read.
 const OWN_STATE: i32 = proto::Consistency::StaleOk as i32;
 
 fn sees_every_event(caller: &Caller) -> bool {
@@ -65,12 +66,13 @@ pub(super) async fn proof(
     let read =
         move |it: &LiveHistory| Ok((it.journal().event(number)?.bytes, it.event(number)?.salt));
     let (event, salt) = history(gateway).read_without_permit(read).await?;
-    // A caller could guess an unsalted event by trying bytes here. Hashes are compared, because the
-    // timing of a byte comparison would also leak the content.
+    // A caller may prove its right to an event by presenting the event's bytes, but only for a
+    // salted event, whose bytes cannot be guessed. Hashes are compared, because the timing of a
+    // byte comparison would leak the content.
     let is_shown = salt.is_some() && leaf_hash(&asked.canonical) == leaf_hash(&event);
     if !(is_shown || handover.is_some() || (sees_every_event(caller) && asked.canonical.is_empty()))
     {
-        return Err(denied(caller, "request a proof of an event without presenting its bytes"));
+        return Err(denied(caller, "request the proof of an event without presenting the event's bytes"));
     }
     let (signed, lacking) = match handover.and_then(|text| text.parse::<SignedCheckpoint>().ok()) {
         Some(signed) => (signed, String::new()),
@@ -105,10 +107,11 @@ pub(super) async fn checkpoint(gateway: &Gateway) -> Result<proto::GetCheckpoint
     })
 }
 
-/// Returns the first leaf of the first tile whose events cannot be guessed from their hashes.
+/// Returns the index of the first leaf whose hash may be published.
 ///
-/// A new registry also has unsalted events, those that activate the rules at bootstrap. They are
-/// not confidential, so they do not count.
+/// An event without a salt could be guessed from its hash, so every tile (block of 256 hashes) with
+/// such an event stays private. The unsalted events that a new registry writes at bootstrap are not
+/// confidential, and are ignored.
 fn first_public_leaf(history: &LiveHistory, size: u64) -> Result<u64, HistoryError> {
     let (mut unsalted, mut salted) = (0, size + 1);
     while salted - unsalted > 1 {
@@ -145,7 +148,7 @@ pub(super) async fn tile(
         match Tile::of_tree(size, tile.level, tile.index) {
             Some(held) if held.width >= tile.width => Ok(size),
             _ => {
-                let text = format!("a tree of {size} events has no {}", tile.path());
+                let text = format!("the Merkle tree of {size} events does not contain {}", tile.path());
                 Err(Rejection::new(Reason::PositionAhead, "index", text))
             }
         }
@@ -160,6 +163,6 @@ pub(super) async fn tile(
     };
     let hashes = history(gateway).read_without_permit(read).await?;
     let hashes =
-        hashes.ok_or_else(|| denied(caller, "read the hashes of events without a salt"))?;
+        hashes.ok_or_else(|| denied(caller, "read the hashes of early, unsalted events, whose content could be guessed"))?;
     Ok(proto::GetTileReply { hashes: hashes.concat().into() })
 }

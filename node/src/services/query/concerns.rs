@@ -15,8 +15,8 @@ use crate::services::encode;
 
 /// Maximum open proposals that one overview scans.
 const PROPOSALS: usize = 1_000;
-/// Maximum total content that one overview scans. Larger proposals are imports of opening balances,
-/// which concern new accounts.
+/// Maximum bytes of proposal content that one overview scans. Only imports of opening balances are
+/// larger, and they concern no existing account.
 const BYTES: usize = 1 << 20;
 
 /// Returns the open proposals about the account, and whether the scan stopped at a limit.
@@ -51,12 +51,13 @@ fn concerns(ledger: &Ledger, open: &Proposal, account: AccountId) -> bool {
         let trade = Date::parse(date).and_then(|date| ledger.trade(date, TradeNumber(number)));
         trade.is_some_and(|it| [it.trade.buyer, it.trade.seller].contains(&account))
     };
-    // The content was validated before it was proposed.
+    // Decoding cannot fail, because the content was validated before it was proposed.
     let command = ControlledCommand::decode(&open.content[..]).ok().and_then(|c| c.command);
     if let Some(id) = command.as_ref().and_then(account_named) {
         return named(id);
     }
-    // These commands refer to the account in other ways.
+    // The remaining commands name the account in other fields, or refer to its trades, pledges or
+    // freezes.
     match command {
         Some(Command::ReserveUse(cover)) => traded(&cover.date, cover.trade_number),
         Some(Command::TradeReversal(order)) => traded(&order.date, order.trade_number),

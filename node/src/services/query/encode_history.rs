@@ -39,8 +39,8 @@ pub(super) fn entry(entry: &AccountEntry, bank: Option<BankId>) -> Option<proto:
         return None;
     }
     let about = about(entry, bank);
-    // If the details are hidden, hide the actor too, because it could be the customer's
-    // counterparty.
+    // If the entry's details are hidden from a bank, hide the actor too, because the actor could be
+    // the counterparty of the bank's customer.
     let actor = if about.is_some() { entry.actor.clone() } else { String::new() };
     Some(proto::StatementEntry {
         event: entry.place.event,
@@ -181,7 +181,8 @@ pub(super) fn totals(totals: &InstrumentTotals) -> proto::InstrumentTotals {
     }
 }
 
-/// Encodes the totals as of the cut-off, without the breakdown by position.
+/// Encodes an instrument's totals as of the last publication cut-off, without the breakdown by
+/// position.
 pub(super) fn published_totals(published: &InstrumentTotals) -> proto::InstrumentTotals {
     let instrument = published.code.to_string();
     let positions =

@@ -32,12 +32,14 @@ use crate::storage::StoredEvent;
 
 /// Limit on the stored bytes in one page of `ListEvents`.
 const LIST_PAGE_BYTES: usize = 512 << 10;
-/// The size of one message of a feed. A feed reads its next message only when the transport asks
-/// for it, and the transport keeps that message for as long as the subscriber does not read. So
-/// this limit decides how much memory a stalled feed holds.
+/// The maximum size of one message of an event stream.
+///
+/// The next message is read only when the transport requests it, and stays buffered until the
+/// subscriber reads it. This limit therefore bounds the memory that a stalled stream uses.
 const FEED_MESSAGE: PageLimit = PageLimit { events: 128, bytes: 8 << 10 };
 
-/// Where a page of events ends. An event is never split, so a page can exceed `bytes` by one event.
+/// The limits on one page of events. An event is never split, so a page can exceed `bytes` by one
+/// event.
 #[derive(Clone, Copy)]
 struct PageLimit {
     events: usize,
@@ -85,8 +87,8 @@ impl EventSelection {
         })
     }
 
-    /// Rejects a pledge to which the caller is not a party, in the same way as one that does not
-    /// exist.
+    /// Checks that the caller is a party to the pledge. The rejection is the same as for a pledge
+    /// that does not exist, so it reveals nothing.
     fn check_party(&self, ledger: &Ledger) -> Result<(), Rejection> {
         let Some(Subject::Pledge(id)) = self.about else { return Ok(()) };
         let is_party = |pledge: &Pledge| match (self.only_own, self.only_pledged_to) {
@@ -194,8 +196,10 @@ impl Events {
     }
 }
 
-/// Refuses a position beyond the journal's end. The caller has seen events that this registry
-/// does not have, for example before a restore, and would miss the new events with those numbers.
+/// Rejects a position beyond the journal's end.
+///
+/// Such a caller has seen events that this registry does not have, for example before a restore
+/// from backup. It would miss the new events that reuse those numbers.
 fn check_position(ledger: &Ledger, after_event: u64) -> Result<(), Rejection> {
     let last = ledger.journal().leaves();
     if after_event <= last {
@@ -331,7 +335,8 @@ fn found(
         }
         subject => journal.history(subject, after, limit.events)?,
     };
-    // If the result is shorter than the limit or extends past `last`, it has every matching event.
+    // The list has every matching event up to `last` if it is shorter than the limit, or if it
+    // extends past `last`.
     let all = numbers.len() < limit.events || numbers.last().is_some_and(|number| *number > last);
     let (mut events, mut bytes, mut through) = (Vec::new(), 0, after);
     for number in numbers.into_iter().filter(|number| *number <= last) {
@@ -415,7 +420,8 @@ impl Watch {
     async fn next(&mut self) -> Result<WatchEventsReply, Status> {
         let reply = loop {
             if !self.is_position_valid {
-                // Boxed, because few feeds need the quorum round and every feed would carry it.
+                // Boxed, because few streams need this check, and its future would otherwise
+                // enlarge every stream.
                 self.is_position_valid = Box::pin(self.validate_position()).await?;
             }
             let after = self.after;
@@ -433,7 +439,8 @@ impl Watch {
                 break self.events(last).await?;
             }
             let (stamp, last) = self.gateway.heartbeat_stamp(self.pulse).await?;
-            // If `last` is greater, an event has just occurred, and the loop sends it instead.
+            // Send a heartbeat, unless a new event has just arrived. In that case the next
+            // iteration sends the event.
             if last <= after {
                 let (events, stamp) = (Vec::new(), Some(stamp));
                 break WatchEventsReply { events, through_event: after, stamp };
@@ -443,9 +450,11 @@ impl Watch {
         Ok(reply)
     }
 
-    /// Whether the journal reaches the feed's position. A follower that lags cannot tell from its
-    /// own state, so only a quorum round can refuse the position. Without a quorum the result is
-    /// false, and the check is repeated before the next message.
+    /// Returns whether the journal is known to reach the stream's position.
+    ///
+    /// A lagging follower cannot tell from its own state, so the position is rejected only after a
+    /// linearizable read. Without a quorum the result is false, and the check is repeated before
+    /// the next message.
     async fn validate_position(&self) -> Result<bool, Status> {
         let check = |ledger: &Ledger| check_position(ledger, self.after);
         match self.gateway.read(Consistency::StaleOk.into(), check).await {
@@ -458,8 +467,8 @@ impl Watch {
     async fn events(&mut self, last: u64) -> Result<WatchEventsReply, Status> {
         let (gateway, wanted, after) = (&self.gateway, self.wanted, self.after);
         gateway.must_serve()?;
-        // `through_event` promises that no matching event up to it was omitted. Scan up to the
-        // stamp's last event, or until the message is full.
+        // The response promises that no matching event up to `through_event` was omitted. Scan up
+        // to the last event that the stamp covers, or until the message is full.
         let (stamp, applied) = gateway.applied_here().await;
         let last = last.max(applied);
         let look = |basis| page(LiveHistory::of(gateway, basis), wanted, after, last, FEED_MESSAGE);
@@ -482,7 +491,7 @@ mod tests {
     use crate::services::rpc::feed::HEARTBEAT_INTERVAL;
     use crate::services::rpc::reading_tests::{Served, reason};
 
-    /// A read-only copy never has a quorum.
+    /// Uses a read-only copy, because a copy never has a quorum.
     #[tokio::test]
     async fn a_feed_that_is_cut_off_says_how_old_it_is_and_ends() {
         let copy = Served::new().await;
@@ -505,7 +514,8 @@ mod tests {
         }
     }
 
-    /// The copy represents any node without a quorum: the other nodes may have more events.
+    /// A read-only copy stands in for any node without a quorum. Such a node cannot know whether
+    /// other nodes have more events.
     #[tokio::test]
     async fn a_node_without_a_quorum_never_says_that_a_position_is_beyond_the_end() {
         let copy = Served::new().await;

@@ -15,7 +15,8 @@ use crate::storage::{Journal, StorageError};
 #[derive(Clone)]
 pub(in crate::services) struct LiveHistory {
     gateway: Gateway,
-    /// The freshness of the read, which decides whether missing data may be reported as not found.
+    /// Whether a quorum confirmed that the state is current. Missing data is reported as not found
+    /// only after such a confirmation.
     basis: Basis,
 }
 
@@ -47,8 +48,8 @@ impl LiveHistory {
         self.gateway.replica.journal()
     }
 
-    /// Waits for a long-read permit, then runs `read` on a blocking thread, where disk access and
-    /// decoding delay no other task.
+    /// Runs `read` on a blocking thread, where disk access and decoding delay no other task. First
+    /// waits for a permit, which limits the number of concurrent long reads.
     pub(in crate::services) async fn read<T: Send + 'static>(
         self,
         read: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,

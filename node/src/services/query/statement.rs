@@ -8,7 +8,7 @@ use super::cursor::{self, Cursor};
 use super::source::{HistoryError, LiveHistory};
 use super::{AccountQuery, encode_history, moment};
 
-/// Returns the requested page, without a stamp.
+/// Returns the requested page of the statement. The caller fills in `stamp`.
 pub(super) fn page(
     source: &LiveHistory,
     request: &GetPeriodStatementRequest,
@@ -54,7 +54,7 @@ fn begin(
     let given = |field: &str, given: Option<_>| given.map(|at| moment(Some(at), field)).transpose();
     let from = given("from", request.from.as_ref())?.unwrap_or(Moment::Event(0));
     let to = given("to", request.to.as_ref())?.unwrap_or(Moment::Event(end.event));
-    // Reject reversed dates or numbers before looking them up.
+    // Reject a period that ends before it starts, before looking up either end in the journal.
     let both = request.from.is_some() && request.to.is_some();
     let reversed = match (from, to) {
         (Moment::Event(from), Moment::Event(to))
@@ -64,7 +64,7 @@ fn begin(
         _ => false,
     };
     let refuse = || {
-        let text = "the period ends before it begins; swap from and to";
+        let text = "the period's end is before its start; swap the two";
         Err(Rejection::new(Reason::PeriodReversed, "to", text).into())
     };
     if both && reversed {

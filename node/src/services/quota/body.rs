@@ -13,9 +13,10 @@ use tonic::codegen::http::HeaderMap;
 use super::{Identity, LimitReached, Permit, Quotas, Resource};
 use crate::services::rpc::status;
 
-/// A message up to this size is never refused for its bytes if it is the first of its call. The
-/// result of a write fits, so a write that was applied is not reported as unknown. The limit of
-/// open calls bounds these messages.
+/// The first message of a call is exempt from the byte limit if it is no larger than this.
+///
+/// The response to a write is always this small, so the limit never hides that a write was applied.
+/// The limit on open calls bounds the total size of these messages.
 const SMALL_MESSAGE_BYTES: usize = 16 << 10;
 /// A gRPC message starts with a compression flag and a big-endian length.
 const PREFIX_BYTES: usize = 5;
@@ -32,7 +33,8 @@ struct OpenCall {
 }
 
 impl CallQuota {
-    /// Admits a call. `is_stream` says that it responds with a stream.
+    /// Admits a call if the caller is within its limits. `is_stream` is true for a call that
+    /// responds with a stream.
     pub(in crate::services) fn admit(
         quotas: &Arc<Quotas>,
         caller: &Identity,
@@ -43,13 +45,15 @@ impl CallQuota {
         Ok(Self(Arc::new(OpenCall { call, _stream: stream })))
     }
 
-    /// Counts the request message that is being received.
+    /// Wraps a request body, so that the message being received counts against the caller's byte
+    /// limit.
     pub(in crate::services) fn request(&self, body: Body) -> Body {
         let framing = Framing::default();
         Body::new(RequestBody { body, call: self.clone(), framing, message: None })
     }
 
-    /// Counts each part of the response until HTTP/2 has written it to the connection.
+    /// Wraps a response body, so that each part counts against the caller's byte limit until HTTP/2
+    /// has written it to the connection.
     pub(in crate::services) fn response(self, body: Body) -> Body {
         Body::new(ResponseBody { body, call: self, has_begun: false })
     }
@@ -104,7 +108,8 @@ struct RequestBody {
     body: Body,
     call: CallQuota,
     framing: Framing,
-    /// The bytes of the latest message, which the decoder or the handler holds.
+    /// The quota permit for the bytes of the latest message, which the decoder or the handler still
+    /// has in memory.
     message: Option<Permit>,
 }
 
@@ -147,7 +152,7 @@ struct ResponseBody {
     has_begun: bool,
 }
 
-/// Response bytes that keep their permits until HTTP/2 drops them.
+/// Response bytes that count against the caller's quota until HTTP/2 has sent and dropped them.
 struct Unsent {
     data: Bytes,
     _bytes: Permit,

@@ -23,7 +23,8 @@ use crate::services::rpc::status;
 
 /// How long a refused connection stays open, so that its first calls get an explanation.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
-/// Further refused connections are closed without an explanation.
+/// Maximum number of refused connections that are kept open for an explanation. Any further refused
+/// connection is closed immediately.
 const MAX_EXPLAINED_REFUSALS: usize = 32;
 
 type Admissions = UnboundedReceiver<io::Result<Secured>>;
@@ -32,17 +33,18 @@ type Admissions = UnboundedReceiver<io::Result<Secured>>;
 pub(in crate::services) struct Connections {
     pub(in crate::services) participants: Admissions,
     pub(in crate::services) institutions: Admissions,
-    /// Must be polled for as long as the port is open.
+    /// The task that admits connections. It must be polled for as long as the port is open.
     pub(in crate::services) admitting: BoxFuture<'static, ()>,
 }
 
-/// Sorts connections whose TLS handshake is complete, and refuses those beyond a limit.
+/// Divides authenticated connections into those of participants and those of institutions, and
+/// refuses connections beyond a limit.
 pub(in crate::services) fn admit_connections(
     mut secured: BoxStream<'static, io::Result<Secured>>,
     certificates: Arc<Certificates>,
     quotas: Arc<Quotas>,
 ) -> Connections {
-    // Every queued connection holds a permit, which bounds the queues.
+    // The queues need no bound of their own, because every queued connection holds a quota permit.
     let (to_participants, participants) = unbounded();
     let (to_institutions, institutions) = unbounded();
     let admitting = Box::pin(async move {
@@ -55,7 +57,7 @@ pub(in crate::services) fn admit_connections(
                     connection.get_mut().0.hold_until_closed(permit);
                     let to =
                         if caller.is_participant() { &to_participants } else { &to_institutions };
-                    // The server is gone only while the node stops.
+                    // Ignore the error: sending fails only while the node is stopping.
                     let _ = to.unbounded_send(Ok(connection));
                 }
                 Err(reached) => {

@@ -1,8 +1,9 @@
 //! Limits the resources that callers can use on this node: connections, open calls, streams and
 //! buffered bytes, per caller and in total. `docs/reference/limits.md` has the figures.
 //!
-//! Participants may fill three quarters of each total, and the market's own institutions fifteen
-//! sixteenths. The rest is reserved for operators, who must be able to reach a node that is full.
+//! Participants, such as firms and banks, are refused once 3/4 of a total is in use. Institutions
+//! (the exchange, officers and auditors) are refused at 15/16. The rest is reserved for operators,
+//! who must be able to reach an overloaded node.
 
 mod body;
 mod connections;
@@ -56,7 +57,7 @@ impl Resource {
 /// An amount of each [`Resource`].
 type Amounts = [u64; Resource::ALL.len()];
 
-/// Decides how much of the totals a caller may use.
+/// The class of a caller, which determines how much of the node's total resources it may use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Class {
     Participant,
@@ -64,7 +65,7 @@ enum Class {
     Operator,
 }
 
-/// The unit that limits apply to. A firm's representatives share one identity.
+/// A caller as the limits count it. All representatives of a firm share one identity.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Identity {
     name: Arc<str>,
@@ -91,7 +92,8 @@ impl Identity {
         Self { name: "refused-certificates".into(), class: Class::Participant }
     }
 
-    /// Health checks are counted apart from the caller's other calls.
+    /// Returns a separate identity for the caller's health checks, so that they are counted apart
+    /// from its other calls.
     pub(super) fn for_health_checks(&self) -> Self {
         Self { name: format!("{}/health", self.name).into(), class: self.class }
     }
@@ -168,8 +170,10 @@ impl Quotas {
         (at.elapsed() < ALARM_DURATION).then_some(refusal)
     }
 
-    /// Reserves an amount unless a limit is already reached. Bytes can therefore exceed the
-    /// limit by one message, and a response that is larger than the limit can still be sent.
+    /// Reserves `amount` of a resource, unless a limit has already been reached.
+    ///
+    /// The limit is checked before the amount is added. Bytes can therefore exceed the limit by one
+    /// message, so a response that is larger than the limit can still be sent.
     fn acquire(
         self: &Arc<Self>,
         caller: &Identity,
@@ -178,7 +182,8 @@ impl Quotas {
     ) -> Result<Permit, LimitReached> {
         let (index, total) = (resource as usize, self.total_limit(resource));
         let participant = self.per_participant[index];
-        // A low limit of open files lowers the total. No single caller may fill it then.
+        // The total may be small, for example if the process may open few files. Cap each caller's
+        // limit at a fraction of the total, so that no single caller can use all of it.
         let (caller_limit, node_limit) = match caller.class {
             Class::Participant => (participant.min(total / 4), total - total / 4),
             Class::Institution => {
@@ -201,7 +206,7 @@ impl Quotas {
         if state.logged_at.is_none_or(|at| now - at >= LOG_INTERVAL) {
             state.logged_at = Some(now);
             drop(state);
-            tracing::warn!(%refusal, "a caller is refused");
+            tracing::warn!(%refusal, "refused a caller that reached a resource limit");
         }
         Err(refusal)
     }
@@ -238,7 +243,8 @@ struct Permit {
 }
 
 impl Permit {
-    /// Takes over another permit of the same caller and resource.
+    /// Adds the amount of another permit to this permit. Both must be for the same caller and
+    /// resource.
     fn merge(&mut self, mut other: Self) {
         self.amount += std::mem::take(&mut other.amount);
     }

@@ -1,10 +1,10 @@
-//! Heartbeats for endless streams (feeds).
+//! Heartbeats for feeds, which are streams that never end on their own.
 //!
 //! A subscriber must be able to tell an idle registry from a node without a quorum. An idle feed
 //! therefore sends heartbeats with the node's position, and a node without a quorum soon ends its
 //! feeds.
 //!
-//! All other streams respond to a request, within the request timeout.
+//! Other streams need no heartbeats, because they respond to a request within the request timeout.
 
 use std::time::Duration;
 
@@ -15,8 +15,8 @@ use tonic::Status;
 use crate::raft::{Replica, Unavailable};
 use crate::services::rpc::gateway::Gateway;
 
-/// Heartbeat interval of an idle feed. Subscribers are promised 5 s, which leaves a margin for
-/// network latency.
+/// Heartbeat interval of an idle feed. Subscribers are promised a message every 5 s, and the
+/// difference leaves a margin for network latency.
 pub(in crate::services) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Tracks when a stream last sent a message.
@@ -41,8 +41,8 @@ impl HeartbeatTimer {
         self.told_at.map_or(Duration::ZERO, |at| at.elapsed())
     }
 
-    /// Waits for `news`, and returns `None` if a heartbeat is due first. At the start of a stream,
-    /// a heartbeat is due immediately.
+    /// Waits for the future `news`, and returns `None` if a heartbeat is due first. At the start of
+    /// a stream, a heartbeat is due immediately.
     pub(in crate::services) async fn news<T>(self, news: impl Future<Output = T>) -> Option<T> {
         let due_at = self.told_at.map_or_else(Instant::now, |at| at + HEARTBEAT_INTERVAL);
         tokio::time::timeout_at(due_at, news).await.ok()
@@ -58,10 +58,11 @@ impl Gateway {
         })
     }
 
-    /// Returns the stamp for a heartbeat, and the number of the last event.
+    /// Returns the response metadata for a heartbeat, and the number of the last event.
     ///
-    /// Even a node without a quorum sends a stream's first heartbeat, whose age shows that it is
-    /// stale. Clients of the first release keep retrying only if every node sends one.
+    /// Even a node without a quorum sends a stream's first heartbeat, and the metadata shows that
+    /// it is stale. Clients of the first release keep retrying only if every node sends that first
+    /// heartbeat.
     ///
     /// # Errors
     /// Fails if this node has no quorum (except for the first heartbeat), or may not serve reads.
@@ -105,7 +106,7 @@ mod tests {
             pulse.told();
         }
 
-        // Any other message postpones the heartbeat.
+        // Sending any other message postpones the next heartbeat.
         let soon = async { sleep(HEARTBEAT_INTERVAL / 2).await };
         assert_eq!(pulse.news(soon).await, Some(()));
         pulse.told();
@@ -114,7 +115,8 @@ mod tests {
         assert!((HEARTBEAT_INTERVAL..PROMISED).contains(&pulse.quiet_for()));
     }
 
-    /// Every new streaming RPC must be added to one of the two lists.
+    /// Every new streaming RPC must be added to `FEEDS` if it is endless, or otherwise to
+    /// `ANSWERS`.
     #[test]
     fn every_stream_is_a_feed_or_answers_what_was_asked() {
         const FEEDS: [&str; 3] = [

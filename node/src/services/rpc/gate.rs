@@ -110,8 +110,10 @@ impl<S> Gate<S> {
         Ok((quota, pace))
     }
 
-    /// Refuses a caller from another recovery epoch. A caller from an earlier epoch must learn that
-    /// the cluster was recovered. For a caller from a later epoch, this node is out of date.
+    /// Refuses a caller whose recovery epoch differs from this node's.
+    ///
+    /// If the caller's epoch is older, the caller must learn that the cluster was recovered. If it
+    /// is newer, this node is out of date.
     fn check_epoch(&self, request: &http::Request<Body>) -> Result<(), tonic::Status> {
         let named = request.headers().get(RECOVERY_EPOCH).and_then(|value| value.to_str().ok());
         let (Some(directory), Some(callers)) = (&self.directory, named) else { return Ok(()) };
@@ -230,7 +232,8 @@ where
                 // A handler does nothing until it is polled, so it has not run during the wait.
                 _ => answer.await?,
             };
-            // The quota is inside the rate limit, so that it counts bytes that wait for a turn.
+            // Wrap the body in the quota first and in the rate limiter second, so that bytes which
+            // the rate limiter delays still count against the quota.
             Ok(response.map(|body| {
                 let body = match quota {
                     Some(quota) => quota.response(body),

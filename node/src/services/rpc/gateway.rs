@@ -68,7 +68,7 @@ impl Gateway {
         self.propose(caller, command)?.await
     }
 
-    /// Returns the cluster-wide fields that every stamp contains.
+    /// Returns a `Stamp` (response metadata) with only its cluster-wide fields set.
     pub(in crate::services) fn cluster_stamp(&self) -> Stamp {
         let directory = self.replica.directory();
         Stamp {
@@ -78,9 +78,9 @@ impl Gateway {
         }
     }
 
-    /// Waits for a permit to run a long read. Dropping the permit admits the next one.
+    /// Waits for a permit to run a long read. Dropping the permit lets the next waiting read start.
     pub(in crate::services) async fn long_read(&self) -> Option<OwnedSemaphorePermit> {
-        // The semaphore is never closed.
+        // Acquiring cannot fail, because the semaphore is never closed.
         self.long_reads.clone().acquire_owned().await.ok()
     }
 

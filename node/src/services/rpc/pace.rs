@@ -1,4 +1,4 @@
-//! Rate limits for participants, so that none of them can starve the exchange.
+//! Rate limits for participants, so that no participant can starve the exchange.
 //!
 //! While the node is accepting trades, each participant gets a fixed number of calls per second.
 //! Each KiB of response counts as one call, so streams and long pages are throttled too.
@@ -21,19 +21,21 @@ use tonic::body::Body;
 
 use crate::services::quota::Identity;
 
-/// Burst allowance: an idle caller may use this much of its rate immediately.
+/// Burst allowance: an idle caller may immediately make as many calls as its rate allows in this
+/// time.
 const BURST: Duration = Duration::from_secs(1);
 /// Maximum delay of a call. A call that would wait longer is refused after this delay.
 pub(in crate::services) const LONGEST_WAIT: Duration = Duration::from_secs(2);
 const BYTES_PER_CALL: u32 = 1 << 10;
-/// Number of tracked callers above which those with no outstanding usage are dropped.
+/// When more callers than this are tracked, the idle callers are forgotten.
 const MAX_TRACKED_CALLERS: usize = 10_000;
 
 /// The rate limit state of all participants on this node.
 pub(in crate::services) struct RateLimits {
     per_call: Duration,
     is_trading: Box<dyn Fn() -> bool + Send + Sync>,
-    /// For each caller, the time at which its past usage is paid off.
+    /// For each caller, the time at which all its earlier calls would have finished at the allowed
+    /// rate.
     free_at: Mutex<HashMap<String, Instant>>,
 }
 
@@ -65,7 +67,8 @@ impl RateLimits {
         }))
     }
 
-    /// Returns `None` for the market's own institutions, which have no rate limit.
+    /// Returns a participant's rate limiter. Returns `None` for the exchange, officers, auditors
+    /// and operators, which have no rate limit.
     pub(in crate::services) fn of(self: &Arc<Self>, caller: &Identity) -> Option<RateLimiter> {
         caller
             .is_participant()
@@ -129,7 +132,8 @@ impl http_body::Body for PacedBody {
             };
             let bytes = u32::try_from(frame.data_ref().map_or(0, Bytes::len)).unwrap_or(u32::MAX);
             let cost = self.pace.all.per_call.saturating_mul(bytes) / BYTES_PER_CALL;
-            // Cap the cost, so that one long statement does not lock its firm out.
+            // Cap the cost of a frame, so that one large response does not get the caller's next
+            // calls refused.
             let turn = self.pace.take(cost.min(LONGEST_WAIT), Duration::MAX);
             match (turn, std::mem::replace(&mut self.has_begun, true)) {
                 (Turn::At(at), true) => self.held = Some((frame, Box::pin(sleep_until(at)))),

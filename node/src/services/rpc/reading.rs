@@ -1,4 +1,5 @@
-//! Read consistency. A read rests either on a quorum round or on this node's local state alone.
+//! Read consistency. A read is either confirmed by a quorum, or served from this node's local state
+//! alone.
 //!
 //! Local state may be stale, so a node never reports "not found" from local state alone.
 
@@ -14,7 +15,8 @@ use crate::raft::{LedgerView, Replica, Unavailable};
 use crate::services::rpc::gateway::{Gateway, milliseconds};
 use crate::services::rpc::status::{self, LocalResponder};
 
-/// Maximum time that a `STALE_OK` read waits for a quorum round.
+/// Maximum time that a `STALE_OK` read waits for a quorum, when it needs to confirm that an item
+/// does not exist.
 const STALE_READ_QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The state on which a read is based.
@@ -68,7 +70,7 @@ impl Gateway {
                 let refused = decode::fields::unknown_value::<()>("consistency", consistency);
                 return Err(refused.map_or_else(
                     |rejection| status::rejected(&rejection),
-                    |()| status::fault("an unknown consistency was accepted"),
+                    |()| status::fault("the validation accepted an unknown value of the field consistency"),
                 ));
             }
         }
@@ -104,7 +106,7 @@ impl Gateway {
             None => {
                 // A node without a ledger must not report that the data does not exist.
                 let message =
-                    "this node holds no ledger yet; ask another node, or bootstrap the cluster";
+                    "this node has no ledger yet; use another node, or bootstrap the cluster";
                 Err(Rejection::new(Reason::NotBootstrapped, "", message))
             }
         };
@@ -116,7 +118,7 @@ impl Gateway {
     }
 
     /// Loads a finished day's trades from disk before a read locks the ledger, so that other tasks
-    /// do not wait for the disk. An invalid date is ignored here and rejected by the read.
+    /// do not wait for the disk. An invalid date is ignored here, because the read rejects it.
     pub(in crate::services) async fn fetch_day(&self, date: &str) -> Result<(), Status> {
         self.must_serve()?;
         let Some(date) = Date::parse(date) else { return Ok(()) };
@@ -150,7 +152,8 @@ impl Gateway {
         status::lacking(rejection, stamp, &teller)
     }
 
-    /// Returns a stamp with this node's position and staleness, and the number of its last event.
+    /// Returns response metadata with this node's log position and staleness, and the number of the
+    /// last event that the node has.
     pub(in crate::services) async fn applied_here(&self) -> (Stamp, u64) {
         let view = self.replica.ledger().read().await;
         (self.stamp(&view, Basis::OwnState), view.ledger.journal().leaves())

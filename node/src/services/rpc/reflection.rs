@@ -5,7 +5,7 @@ use tonic_reflection::server::{Builder, Error};
 
 use crate::services::SERVICES;
 
-/// Adds both versions of the reflection service, because many tools support only the older one.
+/// Adds both versions of the reflection service, because many tools support only `v1alpha`.
 pub(in crate::services) fn add_to(routes: Routes) -> Result<Routes, Error> {
     let routes = routes.add_service(described().build_v1()?);
     Ok(routes.add_service(described().build_v1alpha()?))

@@ -1,7 +1,7 @@
 //! Counts the calls, errors and durations of each method of the client port.
 //!
-//! This is on the path of every single trade, so a successful call costs only two clock reads and
-//! two additions. Errors are inspected further.
+//! This code runs for every single trade, so a successful call costs only two clock reads and two
+//! additions. Only errors need more work.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -21,8 +21,8 @@ use tonic_types::StatusExt as _;
 use crate::operations::access::client_methods;
 use crate::services::rpc::status::transport::NOT_LEADER;
 
-/// Upper bounds of the histogram's buckets. They distinguish local work, an inter-city round trip
-/// with its fsyncs, and delays that callers notice.
+/// Upper bounds of the buckets of the call duration histogram. They separate calls that are served
+/// locally, calls that need a round trip between the cities, and calls that are noticeably slow.
 pub(crate) const BOUNDS: [Duration; 5] = [
     Duration::from_millis(5),
     Duration::from_millis(25),
@@ -122,8 +122,8 @@ impl Method {
         self.total_us.load(Ordering::Relaxed) as f64 / 1e6
     }
 
-    /// Returns the counts of refused calls, which the caller must deal with, and of failed calls,
-    /// to which the registry could not respond.
+    /// Returns the number of refused calls, which the caller must correct, and the number of failed
+    /// calls, which the registry could not serve.
     pub(crate) fn errors(&self) -> [(&'static str, u64); 2] {
         let load = |of: &AtomicU64| of.load(Ordering::Relaxed);
         [("refused", load(&self.refused)), ("failed", load(&self.failed))]

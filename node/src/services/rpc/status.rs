@@ -1,4 +1,4 @@
-//! Converts every rejection and failure to a gRPC status. No other module does.
+//! Converts every rejection and failure to a gRPC status. No other module assigns status codes.
 //!
 //! `docs/reference/errors.md` lists every reason. The matches have no catch-all arm, so each new
 //! reason must be given a code.
@@ -28,7 +28,7 @@ pub(crate) mod transport {
     pub(crate) const NO_QUORUM: &str = "NO_QUORUM";
     /// The item is missing from this node's local state, but other nodes may have it.
     pub(crate) const NOT_KNOWN_HERE: &str = "NOT_KNOWN_HERE";
-    /// The write may still commit.
+    /// The outcome of the write is unknown: it may still commit.
     pub(crate) const OUTCOME_UNKNOWN: &str = "OUTCOME_UNKNOWN";
     /// The node is stopping.
     pub(crate) const SHUTTING_DOWN: &str = "SHUTTING_DOWN";
@@ -128,12 +128,14 @@ pub(crate) enum LocalResponder {
     Copy,
 }
 
-/// Marks a status, so that the node can repeat the read with a quorum before sending it.
+/// Marks a status as "not found in local state", so that the node can repeat the read with a quorum
+/// before it responds.
 #[derive(Debug, thiserror::Error)]
 #[error("not known here")]
 struct NotKnownHere;
 
-/// Converts a rejection that is based on local state, at the position that `stamp` gives.
+/// Converts a rejection that is based only on local state. `stamp` gives the log position of that
+/// state.
 ///
 /// Only invalid arguments are rejected outright. Any other rejection becomes `NOT_KNOWN_HERE`,
 /// because other nodes may have newer state.
@@ -154,7 +156,7 @@ pub(crate) fn lacking(rejection: &Rejection, stamp: &Stamp, teller: &LocalRespon
     if !rejection.field.is_empty() {
         metadata.insert("field".to_owned(), rejection.field.clone());
     }
-    let so_far = format!("has no record of it up to log index {}", stamp.log_index);
+    let so_far = format!("has no record of the requested item up to log index {}", stamp.log_index);
     let message = match (teller, stamp.stale_ms) {
         _ if rejection.reason == Reason::NotBootstrapped => rejection.message.clone(),
         (LocalResponder::Copy, _) => {
@@ -194,7 +196,7 @@ fn told(rejection: &Rejection) -> &str {
             "this step of the pledge must be taken by another party"
         }
         (Reason::NotMaker, _) => {
-            "another user submitted this proposal; only its maker may withdraw it"
+            "another user submitted this proposal; only that user may withdraw it"
         }
         (Reason::GoodsShort, "repo_id") => {
             "the delivering party has fewer tradable allowances than the repo requires"
@@ -202,7 +204,7 @@ fn told(rejection: &Rejection) -> &str {
         (Reason::CashShort, "repo_id") => {
             "the paying party has less money at its bank than the repo requires"
         }
-        // The exchange may not see account balances.
+        // Omit the balance from the message, because the exchange may not see account balances.
         (Reason::GoodsShort | Reason::Pledged, "trade.seller_account") => {
             "the seller has fewer tradable allowances than the trade requires"
         }
@@ -438,16 +440,17 @@ pub(crate) fn unavailable(
             Code::Unavailable,
             transport::NO_LEADER,
             &[NOT_APPLIED],
-            "no leader is known here; this attempt was not applied, but an earlier attempt with \
-             the same request id may still be applied; retry with the same request id"
+            "this node does not know the current leader; this attempt was not applied, but an \
+             earlier attempt with the same request id may still be applied; retry with the same \
+             request id"
                 .to_owned(),
         ),
         Unavailable::NoQuorum => status(
             Code::Unavailable,
             transport::NO_QUORUM,
             &[NOT_APPLIED],
-            "no quorum: a majority of the nodes in every city must respond, so this node cannot \
-             confirm reads or commit writes; retry, or read with STALE_OK"
+            "no quorum: this node cannot confirm reads or commit writes until a majority of the \
+             nodes in every city responds; retry, or read with STALE_OK"
                 .to_owned(),
         ),
         Unavailable::Superseded { by_epoch } => status(
@@ -455,17 +458,17 @@ pub(crate) fn unavailable(
             transport::SUPERSEDED,
             &[("recovery_epoch", &by_epoch.to_string()), NOT_APPLIED],
             format!(
-                "the other nodes continued in recovery epoch {by_epoch} without this node: it \
-                 was excluded or has not finished its part of the recovery, so its state is out \
-                 of date; try another node"
+                "the other nodes continued in recovery epoch {by_epoch} without this node: this \
+                 node was excluded or has not finished its part of the recovery, so its state \
+                 is out of date; try another node"
             ),
         ),
         Unavailable::Fenced => status(
             Code::Unavailable,
             transport::NO_LEADER,
             &[NOT_APPLIED],
-            "this node is fenced, because it restarted without log entries that it had \
-             acknowledged; try another node"
+            "this node is fenced and serves no requests, because it restarted without log \
+             entries that it had acknowledged; try another node"
                 .to_owned(),
         ),
         Unavailable::OutcomeUnknown => status(
@@ -561,14 +564,14 @@ pub(crate) fn other_cluster(own: &str, named: &str) -> Status {
     )
 }
 
-/// Refuses a caller from an earlier recovery epoch, and tells it the current one.
+/// Refuses a caller from an earlier recovery epoch, and tells it the current epoch.
 pub(crate) fn earlier_epoch(own: u64) -> Status {
     let epoch = own.to_string();
     let mut refused = status(
         Code::Unavailable,
         transport::EARLIER_EPOCH,
         &[("recovery_epoch", &epoch), ("outcome", "not_applied")],
-        format!("the cluster was recovered and is in recovery epoch {own}; connect again"),
+        format!("the cluster has failed over and is now in recovery epoch {own}; connect again"),
     );
     refused.metadata_mut().insert(RECOVERY_EPOCH, own.into());
     refused
@@ -619,8 +622,10 @@ pub(crate) fn refused_at_limit(reached: &LimitReached) -> Status {
     status(Code::ResourceExhausted, transport::OVERLOADED, &metadata, reached.to_string())
 }
 
-/// Ends a running call at a quota. A part of it may have been applied, so the status names no
-/// outcome, and its code is one that released clients treat as unknown.
+/// Ends a running call because its caller has reached a resource limit.
+///
+/// Part of the call may have been applied. The status therefore states no outcome, and has a code
+/// that released clients treat as "outcome unknown".
 pub(crate) fn cut_off_at_limit(reached: &LimitReached) -> Status {
     status(Code::Unavailable, transport::OVERLOADED, &[], reached.to_string())
 }
@@ -664,8 +669,8 @@ pub(crate) fn backup(refusal: &BackupRefusal<'_>) -> Status {
             transport::BACKUP_IN_PROGRESS,
             &[("frees_in_s", &frees_in.as_secs().to_string())],
             format!(
-                "this node is retaining the checkpoint of another backup; it will be released \
-                 in {} s unless that backup continues",
+                "another backup is in progress on this node; if it stays idle, its checkpoint \
+                 will be released in {} s",
                 frees_in.as_secs()
             ),
         ),

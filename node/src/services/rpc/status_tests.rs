@@ -93,8 +93,8 @@ fn a_nodes_own_state_denies_only_what_no_state_could_answer() {
     }
     let rejection = Rejection::new(Reason::UnknownPledge, "pledge_id", "no pledge 17");
     for (stale_ms, teller, told) in [
-        (63_000, &node, "in the last 63000 ms"),
-        (-1, &node, "does not know how old that is"),
+        (63_000, &node, "missing the last 63000 ms"),
+        (-1, &node, "does not know how stale its state is"),
         (-1, &LocalResponder::Copy, "this copy of a node's data folder"),
     ] {
         let status = lacking(&rejection, &Stamp { stale_ms, ..stamp }, teller);

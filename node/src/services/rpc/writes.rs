@@ -62,7 +62,7 @@ replies! {
         bank_id: bank.0.into(),
         expected_yuan: format_yuan(expected),
         reported_yuan: format_yuan(reported.balance),
-        // Neither amount is negative, so the subtraction cannot overflow.
+        // The subtraction cannot overflow, because neither amount is negative.
         difference_yuan: format_yuan(reported.balance.checked_sub(expected).unwrap_or_default())
     };
     RegisterInstrumentReply: Receipt::Done => {};
@@ -134,7 +134,8 @@ market_replies! {
     };
 }
 
-/// The reply has the day's state after the command, or no day if the command concerns none.
+/// The reply has the settlement day's state after the command. It has no day if the command
+/// concerns no particular day.
 impl Reply for proto::DayReply {
     fn of(stamp: Stamp, receipt: Receipt) -> Result<Self, Status> {
         let stamp = Some(stamp);

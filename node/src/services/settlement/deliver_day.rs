@@ -1,7 +1,7 @@
-//! Delivers a day in steps of a few thousand trades, with several steps in the log concurrently.
+//! Delivers a day's trades in steps of a few thousand, with several steps in flight concurrently.
 //!
-//! The day's delivery cursor makes steps idempotent. If the stream breaks, the caller can retry on
-//! any node from the last result that it received.
+//! The ledger records how far delivery has progressed, so repeating a step has no effect. If the
+//! stream breaks, the caller can retry on any node from the last result that it received.
 
 use std::pin::Pin;
 

@@ -27,7 +27,7 @@ const TRADES_IN_FLIGHT: usize = 2_048;
 /// Maximum number of already received trades that are proposed in one batch.
 const MAX_BATCH_TRADES: usize = 256;
 
-/// The future responses of one batch of trades.
+/// A future that yields the responses to one batch of trades.
 type Replies = Pin<Box<dyn Future<Output = Vec<SettleTradesReply>> + Send>>;
 
 struct Trades {
@@ -38,7 +38,8 @@ struct Trades {
     /// The total number of trades in `in_flight`.
     unanswered: usize,
     stopping: watch::Receiver<bool>,
-    /// Why reading has stopped. It is reported after the responses in flight.
+    /// Why the request stream is no longer read. An error is reported only after the responses that
+    /// are still in flight.
     stopped: Option<Result<(), Status>>,
 }
 
@@ -123,8 +124,8 @@ impl Trades {
     }
 }
 
-/// Takes the request id for the response. An oversized id is dropped, so that it holds no memory
-/// while the rejection waits.
+/// Takes the request id out of the command, for the response. An oversized id is replaced by an
+/// empty id, so that it uses no memory while the rejection waits to be sent.
 fn take_id(command: &mut LogCommand) -> String {
     match &mut command.command {
         Some(Command::SettleTrade(request)) if request.request_id.len() <= REQUEST_ID_BYTES => {

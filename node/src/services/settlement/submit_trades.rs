@@ -1,7 +1,8 @@
 //! Handles the exchange's stream of trade chunks.
 //!
-//! Several chunks are in the log concurrently, and responses are sent in order. At the limit the
-//! stream is not read, which applies backpressure instead of filling the node's memory.
+//! Several chunks are in flight concurrently, and responses are sent in order. With
+//! `CHUNKS_IN_FLIGHT` chunks in flight, the node stops reading the stream. That applies
+//! backpressure instead of filling the node's memory.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -52,9 +53,11 @@ struct Submission {
     in_flight: FuturesOrdered<Answer>,
     /// Whether the chunk in flight must get its response before another is proposed.
     alone: bool,
-    /// A received chunk that must be proposed alone, as soon as nothing is in flight.
+    /// A received chunk that is waiting until no other chunk is in flight, because it must be
+    /// proposed alone.
     held: Option<Offer>,
-    /// Why reading has stopped. It is reported after the responses in flight.
+    /// Why the request stream is no longer read. An error is reported only after the responses that
+    /// are still in flight.
     stopped: Option<Result<(), Status>>,
 }
 
@@ -113,13 +116,13 @@ impl Submission {
         }
     }
 
-    /// Proposes a chunk, holds it until it may be proposed, or records why it cannot be.
+    /// Proposes a chunk, holds it until it may be proposed, or records why it cannot be proposed.
     ///
-    /// Two streams may send the same day with different content. The ledger rejects a chunk whose
-    /// number is already used, but would accept the next chunk as a continuation of the other
-    /// stream. A chunk is therefore pipelined only if no other stream has proposed in between and
-    /// the day does not have its number yet. Then either both chunks or neither continue this
-    /// stream's data.
+    /// Two streams may send the same day with different content. The ledger would reject this
+    /// stream's chunk 1 because that number is taken, but would accept its chunk 2 after the other
+    /// stream's chunk 1. A chunk is therefore pipelined only if no other stream has proposed since
+    /// this stream's previous chunk, and the day has no chunk with this number yet. Any other chunk
+    /// is proposed alone.
     async fn offer(&mut self, (request, signature): Offer) {
         let repeats = repeats(&self.gateway, &request.chunk).await;
         let mut last = self.turns.last.lock();
