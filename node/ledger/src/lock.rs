@@ -1,7 +1,8 @@
-//! Allowances locked for a clearing house.
+//! Allowances that a holder locks as security for a clearing house.
 //!
-//! They are held in the holder's `pending_out` position, separately from collateral pledged to
-//! banks. Once the house has accepted a lock, only the house can release or take them.
+//! Locked allowances are kept in the holder's `pending_out` position, separately from collateral
+//! pledged to banks. Once the clearing house has accepted a lock, only the house can release or
+//! take them.
 
 use crate::compliance::{Book, Entry, EntryFilter, ProvinceCode, less_of, more_of};
 use crate::encoding::codec::Problem;
@@ -22,7 +23,8 @@ const LOCK: &str = "lock_id";
 const HOUSE: &str = "house_account_id";
 const QUANTITY: &str = "quantity_tco2e";
 
-/// A command from a holder or a clearing house. A clearing house is identified by its account.
+/// A command about locked allowances, from their holder or from a clearing house. A clearing house
+/// is identified by its account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LockCommand {
     /// The holder offers a lock, which reserves allowances from its registered position.
@@ -183,8 +185,10 @@ impl Ledger {
         Ok(after)
     }
 
-    /// Transfers locked allowances to `to`. Nothing can be taken from a frozen account, because the
-    /// priority of a lock over a court freeze is not legally confirmed.
+    /// Transfers locked allowances to the account `to`.
+    ///
+    /// Nothing can be taken from a frozen account, because it is not legally established that a
+    /// lock ranks ahead of a court freeze.
     fn take_lock(
         &mut self,
         lock: &Lock,
@@ -210,7 +214,7 @@ impl Ledger {
         let (left, document) = (after.quantity, document.to_owned());
         let what = EventKind::LockTaken { lock: number, account, house, left, document };
         self.post_and_record(what, postings);
-        // Cannot overflow: both quantities are parts of the offered quantity.
+        // Cannot overflow: the total taken is at most the quantity that was originally offered.
         Ok(Lock { taken: lock.taken.checked_add(quantity).unwrap_or_default(), ..after })
     }
 

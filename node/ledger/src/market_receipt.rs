@@ -12,7 +12,8 @@ stored_enum! {
     /// The result of a successful command.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum MarketReceipt ("market receipt") {
-        /// An offset item from the CCER registry was received, or had already been received.
+        /// The CCER registry's report of frozen reductions was recorded as an offset, now or by an
+        /// earlier command.
         Offset = 1 {
             offset: Offset,
         }
@@ -45,7 +46,7 @@ stored_enum! {
         Lock = 8 {
             lock: Lock,
         }
-        /// A consent was given, changed or withdrawn.
+        /// A firm gave, changed or withdrew its consent for a bank to see its emissions.
         Consent = 9 {
             account: AccountId,
             bank: BankId,

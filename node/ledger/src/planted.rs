@@ -57,7 +57,7 @@ bugs! {
     StaleReadIndex = "stale read index",
     /// A read does not wait until its node has applied the read index.
     ReadBeforeApplied = "read before applied",
-    /// A stale response claims to be current.
+    /// A stale read reports that its data is current.
     AgeUnderstated = "age of a stale read understated",
     /// A restarted node forgets the requests that it has responded to.
     AnswersForgotten = "request ids forgotten by a restart",
@@ -73,7 +73,8 @@ bugs! {
     ApplyReadsClock = "apply reads a clock",
     /// A node does not persist its vote.
     VoteForgotten = "vote not persisted",
-    /// All voters form one set, instead of one set per city.
+    /// All voters form one set, so a commit needs only a simple majority instead of a majority in
+    /// each city.
     MembershipFlattened = "membership flattened",
     /// A node's log is accepted although it is missing acknowledged entries.
     LostTailAccepted = "lost log tail accepted",
@@ -83,15 +84,15 @@ bugs! {
     UnknownSaidNotDone = "unknown outcome reported as not done",
     /// A node accepts peers of any recovery epoch.
     EpochUnchecked = "recovery epoch not checked",
-    /// A leader uses its clock for timestamps even after the clock has jumped.
+    /// A leader keeps using its clock for timestamps after the clock has jumped.
     JumpStamped = "jump of the leader's clock stamped",
     /// A read without a consistency level is served from local state, which may be stale.
     DefaultReadStale = "default consistency reads at once",
     /// The next page of a list skips one item.
     PageSkipsOne = "list skips one at a page boundary",
-    /// Events that arrive while earlier events are being written are discarded.
+    /// New events are discarded if they arrive while earlier events are being written to disk.
     EventsLost = "events lost while others are written",
-    /// Events stay in memory when a snapshot replaces the ledger.
+    /// Events of the old ledger stay in memory after a snapshot has replaced it.
     OldEventsKept = "events of before a snapshot kept",
     /// A bank can release a pledge that a court has stayed.
     StayIgnored = "pledge released in spite of a court",
@@ -109,14 +110,15 @@ bugs! {
     IndexToldEarly = "applied index told before the state",
     /// A pledge is valued at its contract's price, instead of the current price.
     OldPriceShown = "pledge valued at the contract's price",
-    /// The retention of responses confuses seconds with milliseconds.
+    /// Stored responses expire 1,000 times too early, as if seconds had been confused with
+    /// milliseconds.
     AnswersExpireSoon = "answers remembered for minutes",
     /// A failover continues from the survivor with the oldest log.
     OldestLogGoesOn = "recovery from the oldest log",
     /// A node whose disk was rolled back is accepted, although it has lost acknowledged entries.
     OlderDiskAccepted = "older copy of a disk accepted",
-    /// Heartbeats use their own connection, so no election starts when only large packets, and
-    /// therefore entries, are lost.
+    /// Heartbeats use a separate connection from log entries. If the network drops only large
+    /// packets, heartbeats still arrive, so no election starts although replication has stopped.
     HeartbeatsApart = "heartbeats on a connection of their own",
     /// A leader considers its leadership confirmed when only one voter of the other city has
     /// acknowledged it.
@@ -135,8 +137,8 @@ bugs! {
     SignsUnseen = "nodes sign unseen",
     /// The nodes change the bytes of the first event.
     HistoryRewritten = "an old event rewritten",
-    /// Later leaders publish the tree as of the policy's own event, and no node remembers having
-    /// signed a larger tree.
+    /// A new leader publishes a log checkpoint of a smaller tree, which ends at the signing
+    /// policy's event. The nodes sign it, having forgotten that they signed a larger tree.
     SignsLess = "nodes come back with less, and sign it",
 }
 
@@ -167,14 +169,14 @@ pub fn is(bug: Bug) -> bool {
 
 macro_rules! fixes {
     ($($(#[$doc:meta])+ $fix:ident,)+) => {
-        /// A financial control that a test can disable.
+        /// A financial control that a test can disable, to show that the control prevents a loss.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Fix {
             $($(#[$doc])+ $fix,)+
         }
 
         impl Fix {
-            /// Every control that has a switch.
+            /// All controls that a test can disable.
             pub const ALL: &[Self] = &[$(Self::$fix),+];
         }
     };
@@ -189,17 +191,17 @@ fixes! {
     EmissionsNeedSecondOfficer,
     /// Money leaves suspense only by an order of two officers.
     SuspenseNeedsSecondOfficer,
-    /// Two identities of one person are not a maker and a checker.
+    /// One person cannot act as both maker and checker by using two identities.
     DecidersAreTwoPersons,
-    /// A firm without limits acts through two representatives.
+    /// A firm that has set no daily limits needs two representatives to commit its assets.
     SecondRepresentative,
-    /// One document issues allowances to an account once.
+    /// A document can be used only once to issue allowances to an account.
     DocumentIssuesOnce,
-    /// The reserve covers only prices in the block band.
+    /// The reserve covers only trades whose price is within the price band for block trades.
     CoverKeepsToBand,
     /// The reserve lends one account at most `cover-limit`.
     CoverHasLimit,
-    /// Allowances that the reserve paid for are locked.
+    /// Allowances that the reserve paid for are locked as security until the buyer repays.
     CoverIsSecured,
     /// A debtor of the reserve cannot pledge, lock, cancel or transfer its assets.
     DebtBindsAssets,
@@ -209,7 +211,7 @@ fixes! {
     RepoReturnLeavesOwedAssets,
     /// A fee cannot take money that undelivered trades need.
     FeeLeavesOwedMoney,
-    /// A default is not covered from restricted allowances.
+    /// A seller's shortfall is not covered from allowances that a restriction blocks.
     CoverRespectsRestriction,
     /// A restriction blocks a pledge that was offered before it.
     PledgeRespectsRestriction,
@@ -217,23 +219,25 @@ fixes! {
     LockRespectsRestriction,
     /// A provincial account sells only in its own auctions.
     ProvinceSellsByAuction,
-    /// An account is not closed before its fees and emissions are entered.
+    /// An account cannot be closed until its trading fees are charged and its emissions are
+    /// recorded.
     ClosureWaitsForDebts,
-    /// A pledgee's claim is bounded.
+    /// A pledgee cannot claim more than the pledge's maximum secured amount.
     ClaimHasCeiling,
-    /// Margin calls use only prices of enough delivered volume.
+    /// A day's price triggers margin calls only if enough volume was delivered on that day.
     MarginNeedsVolume,
-    /// Repo prices must be within the block band.
+    /// Repo prices must be within the price band for block trades.
     RepoKeepsToBand,
-    /// An increase of emissions and a declined application have their own deadline.
+    /// A firm gets a grace period after its emissions are increased or its surrender application is
+    /// declined.
     GraceAfterCorrection,
     /// Allowances can be surrendered on the day of their purchase.
     PurchasesCanBeSurrendered,
-    /// The proceeds of allowances that the reserve lent are locked.
+    /// A seller's proceeds are locked if the reserve lent it the allowances.
     ProceedsAreLocked,
     /// An immediately settled trade cannot take assets that undelivered trades need.
     ImmediateTradeLeavesOwedAssets,
-    /// Imported accounts bring no money.
+    /// An import of accounts cannot include cash balances.
     ImportsBringNoMoney,
     /// A delay by officers or by a province does not make a firm late.
     DelaysAreExcused,
@@ -243,7 +247,8 @@ thread_local! {
     static DISABLED: Cell<Option<Fix>> = const { Cell::new(None) };
 }
 
-/// Disables one fix on this thread, and enables the fix that was disabled before.
+/// Disables one financial control on this thread, and re-enables any control that was disabled
+/// before.
 pub fn disable(fix: Option<Fix>) {
     DISABLED.set(fix);
 }
@@ -252,7 +257,8 @@ pub(crate) fn is_disabled(fix: Fix) -> bool {
     DISABLED.get() == Some(fix)
 }
 
-/// Returns whether the disabled fix is a cell of the outflow table with these attributes.
+/// Returns whether the disabled control is the outflow table's entry with this purpose, version and
+/// `only_strict` flag.
 pub(crate) fn disables_cell(purpose: Purpose, since: u32, only_strict: bool) -> bool {
     if purpose == Purpose::ImmediateTrade {
         return is_disabled(Fix::ImmediateTradeLeavesOwedAssets);
@@ -272,7 +278,8 @@ pub(crate) fn disables_cell(purpose: Purpose, since: u32, only_strict: bool) -> 
     since == FINANCIAL_CONTROLS && cells.iter().any(|(of, fix)| *of == purpose && is_disabled(*fix))
 }
 
-/// Returns whether the disabled fix is the stricter procedure for this command.
+/// Returns whether the disabled control is the extra approval that `strict` requires for this
+/// command.
 pub(crate) fn disables_procedure(command: &Command) -> bool {
     let is_emissions =
         matches!(command, Command::Compliance(ComplianceCommand::RecordEmissions { .. }));

@@ -49,7 +49,7 @@ pub enum Receipt {
     /// A chunk of trades was accepted.
     Chunk {
         number: u32,
-        /// Number of trades in the day's stream so far.
+        /// Number of trades that the day has accepted in chunks so far.
         trades_accepted: u64,
     },
     /// The day's net obligations.
@@ -60,7 +60,7 @@ pub enum Receipt {
     Trade(TradeResult),
     /// Results of a delivery step.
     Delivered {
-        /// Sequence number of the first result's trade.
+        /// Sequence number of the trade to which the first item of `results` belongs.
         from_sequence: u64,
         /// Number of the day's trades, which is also the last sequence number.
         trade_count: u64,
@@ -92,7 +92,7 @@ pub enum Receipt {
         number: TradeNumber,
         /// The amount that the reserve paid.
         shortfall: Fen,
-        /// The buyer's total debt to the reserve at its bank afterwards.
+        /// The buyer's total debt to the reserve at its bank, including this payment.
         claim: Fen,
     },
     /// A pledge after the change.
@@ -117,7 +117,8 @@ pub enum Receipt {
         /// The quantity that this freeze holds in the `frozen` position. Zero once the freeze is
         /// lifted.
         frozen: Quantity,
-        /// The pledges that the freeze stays. Empty once the freeze is lifted.
+        /// The pledges that the freeze blocks from being released or enforced. Empty once the
+        /// freeze is lifted.
         stayed: Vec<PledgeId>,
     },
     /// A bank's balance report, with the expected balance.
@@ -179,9 +180,9 @@ pub struct TradeResult {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BankClearing {
     pub bank: BankId,
-    /// The total for the bank's selling customers.
+    /// The total that the bank receives for its customers' sales.
     pub receives: Fen,
-    /// The total for the bank's buying customers.
+    /// The total that the bank pays for its customers' purchases.
     pub pays: Fen,
 }
 
@@ -200,7 +201,8 @@ pub struct Clearing {
 pub struct DaySummary {
     pub date: Date,
     pub state: DayState,
-    /// Number of stream trades and immediate trades, excluding voided trades.
+    /// Number of the day's trades, whether they arrived in chunks or were settled singly. Voided
+    /// trades are not counted.
     pub trade_count: u64,
     /// Number of delivered trades.
     pub delivered_count: u64,

@@ -16,8 +16,8 @@ impl HeldReason {
     }
 }
 
-/// The rules' refusal of a command. It is replicated and changes no balance. A retry with the same
-/// request id gets the same rejection.
+/// A command's refusal by the rules. It is replicated like any response and changes no balance. A
+/// retry with the same request id gets the same rejection.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Rejection {
@@ -26,7 +26,8 @@ pub struct Rejection {
     /// The request field at fault, e.g. `chunk.trades[17].price_yuan`. Empty if no single field is
     /// at fault.
     pub field: String,
-    /// A human-readable sentence that states the request, the conflicting state and the remedy.
+    /// A message for people. It says what was requested, why the rules refuse it, and what to do
+    /// next.
     pub message: String,
 }
 
@@ -49,7 +50,8 @@ impl Rejection {
 
 macro_rules! reasons {
     ($($(#[$doc:meta])+ $name:ident = $number:literal, $code:literal;)+) => {
-        /// Stable reason codes. Numbers are stored, never reused.
+        /// The reason for a rejection. Its number is stored on disk and its code is sent to
+        /// clients, so neither may be changed or reused.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Reason { $($(#[$doc])+ $name = $number,)+ }
 
@@ -81,35 +83,35 @@ macro_rules! reasons {
 reasons! {
     /// A mandatory field is absent or empty.
     FieldMissing = 1, "FIELD_MISSING";
-    /// Not a plain decimal number of ASCII digits with at most one point.
+    /// The value is not a plain decimal number, made of ASCII digits and at most one point.
     NotADecimal = 2, "NOT_A_DECIMAL";
-    /// More decimals than the unit has.
+    /// The number has more decimals than its unit allows.
     TooManyDecimals = 3, "TOO_MANY_DECIMALS";
-    /// Zero or negative where a positive number is needed.
+    /// The value is zero or negative, but must be positive.
     NotPositive = 4, "NOT_POSITIVE";
-    /// Outside the field's range, or a sum or product would overflow.
+    /// The value is outside the field's range, or would make a sum or product overflow.
     OutOfRange = 5, "OUT_OF_RANGE";
-    /// Text too long, or a list too long.
+    /// A text or a list is too long.
     TooLong = 6, "TOO_LONG";
-    /// A character the field does not allow.
+    /// The text contains a character that the field does not allow.
     BadCharacter = 7, "BAD_CHARACTER";
     /// The date is not in the form `YYYY-MM-DD`, or does not exist.
     BadDate = 8, "BAD_DATE";
     /// The credit code's check character is wrong.
     CheckCharacter = 9, "CHECK_CHARACTER";
-    /// Bytes that do not decode, or an unknown enum value.
+    /// The request's bytes cannot be decoded, or contain an unknown enum value.
     Malformed = 10, "MALFORMED";
 
     /// The cluster has not been bootstrapped.
     NotBootstrapped = 20, "NOT_BOOTSTRAPPED";
     /// The cluster has already been bootstrapped.
     AlreadyBootstrapped = 21, "ALREADY_BOOTSTRAPPED";
-    /// The request id was used with other content.
+    /// The request id was already used for a different request.
     RequestIdReused = 22, "REQUEST_ID_REUSED";
 
     /// No such account.
     UnknownAccount = 30, "UNKNOWN_ACCOUNT";
-    /// The entity already has an account.
+    /// The legal entity with this credit code already has an account.
     AccountExists = 31, "ACCOUNT_EXISTS";
     /// No such settlement bank.
     UnknownBank = 32, "UNKNOWN_BANK";
@@ -132,24 +134,24 @@ reasons! {
     DayOrder = 53, "DAY_ORDER";
     /// No such settlement day.
     UnknownDay = 54, "UNKNOWN_DAY";
-    /// The day's state does not allow this.
+    /// The settlement day's state does not allow this command.
     DayState = 55, "DAY_STATE";
     /// The day is not open for trades.
     DayClosed = 56, "DAY_CLOSED";
-    /// The chunk is not the next one.
+    /// The chunk's number is not the next number that the day expects.
     ChunkGap = 57, "CHUNK_GAP";
-    /// The chunk number was used with other content.
+    /// A chunk with this number and different trades was already accepted.
     ChunkConflict = 58, "CHUNK_CONFLICT";
-    /// The trade number was used with other content.
+    /// A different trade with this number was already accepted.
     TradeConflict = 59, "TRADE_CONFLICT";
     /// The same trade has already been received.
     TradeDuplicate = 60, "TRADE_DUPLICATE";
-    /// The price is not a whole number of ticks.
+    /// The price is not a multiple of 0.01 yuan.
     Tick = 61, "TICK";
     /// The price is outside the day's limits.
     PriceLimit = 62, "PRICE_LIMIT";
-    /// The quantity does not fit the trade's kind: listed trades are below 100,000 t, and block
-    /// trades are not.
+    /// The quantity does not fit the trade's kind. A listed trade must be below `block-threshold`
+    /// (by default 100,000 t), and a block trade must reach it.
     TradeSize = 63, "TRADE_SIZE";
     /// Buyer and seller are the same account.
     SelfTrade = 64, "SELF_TRADE";
@@ -179,11 +181,11 @@ reasons! {
     ObjectionOpen = 76, "OBJECTION_OPEN";
     /// No such objection.
     UnknownObjection = 77, "UNKNOWN_OBJECTION";
-    /// A delivery step starts beyond the day's cursor.
+    /// A delivery step would skip trades that have not been processed yet.
     DeliveryGap = 78, "DELIVERY_GAP";
     /// The checker must differ from the maker.
     SelfApproval = 79, "SELF_APPROVAL";
-    /// The trade's time is outside the day.
+    /// The trade's time is not within its trading day or its trading hours.
     TradeTime = 80, "TRADE_TIME";
 
     /// No such open proposal.
@@ -206,7 +208,7 @@ reasons! {
     PriceStale = 103, "PRICE_STALE";
     /// The loan exceeds the contract's loan-to-value ratio.
     LtvExceeded = 104, "LTV_EXCEEDED";
-    /// The caller is not the party that may do this.
+    /// The caller is not the party that is entitled to send this command.
     NotCounterparty = 105, "NOT_COUNTERPARTY";
     /// A pledge needs its filing reference from the movable-property register to become active.
     FilingReferenceMissing = 106, "FILING_REFERENCE_MISSING";
@@ -216,11 +218,12 @@ reasons! {
     ReleaseExceedsPledged = 108, "RELEASE_EXCEEDS_PLEDGED";
     /// The remaining collateral would not cover the loan as the contract requires.
     CoverBelowContract = 109, "COVER_BELOW_CONTRACT";
-    /// The cure period has not ended.
+    /// The pledgor or debtor still has time to add collateral or to repay.
     CurePeriodOpen = 110, "CURE_PERIOD_OPEN";
     /// A court's stay prevents the release or disposal of the pledge.
     CourtStay = 111, "COURT_STAY";
-    /// The sale exceeds the quantity that the claim needs, or the pledged quantity.
+    /// The sale exceeds the pledged quantity, or the quantity that is needed to pay the pledgee's
+    /// claim.
     OverDisposal = 112, "OVER_DISPOSAL";
     /// The pledge's state does not allow this.
     PledgeNotActive = 113, "PLEDGE_NOT_ACTIVE";
@@ -261,7 +264,7 @@ reasons! {
     UnknownProvince = 150, "UNKNOWN_PROVINCE";
     /// The province already has its own account.
     ProvinceTaken = 151, "PROVINCE_TAKEN";
-    /// Accounts of this kind cannot do this.
+    /// The account is of the wrong kind for this command.
     AccountKind = 152, "ACCOUNT_KIND";
     /// The account belongs to no province, or the province has no account.
     ProvinceMissing = 153, "PROVINCE_MISSING";
@@ -271,7 +274,7 @@ reasons! {
     EmissionsRecorded = 155, "EMISSIONS_RECORDED";
     /// No such entry of verified emissions.
     UnknownEmissions = 156, "UNKNOWN_EMISSIONS";
-    /// The entry has already been corrected.
+    /// The entry of verified emissions has already been replaced by a correction.
     EmissionsSuperseded = 157, "EMISSIONS_SUPERSEDED";
     /// The firm has no verified emissions for the year.
     NoObligation = 158, "NO_OBLIGATION";
@@ -281,7 +284,7 @@ reasons! {
     CcerShare = 160, "CCER_SHARE";
     /// The surrender would exceed the obligation.
     OverSurrender = 161, "OVER_SURRENDER";
-    /// No such surrender of this province's firms.
+    /// No such surrender exists among the firms of this province.
     UnknownSurrender = 162, "UNKNOWN_SURRENDER";
     /// The surrender has already been approved or declined.
     SurrenderClosed = 163, "SURRENDER_CLOSED";
@@ -291,39 +294,41 @@ reasons! {
     SelfTransfer = 165, "SELF_TRANSFER";
     /// The pre-allocation would exceed the allowed share of the last verified emissions.
     PreAllocationLimit = 166, "PRE_ALLOCATION_LIMIT";
-    /// The firm has the maximum number of open requests for help with a surrender.
+    /// The firm has the maximum number of unanswered requests for other holders to surrender on its
+    /// behalf.
     TooManyRequests = 167, "TOO_MANY_REQUESTS";
-    /// The helper has not provided the allowances yet.
+    /// The holder that was asked to surrender on the firm's behalf has not agreed yet.
     HelpNotGiven = 168, "HELP_NOT_GIVEN";
     /// No proof certificate is issued while the obligation is unfulfilled.
     ObligationOpen = 169, "OBLIGATION_OPEN";
-    /// The new value would start on a day to which the old value has already been applied.
+    /// The parameter's new value would start on a day for which the old value has already been
+    /// used.
     ParameterInUse = 170, "PARAMETER_IN_USE";
     /// A parameter has disabled this feature.
     SwitchedOff = 171, "SWITCHED_OFF";
     /// The period ends before it begins.
     PeriodReversed = 210, "PERIOD_REVERSED";
-    /// The position is after the latest event or log entry.
+    /// The requested point in history is after the latest event or log entry.
     PositionAhead = 211, "POSITION_AHEAD";
-    /// The position is before the registry's first event.
+    /// The requested point in history is before the registry's first event.
     PositionBeforeRecords = 212, "POSITION_BEFORE_RECORDS";
-    /// The cursor is invalid, or belongs to a different query.
+    /// The paging cursor is invalid, or belongs to a different query.
     CursorMismatch = 213, "CURSOR_MISMATCH";
     /// No such platform.
     UnknownPlatform = 180, "UNKNOWN_PLATFORM";
     /// The platform has no account for this person.
     UnknownInclusiveAccount = 181, "UNKNOWN_INCLUSIVE_ACCOUNT";
-    /// The person already has an account.
+    /// The person already has an account on this platform.
     InclusiveAccountExists = 182, "INCLUSIVE_ACCOUNT_EXISTS";
     /// The credit would exceed the platform's quota.
     QuotaExceeded = 183, "QUOTA_EXCEEDED";
-    /// The batch is not the next one.
+    /// The batch's number is not the next number that is expected from the platform.
     BatchOutOfOrder = 184, "BATCH_OUT_OF_ORDER";
     /// The batch's lines do not match its declared totals.
     BatchMismatch = 185, "BATCH_MISMATCH";
-    /// The person has fewer grams than requested.
+    /// The person's balance of carbon credits is smaller than the requested amount.
     InsufficientGrams = 186, "INSUFFICIENT_GRAMS";
-    /// The value of the grams is not a whole number of fen.
+    /// The credits to exchange are not worth a whole number of fen.
     NotWholeFen = 187, "NOT_WHOLE_FEN";
     /// No such voucher at this bank.
     UnknownVoucher = 188, "UNKNOWN_VOUCHER";
@@ -334,7 +339,7 @@ reasons! {
 
     /// No such repo.
     UnknownRepo = 195, "UNKNOWN_REPO";
-    /// The account is not the party that may do this.
+    /// The account is not the party to the repo that is entitled to send this command.
     NotRepoParty = 196, "NOT_REPO_PARTY";
     /// The repo's state does not allow this.
     RepoState = 197, "REPO_STATE";
@@ -349,7 +354,8 @@ reasons! {
 
     /// A restriction on the account forbids this.
     AccountRestricted = 240, "ACCOUNT_RESTRICTED";
-    /// The account has no such restriction by this authority.
+    /// The account has no such restriction, or another body (the registry or the exchange) imposed
+    /// it.
     UnknownRestriction = 241, "UNKNOWN_RESTRICTION";
     /// The account is closed.
     AccountClosed = 242, "ACCOUNT_CLOSED";
@@ -357,7 +363,7 @@ reasons! {
     AccountInUse = 243, "ACCOUNT_IN_USE";
     /// This operation needs a second representative's approval.
     SecondPersonNeeded = 244, "SECOND_PERSON_NEEDED";
-    /// The maker and the checker are not the two parties that must decide this.
+    /// This maker and this checker are not entitled to propose and approve the command.
     WrongDeciders = 245, "WRONG_DECIDERS";
 
     /// No such offset of this account, or no such instruction.
@@ -366,13 +372,15 @@ reasons! {
     OffsetConflict = 251, "OFFSET_CONFLICT";
     /// These offsets are not eligible for the obligation.
     OffsetNotEligible = 252, "OFFSET_NOT_ELIGIBLE";
-    /// These units are held in another registry, or under another instrument.
+    /// These units cannot be issued here, because another registry holds them or they belong under
+    /// another instrument.
     NotIssuedHere = 253, "NOT_ISSUED_HERE";
     /// No auction notice matches the trade.
     UnknownAuction = 254, "UNKNOWN_AUCTION";
     /// The auction notice conflicts with other notices or with its own trades.
     AuctionConflict = 255, "AUCTION_CONFLICT";
-    /// The instrument is not resuming after a gap in trading.
+    /// The previous close cannot be set by hand, because the instrument is not resuming after a
+    /// break in trading.
     NoGap = 256, "NO_GAP";
     /// Undelivered trades need these allowances or this money.
     OwedForTrades = 257, "OWED_FOR_TRADES";
@@ -382,7 +390,7 @@ reasons! {
     FeesCharged = 259, "FEES_CHARGED";
     /// A deadline was missed.
     DeadlineMissed = 260, "DEADLINE_MISSED";
-    /// The figures differ from the registry's own figures.
+    /// The figures for a carry-over limit differ from those that the registry computes.
     FiguresDiffer = 261, "FIGURES_DIFFER";
     /// No such carry-over application.
     UnknownApplication = 262, "UNKNOWN_APPLICATION";
@@ -417,13 +425,15 @@ reasons! {
 
     /// No signing policy for log checkpoints is in force.
     NoPolicy = 280, "NO_POLICY";
-    /// The log of this name has ended.
+    /// The public log with this name ended with a restore or a failover, so a new policy must use a
+    /// new name.
     OriginEnded = 281, "ORIGIN_ENDED";
     /// The account has no such cancellation.
     UnknownCancellation = 282, "UNKNOWN_CANCELLATION";
     /// The surrender is not approved.
     NotSurrendered = 283, "NOT_SURRENDERED";
-    /// The key has been registered before.
+    /// The signing key has been registered before, or the identity is registered for another
+    /// person.
     KeyUsed = 284, "KEY_USED";
     /// The key is unknown, revoked, or registered for another actor.
     UnknownKey = 285, "UNKNOWN_KEY";
@@ -434,13 +444,16 @@ reasons! {
 
     /// Under `strict`, one officer may not do this alone.
     SecondOfficerNeeded = 290, "SECOND_OFFICER_NEEDED";
-    /// Under `strict`, only the bank books its receipts and reports its balance.
+    /// Under `strict` controls, only the bank itself may book the money that it receives and report
+    /// its balance.
     BankMustConfirm = 291, "BANK_MUST_CONFIRM";
-    /// The reserve does not cover this price or this amount.
+    /// The reserve cannot cover the trade, because its price is outside the allowed band or the
+    /// debt would exceed the limit.
     CoverLimit = 292, "COVER_LIMIT";
-    /// The document was already used for the same entry.
+    /// The document was already used to issue or allocate this instrument to this account.
     DocumentUsed = 293, "DOCUMENT_USED";
-    /// The event is not a deposit, fee or issuance with these figures.
+    /// The event or trade cannot be reversed. An event must be a deposit, fee or issuance with the
+    /// stated figures, and a trade must have been delivered.
     NotReversible = 294, "NOT_REVERSIBLE";
     /// The event has already been reversed.
     AlreadyReversed = 295, "ALREADY_REVERSED";

@@ -1,7 +1,9 @@
-//! The gate that money and allowances pass before they leave an account or are encumbered.
+//! The single check that money and allowances must pass before they leave an account or are tied up
+//! in it (an outflow).
 //!
-//! [`table`] defines which claim on an account blocks which purpose. [`requests`] lists the
-//! outflows of every command. A rule calls [`Ledger::check_outflow`] before it moves the asset.
+//! Conditions such as a freeze or a debt are claims on the account. [`table`] defines which claims
+//! block which kinds of outflow. [`requests`] lists the outflows of every command. A command's
+//! handler calls [`Ledger::check_outflow`] before it moves the asset.
 
 mod requests;
 mod table;
@@ -22,19 +24,20 @@ pub(crate) use table::Purpose;
 pub(crate) struct Outflow {
     account: AccountId,
     purpose: Purpose,
-    /// The asset taken, or `None` if the outflow takes nothing that a trade could be delivered
-    /// from.
+    /// The tradable allowances or available money that the outflow takes. It is `None` if the
+    /// outflow takes neither, and so cannot affect undelivered trades.
     asset: Option<Asset>,
 }
 
-/// The assets from which trades are delivered.
+/// An amount of an asset that trades are delivered from: allowances in the trading position, or
+/// available money.
 #[derive(Clone, Copy, Debug)]
 enum Asset {
     TradingAllowances(InstrumentCode, Quantity),
     Money(BankId, Fen),
 }
 
-/// The claim that blocks an outflow.
+/// The reason why an outflow is blocked.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Blocker {
     Freeze,
@@ -66,14 +69,16 @@ impl Outflow {
 }
 
 impl Ledger {
-    /// Rejects an outflow that a claim blocks when the asset moves. `field` names the request's
-    /// field that led to the account.
+    /// Rejects an outflow if a freeze, restriction or other claim on the account blocks it at the
+    /// moment the asset moves. The rejection reports `field` as the invalid field.
     pub(crate) fn check_outflow(&self, outflow: Outflow, field: &str) -> Result<(), Rejection> {
         self.check_at(Stage::Execution, outflow, field)
     }
 
-    /// Returns the claim that blocks an outflow when the asset moves. This is for rules that hold
-    /// or skip a movement instead of rejecting a command.
+    /// Returns the reason why an outflow is blocked at the moment the asset moves, if it is.
+    ///
+    /// Use this instead of `check_outflow` where a blocked movement is held or skipped, and the
+    /// command is not rejected.
     #[inline]
     pub(crate) fn blocker(&self, outflow: Outflow) -> Option<Blocker> {
         self.blocker_at(Stage::Execution, outflow)
@@ -83,8 +88,8 @@ impl Ledger {
         self.blocker_at(stage, outflow).map_or(Ok(()), |it| Err(it.rejection(outflow, field)))
     }
 
-    /// Returns the first claim in the purpose's row that applies to the account at this stage.
-    /// Every outflow check goes through this function.
+    /// Returns the first claim that blocks this outflow at this stage, according to the outflow
+    /// table. Every outflow check goes through this function.
     #[inline]
     fn blocker_at(&self, stage: Stage, outflow: Outflow) -> Option<Blocker> {
         let Outflow { account, purpose, asset } = outflow;
@@ -116,8 +121,8 @@ impl Ledger {
 }
 
 impl Blocker {
-    /// Builds the rejection. Its sentences are stored with the response, so they must not be
-    /// reworded.
+    /// Builds the rejection for a blocked outflow. The messages are stored with the response, so
+    /// they must not be reworded.
     fn rejection(self, outflow: Outflow, field: &str) -> Rejection {
         let account = outflow.account;
         let is_repo_sale =

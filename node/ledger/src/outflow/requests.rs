@@ -1,7 +1,7 @@
-//! The outflows that each command requests.
+//! Lists the money and allowances that each command would take from an account or tie up.
 //!
-//! No match here has a wildcard. A new command therefore does not compile until it is listed with
-//! a purpose, or as a command that takes nothing from an account.
+//! No `match` in this file has a wildcard arm. A new command therefore does not compile until it is
+//! listed with the purpose of its outflow, or as a command that takes nothing.
 
 use super::table::Stage;
 use super::{Outflow, Purpose};
@@ -19,7 +19,8 @@ use crate::types::{AccountId, FreePosition, InstrumentCode, PledgeId, Quantity};
 
 const ACCOUNT: &str = "account_id";
 
-/// Declares that a command's own rule checks the gate with these purposes when it moves the asset.
+/// Checks nothing and always succeeds. It documents that the command's own handler checks outflows
+/// with these purposes when it moves the asset.
 fn checked_by_rule(purposes: &[Purpose]) -> Result<(), Rejection> {
     let mut cells = purposes.iter().flat_map(|purpose| purpose.row());
     debug_assert!(cells.all(|cell| cell.stage == Stage::Execution), "{purposes:?}");
@@ -27,7 +28,8 @@ fn checked_by_rule(purposes: &[Purpose]) -> Result<(), Rejection> {
 }
 
 impl Ledger {
-    /// Rejects a command whose outflow is blocked before its own rule runs.
+    /// Rejects a command if a claim on the account blocks the outflow that it requests. This runs
+    /// before the command's own handler.
     pub(crate) fn check_requested_outflows(
         &self,
         actor: &str,
@@ -99,7 +101,8 @@ impl Ledger {
             | Command::Holder(HolderCommand::Order { .. })
             | Command::Controls(ControlsCommand::Order(_)) => Ok(()),
 
-            // Offsets and persons' grams are not holdings of an account.
+            // Offsets and personal carbon credits are not part of any account's holdings, so
+            // nothing can block them.
             Command::Offset(
                 OffsetCommand::Receive(_)
                 | OffsetCommand::Surrender { .. }
@@ -176,8 +179,10 @@ impl Ledger {
         self.check_at(Stage::Request, outflow, ACCOUNT)
     }
 
-    /// Checks the outflow of a pledge command. A caller other than the pledgor is left to the
-    /// command's own rule, so that it learns nothing about the pledgor's claims.
+    /// Checks the outflow of a pledge command.
+    ///
+    /// The check is skipped if the caller is not the pledgor. The command's own handler then
+    /// rejects the caller without revealing the pledgor's restrictions or debts.
     fn check_pledge_request(&self, actor: &str, command: &PledgeCommand) -> Result<(), Rejection> {
         let own = |id: &PledgeId| self.pledge(*id).filter(|it| is_of_firm(actor, it.pledgor));
         let outflow = match command {
@@ -231,8 +236,8 @@ impl Ledger {
                         self.check_at(Stage::Request, sale, "repo_id")?;
                         self.request(purchase)
                     }
-                    // The repo is no longer on offer, so its buyer must learn nothing about the
-                    // seller.
+                    // The repo is no longer on offer. Check only the buyer, so that the rejection
+                    // reveals nothing about the seller.
                     Some(_) => self.request(Outflow::new(*account, Purpose::RepoPurchase)),
                     None => Ok(()),
                 }
@@ -278,7 +283,8 @@ impl Ledger {
 }
 
 impl Outflow {
-    /// Creates the outflow of a move between the two free positions of one account.
+    /// Creates the outflow of a move between an account's registered position and its trading
+    /// position.
     pub(crate) fn of_move(
         account: AccountId,
         instrument: InstrumentCode,

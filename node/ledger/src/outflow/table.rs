@@ -1,8 +1,10 @@
-//! The table of which claim on an account blocks which outflow, and from which version of the
-//! rules.
+//! The table that says which conditions of an account (claims) block which kinds of outflow
+//! (purposes), and since which version of the rules.
 //!
-//! The order within a row and the stage of a cell decide which rejection a command gets when
-//! several apply. Old log entries must get their old rejection, so a new cell needs a new version.
+//! If several claims apply, their stages and their order in the row decide which rejection a
+//! command gets. Replaying an old log entry must give its original rejection, so adding a cell
+//! needs a new version of the rules.
+//!
 //! `docs/market/outflows.md` is generated from this table.
 
 use self::Claim::{
@@ -22,7 +24,7 @@ pub(super) enum Claim {
     Freeze,
     /// The account has a restriction with one of these scopes, or with the scope `all`.
     Restriction(&'static [Restricted]),
-    /// The outflow would leave less than the account's accepted and held trades need.
+    /// The outflow would leave the account with too little to deliver its accepted and held trades.
     UndeliveredTrades,
     /// The account owes the reserve money or allowances.
     ReserveDebt,
@@ -32,16 +34,19 @@ pub(super) enum Claim {
     ProvincialAccount,
 }
 
-/// The point at which a claim is checked. Both stages belong to the same log entry.
+/// The point in a command's execution at which a claim is checked. Both stages happen while the
+/// same log entry is applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// Before the daily limits and the command's own rule are checked.
+    /// At the start, before the daily limits are checked and the command's handler runs.
     Request,
-    /// In the rule that moves the asset, even if no participant requested the movement.
+    /// At the moment the asset moves. This also covers movements that no participant requested,
+    /// such as an automatic repo return.
     Execution,
 }
 
-/// One claim that blocks one purpose.
+/// One entry of the outflow table: a claim that blocks the purpose of its row, and the conditions
+/// under which it does.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cell {
     pub(super) claim: Claim,
@@ -60,8 +65,8 @@ const fn on_execution(claim: Claim, since: u32) -> Cell {
     Cell { claim, stage: Stage::Execution, since, only_strict: false }
 }
 
-/// Builds the cell for a restriction. Restrictions have blocked requests since they were
-/// introduced.
+/// Builds the table entry for an account restriction. It is checked at the request stage, from the
+/// rules version that introduced restrictions.
 const fn restriction(scopes: &'static [Restricted]) -> Cell {
     on_request(Restriction(scopes), ACCOUNT_LIFECYCLE)
 }
@@ -76,7 +81,8 @@ const RECALL: Cell = on_request(PendingRecall, RECALLS_CAN_BE_PENDING);
 const RECALL_ON_EXECUTION: Cell = Cell { stage: Stage::Execution, ..RECALL };
 const PROVINCE: Cell = on_request(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION);
 
-/// Defines each purpose together with its row, so that no purpose exists without a row.
+/// Defines each `Purpose` together with its row of blocking claims, so that a purpose cannot be
+/// added without a row.
 macro_rules! purposes {
     ($($(#[$doc:meta])* $purpose:ident: [$($cell:expr),* $(,)?];)+) => {
         /// The reason why money or allowances leave an account or are encumbered.
@@ -102,15 +108,17 @@ macro_rules! purposes {
 
 purposes! {
     Withdrawal: [on_request(ReserveDebt, RULES_V9), TRADES, restriction(&[Cash]), FREEZE];
-    /// Nothing blocks this: the bank has already paid, and the ledger must match the bank's books.
+    /// A bank's confirmation of a withdrawal. Nothing blocks it, because the bank has already paid
+    /// and the ledger must match the bank's books.
     WithdrawalConfirmation: [];
     Fee: [FREEZE, TRADES_ON_EXECUTION];
     MoveToTrading: [restriction(&[Trading, Units]), FREEZE, RECALL];
     MoveFromTrading: [TRADES, FREEZE];
-    /// The acceptance of a trade. Checked for both parties, but only if `Holders::bars` finds a
-    /// restriction that is at least as old as the trade.
+    /// The acceptance of a trade. It is checked for both parties, but only for a party that was
+    /// already restricted when the trade was made (`Holders::bars`).
     TradeAcceptance: [on_execution(Restriction(&[Trading]), ACCOUNT_LIFECYCLE)];
-    /// The seller's side of a trade, except in its own auction or in an enforcement.
+    /// The seller's side of a trade, unless the trade is part of the seller's own auction or is a
+    /// sale of pledged collateral.
     OrdinarySale: [on_execution(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION)];
     AuthorityAuction: [
         on_execution(Freeze, RULES_V9),
@@ -118,12 +126,15 @@ purposes! {
     ];
     /// The delivery of a trade. Checked for both parties.
     Delivery: [FREEZE];
-    /// A trade that settles on request, ahead of the accepted trades. Checked for the buyer's money,
-    /// and for the seller's allowances unless they come from a pledge.
+    /// A single trade that settles immediately, ahead of the day's undelivered trades.
+    ///
+    /// It is checked for the buyer's money. It is also checked for the seller's allowances, unless
+    /// they come from a pledge.
     ImmediateTrade: [
         Cell { only_strict: true, ..on_execution(UndeliveredTrades, TRADES_BIND_IMMEDIATE_TRADES) },
     ];
-    /// A default moves the seller's own allowances to `trading`.
+    /// A seller is short of allowances for a trade, and its own registered allowances are moved to
+    /// `trading` to cover the shortfall.
     CoverFromRegistered: [
         on_execution(Freeze, RULES_V9),
         on_execution(Restriction(&[Trading, Units]), RESTRICTIONS_BIND_EVERY_STEP),
@@ -151,13 +162,14 @@ purposes! {
     RepoReturn: [FREEZE, TRADES_ON_EXECUTION];
     /// An offer of a pledge or of substitute collateral, or an addition to a pledge.
     PledgeOffer: [TRADES, restriction(&[Units]), FREEZE, DEBT, RECALL];
-    /// A step that makes an offer binding: the bank's acceptance, or the activation.
+    /// A step that makes a pledge offer binding: the bank's acceptance, or the registry's
+    /// activation.
     PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
     PledgeClaimPayment: [TRADES, restriction(&[Cash]), FREEZE, DEBT];
     LockOffer: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     LockAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
-    /// The clearing house takes locked allowances. The lock is its security, so a later restriction
-    /// does not block this.
+    /// The clearing house takes locked allowances. They are its security, so a restriction that was
+    /// imposed after the lock does not block this.
     LockTaking: [FREEZE];
     Surrender: [FREEZE];
     SurrenderApproval: [];

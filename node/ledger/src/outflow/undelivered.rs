@@ -5,8 +5,8 @@ use crate::ledger::Ledger;
 use crate::types::{AccountId, DayState, Fen, Quantity, Trade, TradeStatus};
 
 impl Ledger {
-    /// Returns the amount that the account's undelivered trades need, if the outflow would leave
-    /// less.
+    /// Returns how much of an asset the account's undelivered trades need, if the outflow would
+    /// leave less than that. Otherwise returns `None`.
     pub(super) fn needed_for_trades(&self, account: AccountId, asset: Asset) -> Option<Blocker> {
         let balances = self.balances_at(account)?;
         match asset {
@@ -34,8 +34,10 @@ impl Ledger {
     /// Sums `need` over the account's undelivered trades, and returns the sum if it exceeds the
     /// balance left after the outflow.
     ///
-    /// Proceeds of other trades do not count, because those trades may fail. An outflow that is not
-    /// positive, or exceeds the balance, is left to the command's own rule.
+    /// The expected proceeds of other trades do not count, because those trades may fail.
+    ///
+    /// Returns `None` for an outflow that is not positive or exceeds the balance, because the
+    /// command's own handler rejects that with a better reason.
     fn need_exceeding_remainder(
         &self,
         account: AccountId,

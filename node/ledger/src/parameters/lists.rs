@@ -1,5 +1,5 @@
-//! Parameter values that are short lists: the sources of cover for a default, and the index
-//! weights.
+//! Parameter values that are short lists: the sources that cover a party's shortfall in a trade,
+//! and the weights of the composite index.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use crate::compliance::ComplianceYear;
 /// The text form of an empty list.
 const NONE: &str = "none";
 
-/// A source of cover for a party's shortfall.
+/// A source of the money or allowances that a party is short of when its trade must settle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
     /// The seller's own registered allowances.
@@ -20,11 +20,13 @@ pub enum Source {
     Fees,
 }
 
-/// Sources in the order in which they are drawn on, without duplicates.
+/// The sources that cover a shortfall, in the order in which they are used. No source appears
+/// twice.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sources(pub(super) Vec<Source>);
 
-/// Vintages in ascending order, with shares that add up to 100 %. May be empty.
+/// The weights of vintages in the composite index, in ascending order of vintage. The weights add
+/// up to 100 %, unless the list is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Weights(pub(super) Vec<(u16, Percent)>);
 

@@ -1,8 +1,10 @@
 //! Dated parameters: values that the regulators change from time to time, stored as rows that two
 //! officers enter.
 //!
-//! A row is never edited, and cannot take effect on a day that was already decided. Replaying the
-//! log therefore finds the same row in force. `terms` has the lookups that the rules use.
+//! A row is never edited. It also cannot take effect on a day for which the old value may already
+//! have been used. Replaying the log therefore always finds the same value in force.
+//!
+//! The module `terms` has the lookups that the rules use.
 
 mod lists;
 mod plausible;
@@ -32,7 +34,8 @@ pub use terms::{CarryOverTerms, PriceLimits, SurrenderTerms};
 pub(crate) use terms::{CoverTerms, TradingTerms};
 pub use value::{Controls, Hours, Percent, Value, Vintages, YearDays};
 
-/// Maximum number of rows of all parameters together, so that one response can list them.
+/// Maximum number of rows of all parameters together. It is small enough for one response to list
+/// them all.
 pub const PARAMETER_ROWS_LIMIT: usize = 2_000;
 
 /// A parameter's value for a scope, as requested by officers.
@@ -49,8 +52,8 @@ pub struct ParameterRow {
     /// The row's number, starting at 1.
     pub number: u64,
     pub setting: Setting,
-    /// The first day on which the row applies. It applies until a row of the same name and scope
-    /// takes effect.
+    /// The first day on which the row applies. It applies until a later row for the same parameter
+    /// and scope takes effect.
     pub valid_from: Date,
     /// Reference of the regulator's notice.
     pub document: String,
@@ -61,9 +64,11 @@ pub struct ParameterRow {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Parameters {
     rows: BTreeMap<u64, ParameterRow>,
-    /// Index of the latest row for each name, scope and first day.
+    /// Index from a parameter, a scope and a start date to the number of the last row that was
+    /// entered for them.
     by_day: BTreeMap<(ParameterName, Scope, Date), u64>,
-    /// Whether `controls` has a row. If it has no row, rules skip the lookup.
+    /// Whether the parameter `controls` was ever set. If not, `is_strict` can return false without
+    /// a lookup.
     has_controls: bool,
 }
 
@@ -166,8 +171,8 @@ impl Ledger {
         Err(Rejection::new(Reason::AccountKind, "value", message))
     }
 
-    /// Returns the first day of a new row, and rejects a day that earlier rows have already
-    /// decided.
+    /// Returns the day on which a new value takes effect. Rejects a requested day for which the old
+    /// value may already have been used.
     fn beginning(&self, setting: &Setting, asked: Option<Date>) -> Result<Date, Rejection> {
         let (name, today) = (setting.name, self.today());
         // Relaxing the controls takes effect tomorrow at the earliest. Otherwise two officers could
@@ -202,8 +207,8 @@ impl Ledger {
         self.parameters.rows.values()
     }
 
-    /// Returns the row in force on a day: the scope's own row, or else the row for all scopes. If
-    /// this is `None`, the default applies.
+    /// Returns the row that is in force on a day. A row for exactly this `scope` takes precedence
+    /// over a row for all scopes. `None` means that the default applies.
     #[must_use]
     pub fn parameter_row(
         &self,

@@ -59,8 +59,10 @@ impl Ledger {
         })
     }
 
-    /// Describes a problem with a list of closed days. A row applies only from its first day, so an
-    /// earlier listed day would remain a trading day.
+    /// Returns a message if a list of closed days cannot work as intended.
+    ///
+    /// That is the case if it names 29 February in a common year, or names a day before the row
+    /// takes effect. Such a day would remain a trading day.
     fn closed_days_problem(
         &self,
         year: ComplianceYear,

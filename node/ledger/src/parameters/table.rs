@@ -1,7 +1,7 @@
 //! The table of parameters, each with the default that applies until officers set another value.
 //! `docs/market/parameters.md` has the source of each default.
 //!
-//! A default is part of the rules and must never change, because old log entries were decided with
+//! A default is part of the rules and must never change, because old log entries were applied with
 //! it. When a regulator changes a value, two officers enter a new row.
 
 use std::fmt;
@@ -29,15 +29,15 @@ pub enum Scoped {
     Never,
     ByInstrument,
     ByYear,
-    /// By year only. No row can apply to all years.
+    /// Each value is set for one year. A value cannot be set for all years together.
     AlwaysByYear,
 }
 
-/// The date that selects the row in force.
+/// Which date is used to look up a parameter's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dated {
     ByTradeDate,
-    /// The day in Beijing on which the command is decided.
+    /// The day in Beijing on which the command is applied.
     ByToday,
 }
 
@@ -100,127 +100,147 @@ const MONEY: [Source; 2] = [Source::Reserve, Source::Fees];
 const TONNES: [Source; 2] = [Source::Registered, Source::Reserve];
 
 parameters! {
-    /// Maximum deviation of a listed trade's price from the previous close.
+    /// How far a listed trade's price may be above or below the previous close, in per cent.
     1 ListedBand "listed-band": Form::Percent(1, 9_999), ByInstrument, ByTradeDate,
         |_| percent(1_000);
-    /// Maximum deviation of a block trade's price from the previous close.
+    /// How far a block trade's price may be above or below the previous close, in per cent.
     2 BlockBand "block-band": Form::Percent(1, 9_999), ByInstrument, ByTradeDate,
         |_| percent(3_000);
-    /// Minimum quantity of a block trade. Listed trades must be smaller.
+    /// Minimum quantity of a block trade, in tonnes. A listed trade must be smaller than this.
     3 BlockThreshold "block-threshold": Form::Tonnes(1), ByInstrument, ByTradeDate,
         |_| Value::Tonnes(Quantity(100_000));
-    /// Trading hours for listed trades.
+    /// Trading hours for listed trades, in Beijing time.
     4 ListedHours "listed-hours": Form::Hours, ByInstrument, ByTradeDate,
         |_| Value::Hours(Hours::all_day());
-    /// Trading hours for block trades.
+    /// Trading hours for block trades, in Beijing time.
     5 BlockHours "block-hours": Form::Hours, ByInstrument, ByTradeDate,
         |_| Value::Hours(Hours::all_day());
-    /// A year's days without trading, in addition to weekends.
+    /// The days of a year on which the market is closed, in addition to weekends.
     6 ClosedDays "closed-days": Form::Days, AlwaysByYear, ByTradeDate,
         |_| Value::Days(YearDays::default());
-    /// Maximum share of a year's obligation that may be offset with CCER.
+    /// The largest share of a year's obligation that a firm may offset with CCER, in per cent.
     7 CcerShare "ccer-share": Form::Percent(0, 10_000), ByYear, ByToday, |_| percent(500);
-    /// The last day to surrender for a year. Any shortfall after it is in arrears (欠缴).
+    /// The last day on which a firm may surrender allowances for a compliance year. After that day,
+    /// any shortfall is in arrears (欠缴).
     8 SurrenderDeadline "surrender-deadline": Form::Day, AlwaysByYear, ByToday,
         |year| last_day_of(period_end(year).saturating_add(1));
-    /// Vintages that can be surrendered for a year until its deadline.
+    /// The vintages that a firm may surrender for a compliance year, up to that year's surrender
+    /// deadline.
     9 Vintages "vintages": Form::Vintages, AlwaysByYear, ByToday,
         |year| match year {
             ..=2024 => vintages(2019, period_end(year)),
             _ => vintages(2025, year.max(2026)),
         };
-    /// Vintages that can be surrendered for a year after its deadline.
+    /// The vintages that a firm may surrender to settle its arrears for a compliance year, after
+    /// that year's surrender deadline.
     10 ArrearsVintages "arrears-vintages": Form::Vintages, AlwaysByYear, ByToday,
         |year| match year {
             ..=2024 => vintages(2019, 2026),
             _ => vintages(2025, 2099),
         };
-    /// Maximum pre-allocation of a vintage, as a share of the firm's latest verified emissions.
+    /// The most that a power-sector firm may be pre-allocated of one vintage, in per cent of its
+    /// latest verified emissions. It also applies to a firm with no recorded sector.
     11 PreAllocationShare "pre-allocation-share": Form::Percent(0, 10_000), ByYear, ByToday,
         |year| percent(if year <= 2024 { 7_000 } else { 5_000 });
-    /// Base quantity that a firm may carry over into a vintage regardless of its sales.
+    /// The tonnes that a power-sector firm may carry over into a vintage, even if it has no net
+    /// sales.
     12 CarryOverBase "carry-over-base": Form::Tonnes(0), ByYear, ByToday,
         |_| Value::Tonnes(Quantity(10_000));
-    /// Additional quantity that a firm may carry over, as a share of its net sales.
+    /// How much a firm may carry over in addition to its base quantity, in per cent of its net
+    /// sales.
     13 CarryOverShare "carry-over-share": Form::Percent(0, 100_000), ByYear, ByToday,
         |_| percent(15_000);
-    /// Whether new repos are allowed.
+    /// Whether new repos may be offered and accepted. Repos that are already open can still be
+    /// returned.
     14 Repos "repos": Form::Switch, Never, ByToday, |_| Value::Switch(true);
-    /// Whether an account without its own limits needs a checker for every limit-controlled
-    /// operation.
+    /// Whether a firm that has set no daily limits needs a second person to approve each operation
+    /// that commits its assets, such as a withdrawal, pledge or surrender.
     15 SecondPerson "second-person": Form::Switch, Never, ByToday, |_| Value::Switch(false);
-    /// Whether natural persons may open accounts.
+    /// Whether individuals may open accounts.
     16 Persons "persons": Form::Switch, Never, ByToday, |_| Value::Switch(false);
-    /// Whether CCER come through the bridge from the CCER registry, in which case none are issued
-    /// here.
+    /// Whether the link to the CCER registry is in use. If it is, firms use CCER that are held in
+    /// that registry, and this registry issues no CCER.
     17 CcerBridge "ccer-bridge": Form::Switch, Never, ByToday, |_| Value::Switch(false);
-    /// Earliest registration date of the CCER that can be used for a year.
+    /// CCER can be used for a compliance year only if they were registered on or after this date.
     18 CcerRegisteredFrom "ccer-registered-from": Form::Day, AlwaysByYear, ByToday,
         |year| if year <= 2024 { day(1990, 1, 1) } else { day(2024, 1, 22) };
-    /// CCER registered before this date belong to the old scheme.
+    /// CCER that were registered before this date belong to the old scheme, and can be used only
+    /// until `old-ccer-until`.
     19 OldCcerBefore "old-ccer-before": Form::Day, Never, ByToday, |_| day(2017, 3, 14);
-    /// The last day to apply to surrender CCER of the old scheme.
+    /// The last day on which a firm may apply to surrender CCER of the old scheme (see
+    /// `old-ccer-before`).
     20 OldCcerUntil "old-ccer-until": Form::Day, Never, ByToday, |_| last_day_of(2024);
-    /// Minutes after the delivery attempt in which a buyer may top up. The day's top-up window
-    /// applies if it is longer.
+    /// How many minutes a buyer has to add the missing money after its trade is held. If the
+    /// settlement day's top-up window is longer, that window applies instead.
     21 BuyerDeadline "buyer-deadline": MINUTES, Never, ByTradeDate, |_| Value::Whole(0);
-    /// Minutes after the delivery attempt in which a seller may top up. The day's top-up window
-    /// applies if it is longer.
+    /// How many minutes a seller has to add the missing allowances after its trade is held. If the
+    /// settlement day's top-up window is longer, that window applies instead.
     22 SellerDeadline "seller-deadline": MINUTES, Never, ByTradeDate, |_| Value::Whole(0);
-    /// The sources that cover a buyer's shortfall of money after its deadline.
+    /// Where the missing money is taken from, in order, if a buyer has not topped up by its
+    /// deadline: the reserve, the registry's fee income, or both.
     23 BuyerCover "buyer-cover": Form::Sources(MONEY), Never, ByToday,
         |_| Value::Sources(Sources(MONEY.to_vec()));
-    /// The sources that cover a seller's shortfall of allowances after its deadline.
+    /// Where the missing allowances are taken from, in order, if a seller has not topped up by its
+    /// deadline: its own registered position, the reserve, or both.
     24 SellerCover "seller-cover": Form::Sources(TONNES), Never, ByToday,
         |_| Value::Sources(Sources(TONNES.to_vec()));
-    /// The account that holds the reserve's allowances, or 0 for none.
+    /// The number of the account that holds the reserve's allowances, or 0 if there is no such
+    /// account.
     25 ReserveAccount "reserve-account": Form::Whole(0, u32::MAX), Never, ByToday,
         |_| Value::Whole(0);
-    /// Whether a trade that is short of money stays held until it can be covered.
+    /// Whether a trade stays held, instead of failing, when the sources in `buyer-cover` cannot yet
+    /// supply the buyer's missing money.
     26 MustCover "must-cover": Form::Switch, Never, ByToday, |_| Value::Switch(false);
-    /// The share of a trade's amount that the buyer and the seller each pay as a fee.
+    /// The fee that the buyer and the seller each pay, in per cent of the trade's amount.
     27 TradingFee "trading-fee": Form::Percent(0, 1_000), Never, ByTradeDate, |_| percent(0);
-    /// The carry-over base quantity for steel, cement and aluminium.
+    /// The tonnes that a steel, cement or aluminium firm may carry over into a vintage, even if it
+    /// has no net sales.
     28 CarryOverBaseIndustry "carry-over-base-industry": Form::Tonnes(0), ByYear, ByToday,
         |_| Value::Tonnes(Quantity(100_000));
-    /// The first day whose trades count for a carry-over into a vintage.
+    /// The first day whose trades count towards a firm's net sales, for a carry-over into this
+    /// vintage.
     29 CarryOverSalesFrom "carry-over-sales-from": Form::Day, AlwaysByYear, ByToday,
         |year| day(year.saturating_sub(1), 1, 1);
-    /// The last day whose trades count for a carry-over. The holding at the end of this day caps
-    /// the carry-over.
+    /// The last day whose trades count towards a firm's net sales, for a carry-over into this
+    /// vintage. A firm may carry over at most the quantity that it held at the end of this day.
     30 CarryOverCutOff "carry-over-cut-off": Form::Day, AlwaysByYear, ByToday,
         |year| last_day_of(year);
-    /// The last day to apply for a carry-over. A rule is known only for 2025, so the default for
-    /// other years leaves no time to apply.
+    /// The last day to apply for a carry-over into this vintage. The official deadline is known
+    /// only for 2025. For other years, officers must set it, because the default leaves no time to
+    /// apply.
     31 CarryOverDeadline "carry-over-deadline": Form::Day, AlwaysByYear, ByToday,
         |year| if year == 2025 { day(2026, 6, 10) } else { last_day_of(year) };
     /// A firm that missed the surrender deadline of any of these years may not carry over.
     32 CarryOverYears "carry-over-years": Form::Vintages, AlwaysByYear, ByToday,
         |year| vintages(year.saturating_sub(2).max(2019), year.saturating_sub(1).max(2019));
-    /// The weights of the vintages in the composite index.
+    /// The weight of each vintage in the composite price index, in per cent.
     33 IndexWeights "index-weights": Form::Weights, Never, ByTradeDate,
         |_, on| Value::Weights(Weights(match on.yyyymmdd() {
             ..20_230_828 => vec![(2020, Percent::WHOLE)],
             20_260_105.. => vec![(2025, Percent::WHOLE)],
             _ => Vec::new(),
         }));
-    /// Minimum number of firms in a group whose totals are published.
+    /// A group's compliance totals are published only if it has at least this many firms, so that
+    /// no single firm's figures can be inferred.
     34 MinimumGroup "minimum-group": Form::Whole(3, 10_000), Never, ByToday, |_| Value::Whole(10);
-    /// The level of financial controls: `basic`, or `strict` for the stricter procedures.
+    /// The level of financial controls. `strict` adds safeguards to `basic`, such as a second
+    /// officer for more operations and security for debts to the reserve.
     35 Controls "controls": Form::Controls, Never, ByToday, |_| Value::Controls(Controls::Basic);
-    /// Under `strict`, the maximum debt of one account to the reserve, in yuan.
+    /// Under `strict` controls, the most that one account may owe the reserve, in yuan.
     36 CoverLimit "cover-limit": Form::Whole(0, u32::MAX), Never, ByToday,
         |_| Value::Whole(10_000_000);
-    /// Under `strict`, the number of days after which the security for a debt to the reserve can be
-    /// taken.
+    /// Under `strict` controls, the number of days that an account has to repay the reserve. After
+    /// that, two officers can seize its security.
     37 RepaymentDays "repayment-days": Form::Whole(1, 365), Never, ByToday, |_| Value::Whole(5);
-    /// Under `strict`, the minimum delivered listed volume of a day that can trigger margin calls.
+    /// Under `strict` controls, a day's price can trigger margin calls only if at least this many
+    /// tonnes of listed trades were delivered on that day.
     38 MarginVolume "margin-volume": Form::Tonnes(1), ByInstrument, ByToday,
         |_| Value::Tonnes(Quantity(1_000));
-    /// Number of days that a firm has to apply after its emissions were raised or an application
-    /// was declined.
+    /// The number of extra days that a firm has to apply to surrender after its emissions are
+    /// raised, its application is declined or its purchase is delivered late.
     39 GraceDays "grace-days": Form::Whole(1, 365), Never, ByToday, |_| Value::Whole(30);
-    /// `pre-allocation-share` for steel, cement and aluminium.
+    /// The most that a steel, cement or aluminium firm may be pre-allocated of one vintage, in per
+    /// cent of its latest verified emissions.
     40 PreAllocationShareIndustry "pre-allocation-share-industry": Form::Percent(0, 10_000),
         ByYear, ByToday, |year| percent(if year <= 2025 { 7_000 } else { 5_000 });
 }
@@ -258,8 +278,8 @@ fn vintages(first: u16, last: u16) -> Value {
     Value::Vintages(Vintages(first, last))
 }
 
-/// Returns the last year of the compliance period that contains `year`. The first two periods had
-/// two years each.
+/// Returns the last year of the compliance period that contains `year`. The periods 2019-2020 and
+/// 2021-2022 had two years each, and later periods have one.
 fn period_end(year: u16) -> u16 {
     match year {
         ..=2020 => 2020,

@@ -10,8 +10,8 @@ use crate::rules::DATED_PARAMETERS;
 use crate::settlement::price::limits;
 use crate::types::{AccountId, AccountKind, Date, Fen, InstrumentCode, Price, Quantity};
 
-/// The lowest and highest price for each kind of trade on a day. A band is `None` if it exceeds the
-/// range of a price.
+/// The lowest and highest allowed price for each kind of trade on a day. A pair is `None` if its
+/// upper limit would overflow `Price`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PriceLimits {
     pub listed: Option<(Price, Price)>,
@@ -45,7 +45,7 @@ pub(crate) struct OffsetTerms {
     pub(crate) old_until: Date,
 }
 
-/// The terms for covering defaults on a settlement day.
+/// The deadlines and sources for covering a party's shortfall on a settlement day.
 pub(crate) struct CoverTerms {
     pub(crate) buyer_deadline_ms: i64,
     pub(crate) seller_deadline_ms: i64,
@@ -192,8 +192,8 @@ impl Ledger {
         sectors.iter().map(share).max().unwrap_or_else(|| share(&Sector::Power))
     }
 
-    /// Returns the maximum that a firm may carry over into a vintage: the sum of its sectors'
-    /// bases, plus a share of its net sales, rounded down.
+    /// Returns the most that a firm may carry over into a vintage. This is the base quantity of
+    /// each of its sectors, plus a share of its net sales that is rounded down.
     pub(crate) fn carry_over_limit(
         &self,
         into: ComplianceYear,
@@ -211,7 +211,7 @@ impl Ledger {
         })
     }
 
-    /// Returns whether the stricter procedures apply today, by ledger time.
+    /// Returns whether `strict` controls are in force today, by ledger time.
     #[must_use]
     pub fn is_strict(&self) -> bool {
         self.parameters.has_controls && self.is_strict_on(self.today())
@@ -266,8 +266,9 @@ impl Ledger {
         }
     }
 
-    /// Checks that the CCER bridge is switched on. Responses to instructions and releases of
-    /// offsets do not need this.
+    /// Checks that the bridge to the CCER registry is switched on. Releasing an offset and
+    /// recording that registry's responses skip this check, so they still work after it is switched
+    /// off.
     pub(crate) fn require_bridge(&self) -> Result<(), Rejection> {
         if self.switch(Name::CcerBridge, Scope::All, self.today()) {
             return Ok(());

@@ -1,7 +1,8 @@
 //! Parameter values, and their canonical text form in requests, events and records.
 //!
-//! Every node parses a proposed value with this code, regardless of the rules version in force. The
-//! accepted forms and the wording of rejections must therefore never change.
+//! Every node parses a proposed value with this code, regardless of the rules version in force.
+//! Nodes of different releases must get the same result, so the accepted forms and the wording of
+//! rejections must never change.
 
 use std::fmt;
 
@@ -16,7 +17,8 @@ use crate::types::{Date, Quantity};
 /// Maximum number of ranges in one value of hours or days.
 const SPANS_LIMIT: usize = 40;
 const MINUTES_PER_DAY: u16 = 24 * 60;
-/// A leap year, so that every month and day is valid in it.
+/// The year against which a month and day are validated. It is a leap year, so that 29 February is
+/// accepted.
 const LEAP_YEAR: u32 = 2020;
 
 type Spans = SmallVec<[(u16, u16); 2]>;
@@ -83,7 +85,7 @@ pub(super) enum Form {
     Switch,
     /// A whole number within an inclusive range.
     Whole(u32, u32),
-    /// An ordered selection from these two sources.
+    /// A list of one or both of these two sources in any order, or an empty list.
     Sources([Source; 2]),
     Weights,
     Controls,
@@ -128,8 +130,8 @@ impl Hours {
         Self(Spans::from_slice(&[(0, MINUTES_PER_DAY)]))
     }
 
-    /// Returns whether a time of day is within the hours. The second at which a range ends is
-    /// included.
+    /// Returns whether a time of day is within the hours. A range includes the whole second at
+    /// which it ends, so `09:30-11:30` includes 11:30:00.999.
     pub(crate) fn contains(&self, ms_of_day: i64) -> bool {
         let second = ms_of_day / 1_000;
         let at = |minute: u16| i64::from(minute).saturating_mul(60);

@@ -14,7 +14,8 @@ use crate::types::{Fen, PledgeId};
 use crate::validation::text;
 
 const CEILING: &str = "max_secured_yuan";
-/// The shortest cure period of a new pledge under `strict`: one day.
+/// Under `strict` controls, the shortest time that a new pledge may give the pledgor to meet a
+/// margin call: one day.
 const STRICT_CURE_PERIOD_MS: i64 = 24 * 3_600 * 1_000;
 
 impl Ledger {
@@ -43,8 +44,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Checks a claim against the maximum secured amount. If none is stated, `strict` caps the
-    /// claim at twice the principal.
+    /// Checks that a pledgee's claim does not exceed the pledge's maximum secured amount. If the
+    /// pledge has no maximum, `strict` controls cap the claim at twice the principal.
     pub(super) fn check_claim(&self, pledge: &Pledge, claim: Fen) -> Result<(), Rejection> {
         #[cfg(feature = "planted")]
         if crate::planted::is_disabled(crate::planted::Fix::ClaimHasCeiling) {

@@ -8,7 +8,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::rules::{ACCOUNT_LIFECYCLE, OFFICERS_DECLINE_OFFERS};
 use crate::types::{AccountId, PledgeId};
 
-/// The field named in most rejections of pledge commands.
+/// The name of the request field that most rejections of pledge commands report.
 pub(super) const FIELD: &str = "pledge_id";
 
 /// Checks that the actor is the party with this role and id.
@@ -66,8 +66,8 @@ impl Ledger {
         })
     }
 
-    /// Returns a pledge that is in one of `states`. Unlike `pledge_in`, it accepts an older
-    /// `version`, so later changes by others do not matter.
+    /// Returns a pledge that is in one of `states`. Unlike `pledge_in`, it also succeeds if the
+    /// pledge has changed since `version`.
     pub(super) fn pledge_at_or_after_version(
         &self,
         id: PledgeId,

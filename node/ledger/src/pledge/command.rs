@@ -11,11 +11,12 @@ use crate::types::{
 
 /// A command about pledges.
 ///
-/// A command that names a version is rejected if the pledge has changed since. `ReleaseByCourt`,
-/// `Default` and `PayClaim` accept an older version, as does `Enforce` under newer rules.
+/// Most commands state the pledge's version, and are rejected if the pledge has changed since then.
+/// `ReleaseByCourt`, `Default` and `PayClaim` accept an older version. So does `Enforce` under
+/// newer rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PledgeCommand {
-    /// The pledgor offers allowances, which are held from then on.
+    /// The pledgor offers allowances as collateral. They are set aside from this moment.
     Propose(Box<PledgeOffer>),
     /// The pledgee accepts the offer.
     Accept {
@@ -34,7 +35,8 @@ pub enum PledgeCommand {
         pledge: PledgeId,
         /// The pledge's version that the caller last saw.
         version: u32,
-        /// Reference in the movable-property registration (动产融资统一登记), 1 to 200 bytes.
+        /// The pledge's filing reference in the register of movable-property financing (动产融资统一登记),
+        /// 1 to 200 bytes.
         filing_reference: String,
     },
     /// The pledgor adds collateral.
@@ -83,7 +85,8 @@ pub enum PledgeCommand {
         /// The pledge's version that the caller last saw.
         version: u32,
     },
-    /// The pledgee declares a default after the cure period has ended.
+    /// The pledgee declares a default, after the pledgor's time to meet a margin call or to repay
+    /// the loan has run out.
     Default {
         pledge: PledgeId,
         /// The pledge's version that the caller last saw.
@@ -98,7 +101,7 @@ pub enum PledgeCommand {
         pledge: PledgeId,
         /// The pledge's version that the caller last saw.
         version: u32,
-        /// Reference of the agreement or the judgment, 1 to 200 bytes.
+        /// Reference of the agreement or court judgment that permits the sale, 1 to 200 bytes.
         document: String,
     },
     /// The exchange reports a sale of collateral as one trade, which is delivered immediately.
@@ -106,10 +109,10 @@ pub enum PledgeCommand {
         pledge: PledgeId,
         /// The open settlement day.
         date: Date,
-        /// The trade. Its seller must be the pledgor, and its seller's bank must be the pledgee.
+        /// The trade. The seller must be the pledgor, and the seller's bank must be the pledgee.
         trade: Trade,
     },
-    /// The pledgor pays on the claim after a default.
+    /// After a default, the pledgor pays all or part of the amount that the pledgee claims.
     PayClaim {
         pledge: PledgeId,
         /// The pledge's version that the caller last saw.
@@ -117,7 +120,8 @@ pub enum PledgeCommand {
         /// The amount, which must be positive and at most the outstanding claim.
         amount: Fen,
     },
-    /// A pledgee withdraws its proceeds from the market.
+    /// A pledgee bank withdraws the money that it has received from sales of collateral and from
+    /// pledgors' payments.
     TakeProceeds {
         /// The pledgee bank.
         bank: BankId,
@@ -146,7 +150,8 @@ pub struct PledgeOffer {
     pub time_to_live_ms: i64,
 }
 
-/// An offer of substitute collateral, with the contract's prices restated for its instrument.
+/// An offer of substitute collateral. It includes new reference, warning and disposal prices,
+/// because the instrument may differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubstitutionOffer {
     pub instrument: InstrumentCode,
@@ -154,9 +159,10 @@ pub struct SubstitutionOffer {
     pub quantity: Quantity,
     /// The position from which the allowances are taken.
     pub from: FreePosition,
-    /// The settled close that becomes the contract's reference price.
+    /// The substitute instrument's last closing price, which becomes the contract's reference
+    /// price.
     pub reference_price: Price,
-    /// The date of that close.
+    /// The date of the closing price in `reference_price`.
     pub reference_date: Date,
     /// The new warning price. See [`PledgeTerms`].
     pub warning_price: Price,

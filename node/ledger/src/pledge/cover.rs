@@ -7,7 +7,7 @@ use crate::pledge::state::{Pledge, PledgeTerms};
 use crate::rules::DISPUTE_OUTLIVES_SUSPENSION;
 use crate::types::{Date, DayState, Fen, PledgeId, Price, Quantity};
 
-/// Number of days for which a settled close remains valid for a contract.
+/// Maximum age, in days, of a closing price that is used to value collateral.
 pub(super) const PRICE_LIFE_DAYS: i64 = 10;
 /// 100 per cent, in basis points.
 const WHOLE_BP: i128 = 10_000;
@@ -17,11 +17,12 @@ const WHOLE_BP: i128 = 10_000;
 pub struct PledgeView {
     /// The pledge.
     pub pledge: Pledge,
-    /// Last settled close of its instrument.
+    /// The last settled closing price of the pledged instrument.
     pub price: Price,
-    /// The date of that close, or `None` before the first settled day.
+    /// The date of the closing price in `price`, or `None` if the instrument has no settled close
+    /// yet.
     pub price_date: Option<Date>,
-    /// Quantity times price.
+    /// The collateral's value: the pledged quantity times `price`.
     pub value: Fen,
     /// The ratio of principal to value in basis points, rounded up. `None` if the value is zero or
     /// the ratio does not fit in 32 bits.
@@ -68,11 +69,12 @@ fn value(quantity: Quantity, price: Price) -> i128 {
 pub(super) fn covers(terms: &PledgeTerms, quantity: Quantity, price: Price) -> bool {
     let lent = i128::from(terms.principal.0).saturating_mul(WHOLE_BP);
     let share = i128::from(terms.loan_to_value_bp);
-    // A value that overflows exceeds any principal.
+    // If the product overflows, it is larger than any principal, so the loan is covered.
     value(quantity, price).checked_mul(share).is_none_or(|allowed| lent <= allowed)
 }
 
-/// Returns whether the collateral is worth less than the contract's quantity at the warning price.
+/// Returns whether a margin call is due at `price`. That is so if the pledged allowances are worth
+/// less than the contract's quantity would be at the warning price.
 pub(super) fn is_below_warning_line(pledge: &Pledge, price: Price) -> bool {
     value(pledge.quantity, price) < value(pledge.contract_quantity, pledge.terms.warning_price)
 }
@@ -87,7 +89,8 @@ impl Ledger {
         })
     }
 
-    /// Returns whether a day's closes can still change, or the day is suspended.
+    /// Returns whether a day's closing prices cannot be relied on yet, because the exchange has not
+    /// confirmed the day or the day is suspended.
     pub(super) fn is_unconfirmed(&self, date: Date) -> bool {
         self.days.get(&date).is_some_and(|day| {
             !matches!(day.state, DayState::Confirmed | DayState::Delivered | DayState::Final)

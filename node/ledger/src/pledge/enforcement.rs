@@ -20,8 +20,8 @@ use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
 use crate::validation::text;
 
 impl Ledger {
-    /// Records the pledgee's declaration of a default, with a hash of its evidence. The cure period
-    /// must have ended.
+    /// Records the pledgee's declaration of a default, with a hash of its evidence. The pledgor's
+    /// time to meet a margin call, or to repay after maturity, must have run out.
     pub(super) fn default_pledge(
         &mut self,
         actor: &str,
@@ -32,8 +32,8 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         require_pledgee(actor, self.known_pledge(id)?)?;
         let needed = [PledgeState::Active, PledgeState::MarginCall];
-        // Accept an older version. Otherwise the pledgor could delay a default indefinitely by
-        // changing the pledge.
+        // Accept an older version of the pledge. Otherwise the pledgor could delay a default
+        // indefinitely by changing the pledge.
         let pledge = self.pledge_at_or_after_version(id, version, &needed)?;
         if claim.0 <= 0 {
             let message = format!("claim_yuan is {}, it must be at least 0.01", format_yuan(claim));
@@ -81,8 +81,8 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         let needed = [PledgeState::Defaulted];
-        // Accept an older version. Otherwise the pledgor could delay enforcement indefinitely by
-        // paying one fen before each approval.
+        // Accept an older version of the pledge. Otherwise the pledgor could delay enforcement
+        // indefinitely by paying one fen before each approval.
         let pledge = if self.rules_version() >= ENFORCEMENT_CAN_END {
             self.pledge_at_or_after_version(id, version, &needed)?
         } else {
@@ -169,8 +169,8 @@ impl Ledger {
         Err(Rejection::new(Reason::PriceLimit, "trade.price_yuan", message))
     }
 
-    /// Moves the pledgee's share from the seller's money at the pledgee bank into that bank's
-    /// proceeds.
+    /// Pays the pledgee its share of a sale. The money moves from the seller's account at the
+    /// pledgee bank to that bank's `Proceeds` control account.
     fn pay_pledgee(
         &mut self,
         trade: &Trade,
@@ -228,8 +228,8 @@ impl Ledger {
     }
 }
 
-/// Checks that the trade sells the pledged allowances, pays at the pledgee bank, and sells no more
-/// than the claim needs.
+/// Checks that a trade is a valid sale of the pledge's collateral. It must sell the pledged
+/// instrument, be paid at the pledgee bank, and sell no more than is needed to pay the claim.
 fn check_sale(pledge: &Pledge, trade: &Trade) -> Result<(), Rejection> {
     let refuse =
         |reason, name: &str, message| Err(Rejection::new(reason, format!("trade.{name}"), message));
@@ -264,8 +264,8 @@ fn check_sale(pledge: &Pledge, trade: &Trade) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Returns the time from which the pledgee may declare a default: the margin call's deadline, or
-/// one cure period after the maturity date, whichever is earlier.
+/// Returns the time from which the pledgee may declare a default. This is the earlier of two times:
+/// the deadline of a margin call, and the end of the cure period that follows the loan's maturity.
 fn cure_period_end(pledge: &Pledge) -> LedgerTime {
     let overdue = overdue(pledge);
     pledge.cure_deadline.map_or(overdue, |deadline| deadline.min(overdue))

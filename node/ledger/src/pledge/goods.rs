@@ -41,8 +41,8 @@ impl Ledger {
         postings(goods, from.into(), Position::Pledged)
     }
 
-    /// Moves allowances out of the `pledged` position. The invariants guarantee that they are
-    /// there.
+    /// Moves allowances from the `pledged` position to the position `to`. If the account has too
+    /// few pledged allowances, the ledger is corrupt.
     pub(super) fn unpledge(&mut self, goods: Goods, to: Position) -> Vec<Posting> {
         if goods.quantity <= Quantity(0) {
             return Vec::new();

@@ -47,7 +47,7 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// Adds collateral to a pledge, which may cure a margin call.
+    /// Adds collateral to a pledge. This ends a margin call if the collateral is then worth enough.
     pub(super) fn add_to_pledge(
         &mut self,
         actor: &str,
@@ -113,8 +113,8 @@ impl Ledger {
         version: u32,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        // Accept an older version, because later changes by the parties do not undo the court's
-        // order.
+        // Accept an older version of the pledge, because later changes by the parties do not undo
+        // the court's order.
         let pledge = self.pledge_at_or_after_version(id, version, self.releasable())?;
         require_no_stay(pledge)?;
         text::check_line(document, "document")?;
@@ -169,8 +169,9 @@ impl Ledger {
         }
         self.change_pledge(id, |pledge| {
             pledge.quantity = left;
-            // The warning price applies per tonne of the contract's quantity, so a release lowers
-            // that quantity too.
+            // The margin-call threshold is the contract's quantity times the warning price. Cap
+            // that quantity at the remaining collateral, so that a release lowers the threshold
+            // too.
             pledge.contract_quantity = pledge.contract_quantity.min(left);
             if left == Quantity(0) {
                 pledge.state = PledgeState::Released;

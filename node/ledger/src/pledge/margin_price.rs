@@ -1,5 +1,8 @@
-//! Under `strict`, margin calls use the average price of the delivered listed trades, and only if
-//! their volume reaches `margin-volume`. The published close also counts failed trades.
+//! The prices that trigger margin calls under `strict` controls.
+//!
+//! The published closing price also counts trades that later fail. A margin price is instead the
+//! average price of a day's delivered listed trades. A day has one only if that volume reaches the
+//! parameter `margin-volume`.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +17,8 @@ use crate::settlement::price::divide_half_up;
 use crate::types::{Date, InstrumentCode, Price, TradeKind, TradeStatus};
 
 impl Ledger {
-    /// Checks all pledges against the margin prices of a day that has become final.
+    /// Computes the margin prices of a day that has become final, and makes or ends margin calls on
+    /// all pledges accordingly.
     pub(crate) fn watch_pledges_at_margin_prices(&mut self, date: Date) {
         let Some(day) = self.days.get(&date).filter(|_| self.is_strict()) else { return };
         let prices = delivered_volumes(day).into_iter().filter_map(|(code, (tonnes, fen))| {
@@ -32,10 +36,11 @@ impl Ledger {
         self.watch_pledges(date, &prices);
     }
 
-    /// Returns the price against which a pledge is checked when it changes, with the price's date.
+    /// Returns the price, with its date, at which a pledge is valued after it has changed.
     ///
-    /// A cure needs no recent margin price. Otherwise a pledgor that adds enough collateral would
-    /// still default, for example after a margin call that was made under `basic`.
+    /// Under `strict`, a new margin call needs a recent margin price, but an existing call can be
+    /// ended at any available price. Otherwise a pledgor that adds enough collateral could still
+    /// default, for example after a margin call that was made under `basic`.
     pub(super) fn watched_price(&self, pledge: &Pledge) -> Option<(Date, Price)> {
         let known = self.instruments.get(&pledge.instrument)?;
         let close = known.last_close_date.map(|date| (date, known.last_close));

@@ -1,7 +1,8 @@
-//! Pledges (质押). A pledge has one record and one price, which are valid in both cities.
+//! Pledges (质押): allowances as collateral for a bank loan. Both cities share one record of each
+//! pledge and value it at the same price.
 //!
-//! Collateral stays in the pledgor's account, in the position `pledged`. That position equals the
-//! sum of the pledges and other securities that hold it.
+//! Collateral stays in the pledgor's account, in the position `pledged`. That position also holds
+//! any allowances that secure a debt to the reserve.
 
 mod amend;
 mod ceiling;

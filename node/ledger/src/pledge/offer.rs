@@ -21,7 +21,8 @@ use crate::validation::text;
 
 /// Maximum validity of an offer: 30 days.
 pub const OFFER_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
-/// Maximum cure period: 90 days.
+/// Maximum cure period, which is the time that a pledgor has to meet a margin call or to repay
+/// after maturity: 90 days.
 pub const CURE_PERIOD_LIMIT_MS: i64 = 90 * 24 * 3_600 * 1_000;
 
 /// A contract's reference, warning and disposal prices.
@@ -156,7 +157,11 @@ impl Ledger {
         Ok(())
     }
 
-    /// Checks that the prices are in order, and that the reference price is the last settled close.
+    /// Checks a contract's prices. The disposal price must be positive and at most the warning
+    /// price, which must be at most the reference price.
+    ///
+    /// The reference price must be the instrument's last settled close, and that close must be
+    /// recent.
     pub(super) fn check_lines(
         &self,
         lines: Lines,

@@ -16,14 +16,14 @@ use crate::types::{
 /// The state of a pledge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PledgeState {
-    /// Offered by the pledgor. The allowances are already held.
+    /// Offered by the pledgor. The allowances are already set aside in the `pledged` position.
     Proposed,
     /// Accepted by the pledgee, and awaiting activation by the registry.
     Accepted,
     /// Active, and valid in both cities.
     Active,
-    /// Active, but the collateral is worth less than the contract's warning line at the settled
-    /// price.
+    /// Active, with an open margin call, because the collateral's value has fallen below the
+    /// contract's warning line.
     MarginCall,
     /// The pledgee has declared a default.
     Defaulted,
@@ -82,17 +82,19 @@ pub struct PledgeTerms {
     pub principal: Fen,
     /// The date on which the loan is due.
     pub maturity: Date,
-    /// The settled close on which the contract is based.
+    /// The closing price at which the collateral was valued when the contract was made.
     pub reference_price: Price,
-    /// The date of that close.
+    /// The date of the closing price in `reference_price`.
     pub reference_date: Date,
     /// Maximum ratio of principal to collateral value, in basis points, 1 to 10,000.
     pub loan_to_value_bp: u32,
-    /// The settled close below which a margin call is made, at the contract's quantity.
+    /// The closing price below which a margin call is made, if no collateral has been added beyond
+    /// the contract's quantity.
     pub warning_price: Price,
-    /// The settled close below which the contract allows the pledgee to enforce.
+    /// The closing price below which the contract allows the pledgee to sell the collateral.
     pub disposal_price: Price,
-    /// Time to cure a margin call, or to pay after maturity, in milliseconds.
+    /// The time that the pledgor has to meet a margin call, or to repay the loan after its
+    /// maturity, in milliseconds.
     pub cure_period_ms: i64,
 }
 
@@ -104,9 +106,9 @@ pub struct Substitution {
     pub quantity: Quantity,
     /// The position from which the allowances were taken.
     pub from: FreePosition,
-    /// The settled close that becomes the contract's reference price on acceptance.
+    /// The closing price that becomes the contract's reference price if the offer is accepted.
     pub reference_price: Price,
-    /// The date of that close.
+    /// The date of the closing price in `reference_price`.
     pub reference_date: Date,
     /// The new warning price. See [`PledgeTerms`].
     pub warning_price: Price,
@@ -127,8 +129,9 @@ pub struct Pledge {
     pub instrument: InstrumentCode,
     /// The quantity currently pledged.
     pub quantity: Quantity,
-    /// The quantity that the contract requires, to which the warning price applies. Added
-    /// collateral does not raise it.
+    /// The quantity of collateral that the contract requires. A margin call is made if the
+    /// collateral is worth less than this quantity at the warning price. Adding collateral does not
+    /// raise it.
     pub contract_quantity: Quantity,
     /// The position from which the allowances were taken, and to which they return if the offer is
     /// declined or expires.
@@ -136,12 +139,13 @@ pub struct Pledge {
     /// The terms of the loan contract.
     pub terms: PledgeTerms,
     pub state: PledgeState,
-    /// The version, which starts at 1 and increases with every change. Most commands are rejected
-    /// if they name another version.
+    /// The pledge's version, which starts at 1 and increases with every change. Most commands state
+    /// the version that the caller saw, and are rejected if it is out of date.
     pub version: u32,
     /// The time at which the offer expires.
     pub expires_at: LedgerTime,
-    /// Reference in the movable-property registration (动产融资统一登记). Empty before activation.
+    /// The filing reference in the register of movable-property financing (动产融资统一登记). Empty before
+    /// activation.
     pub filing_reference: String,
     /// Log index of the activation, or 0 before activation.
     pub activated_log_index: u64,
@@ -197,7 +201,8 @@ pub(crate) struct Pledges {
     open_by_pledgor: BTreeSet<(AccountId, PledgeId)>,
     /// Index of all pledges by pledgee.
     by_pledgee: BTreeSet<(BankId, PledgeId)>,
-    /// Index by the reference in the movable-property registration, which never changes.
+    /// Index of pledges by filing reference. A pledge's filing reference never changes once it is
+    /// set.
     by_filing: BTreeMap<SearchText, BTreeSet<PledgeId>>,
 }
 
@@ -365,7 +370,7 @@ impl Ledger {
         });
     }
 
-    /// Sets the number of court freezes that stay a pledge.
+    /// Sets the number of court freezes that block a pledge from being released or enforced.
     pub(crate) fn set_stays(&mut self, id: PledgeId, stays: u32) {
         self.change_pledge(id, |pledge| pledge.stays = stays);
     }

@@ -1,4 +1,4 @@
-//! Margin monitoring: compares every settled close with the contracts' warning prices.
+//! Margin calls. Each new closing price is compared with the warning price of every pledge.
 
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -7,7 +7,7 @@ use crate::pledge::state::PledgeState;
 use crate::types::{Date, InstrumentCode, LedgerTime, PledgeId, Price};
 
 impl Ledger {
-    /// Checks all pledges against a day's settled prices, and makes or cures margin calls.
+    /// Values all pledges at a day's prices, and makes or ends margin calls accordingly.
     pub(crate) fn watch_pledges(&mut self, date: Date, closes: &[(InstrumentCode, Price)]) {
         let moved = |pledge: &&crate::pledge::Pledge| {
             let close = closes.iter().find(|(code, _)| *code == pledge.instrument);
@@ -33,7 +33,8 @@ impl Ledger {
         }
     }
 
-    /// Checks one pledge that has just changed against the latest price.
+    /// Values a pledge that has just changed at the latest price, and makes or ends its margin call
+    /// accordingly.
     pub(super) fn watch_pledge_now(&mut self, id: PledgeId) {
         let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
         if let Some((date, price)) = self.watched_price(pledge) {

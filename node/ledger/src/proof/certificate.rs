@@ -1,8 +1,8 @@
-//! Proof certificates. A certificate is a new event that states a fact as of its position in the
-//! log.
+//! Proof certificates. A certificate is a new event that states a fact, such as the state of a
+//! pledge, as it is at that point in the journal.
 //!
-//! Proving an earlier event instead would say nothing about later changes. A false certificate
-//! stays in the journal, where every audit detects it.
+//! A proof of the original event would not do, because it would not show that nothing has changed
+//! since. A false certificate stays in the journal, where every audit detects it.
 
 use sha2::{Digest as _, Sha256};
 
@@ -19,7 +19,8 @@ use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
 
-/// Within this time, an actor that requests an identical certificate gets the existing event.
+/// If an actor requests an identical certificate again within this time, it gets the existing one
+/// and no new event is recorded.
 const CERTIFICATE_REUSE_INTERVAL_MS: i64 = 60_000;
 
 /// The subject of a proof certificate.
@@ -82,7 +83,8 @@ pub(crate) struct LastCertificate {
 stored_struct!(LastCertificate: event, at, content_sha256);
 
 impl CertificateSubject {
-    /// Returns the subject's key: the tag of its certificate event, and its id.
+    /// Returns the key under which the subject's last certificate is stored: the number of the
+    /// certificate's `EventKind` variant, and the subject's id.
     fn key(&self) -> (u32, u64) {
         match self {
             Self::Pledge(id) => (151, id.0),

@@ -33,8 +33,11 @@ pub(crate) type SigningKeys = BTreeMap<[u8; 32], SigningKey>;
 pub enum ProofCommand {
     /// Activates a signing policy, whose text the node has already parsed. Needs a checker.
     SetPolicy { origin: String, text: String },
-    /// Stores a log checkpoint that includes a policy's event and is signed under the previous
-    /// policy. The leader proposes it automatically.
+    /// Stores the previous signing policy's endorsement of a new policy. The leader proposes this
+    /// command automatically.
+    ///
+    /// The endorsement is a log checkpoint that includes the new policy's event and is signed under
+    /// the previous policy.
     HandOver { policy_event: u64, checkpoint: String },
     /// Issues a proof certificate.
     Certify(CertificateSubject),
@@ -82,7 +85,8 @@ impl Ledger {
         }
     }
 
-    /// Records an event without postings, and returns a receipt with its number.
+    /// Records an event that moves no allowances or money, and returns a receipt with the event's
+    /// number.
     fn recorded(&mut self, what: crate::journal::EventKind) -> Receipt {
         let event = self.next_event();
         self.record(what, Vec::new());

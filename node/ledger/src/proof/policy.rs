@@ -1,4 +1,5 @@
-//! The sequence of signing policies of the public log.
+//! Signing policies, which say whose signatures a log checkpoint needs. Each new policy replaces
+//! the previous one.
 
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
@@ -11,12 +12,12 @@ use crate::validation::text;
 /// Defines the signatures that a valid log checkpoint needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SigningPolicy {
-    /// The log's name.
+    /// The name of the public log, which every log checkpoint states.
     pub origin: String,
     /// The policy's text, in the format of c2sp.org/tlog-policy.
     pub text: String,
-    /// A log checkpoint that includes this policy's event, signed under the previous policy. Empty
-    /// if there is none.
+    /// The previous policy's endorsement of this policy: a log checkpoint that includes this
+    /// policy's event and is signed under the previous policy. Empty if there is none.
     pub handover: String,
     /// Whether events that were signed under this policy may have been lost. Nothing more is signed
     /// under a void policy.
@@ -47,8 +48,11 @@ impl Ledger {
         Err(Rejection::new(Reason::NoPolicy, "", message))
     }
 
-    /// Iterates over the policies that still need a handover checkpoint and can get one. Each item
-    /// is the policy's event number, and the previous policy with its own event number.
+    /// Iterates over the policies that their predecessor has not endorsed yet. A policy is skipped
+    /// if its predecessor is void.
+    ///
+    /// Each item is the policy's event number, followed by the predecessor's event number and the
+    /// predecessor itself.
     pub fn awaited_handovers(&self) -> impl Iterator<Item = (u64, (u64, &SigningPolicy))> {
         let pairs = self.signing_policies().skip(1).zip(self.signing_policies());
         pairs
@@ -74,7 +78,8 @@ impl Ledger {
         Ok(self.recorded(EventKind::PolicySet { policy }))
     }
 
-    /// Stores a policy's handover checkpoint. Repeating the command changes nothing.
+    /// Stores the log checkpoint with which the previous policy endorses a new policy. Repeating
+    /// the command changes nothing.
     pub(super) fn hand_over(
         &mut self,
         policy_event: u64,
@@ -89,8 +94,8 @@ impl Ledger {
         Ok(Receipt::Done)
     }
 
-    /// Voids all policies, because the events from this point may conflict with log checkpoints
-    /// that others already hold.
+    /// Voids all signing policies after a restore or a failover that may have lost events. New
+    /// events could conflict with log checkpoints that third parties already hold.
     pub(crate) fn void_policies(&mut self) {
         let valid = self.signing_policies().filter(|(_, policy)| !policy.is_void);
         for event in valid.map(|(event, _)| event).collect::<Vec<_>>() {

@@ -1,5 +1,7 @@
-//! Participants sign the requests that bind them. TLS leaves no evidence, because the log contains
-//! only the caller's name as a node recorded it.
+//! Signatures of participants on the requests that legally bind them.
+//!
+//! TLS authenticates a caller but leaves no evidence. Without a signature, the log holds only the
+//! caller's name as one node reported it.
 
 use std::ops::Bound::{Excluded, Unbounded};
 
@@ -19,8 +21,8 @@ use crate::validation::text;
 const SIGNATURE: &str = "signature";
 const KEY: &str = "public_key";
 
-/// A role that can be required to sign its requests. Operators are excluded, because they must be
-/// able to act in emergencies.
+/// A role that can be required to sign its requests. Operators can never be required to sign,
+/// because they must be able to act in emergencies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SigningRole {
     Registry = 1,
@@ -177,8 +179,8 @@ impl Ledger {
 
     /// Rejects a request whose required signature is missing, or whose signature is invalid.
     ///
-    /// Like an access denial, this rejection is not stored. Otherwise the thief of a TLS
-    /// certificate could use up its holder's request ids.
+    /// This rejection is not stored under the request id. Otherwise a thief with a stolen TLS
+    /// certificate could use up request ids that the rightful holder will need.
     pub(crate) fn check_signature(&self, entry: &Entry) -> Result<(), Rejection> {
         let actor = &entry.actor;
         let Some(signed) = entry.request.as_ref().and_then(|request| request.signed.as_ref())
@@ -210,8 +212,9 @@ impl Ledger {
         Ok(())
     }
 
-    /// Executes an entry's command. A signature is recorded as an event before the command's own
-    /// events, unless the command produces none.
+    /// Executes a log entry's command. If the request is signed, its signature is recorded as an
+    /// event before the command's own events. The signature is not recorded if the command produces
+    /// no events.
     pub(crate) fn execute_signed_command(&mut self, entry: &Entry) -> Result<Receipt, Rejection> {
         let signed = entry.request.as_ref().and_then(|of| Some((of.signed.as_deref()?, of)));
         let Some((signed, request)) = signed else {

@@ -44,7 +44,8 @@ impl Ledger {
 }
 
 fn candle(price: DailyPrice) -> Candle {
-    // Cannot overflow: these sums are at most the day's totals, which were checked.
+    // Cannot overflow: these sums are at most the day's totals, which were checked when the trades
+    // were accepted.
     let volume = price.listed_quantity.0.saturating_add(price.block_quantity.0);
     let volume = volume.saturating_add(price.auction.quantity.0);
     let amount = price.listed_amount.0.saturating_add(price.block_amount.0);

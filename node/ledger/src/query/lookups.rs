@@ -155,7 +155,8 @@ impl Ledger {
                 .iter()
                 .filter(|record| record.status.is_settled() && own(record, account))
                 .filter_map(|record| record.trade.amount())
-                // Cannot overflow: the sum is at most the day's total, which was checked.
+                // Cannot overflow: the sum is at most the day's total, which was checked when the
+                // trades were accepted.
                 .fold(Fen(0), |sum, amount| Fen(sum.0.saturating_add(amount.0)))
         };
         let bought = sum(|record, account| record.trade.buyer == account);
@@ -163,14 +164,14 @@ impl Ledger {
         Some(Statement { date, account, lines, bought, sold })
     }
 
-    /// Returns an instrument's line of the price board for one day.
+    /// Returns an instrument's prices and volumes for one day.
     #[must_use]
     pub fn daily_price(&self, instrument: InstrumentCode, date: Date) -> Option<DailyPrice> {
         let line = self.days.get(&date)?.prices.get(&instrument)?;
         Some(daily_price(instrument, date, line))
     }
 
-    /// Returns all lines of one day's price board, in order of instrument.
+    /// Returns the prices and volumes of every instrument for one day, in order of instrument.
     #[must_use]
     pub fn price_board(&self, date: Date) -> Option<Vec<DailyPrice>> {
         let lines = self.days.get(&date)?.prices.iter();

@@ -65,8 +65,8 @@ pub struct DailyReport {
     /// The day's average price over all trading methods, rounded half up. It is not the composite
     /// index.
     pub average_price: Option<Price>,
-    /// The first settlement day, from which the cumulative volumes count. `None` once every earlier
-    /// vintage has its earlier totals.
+    /// The registry's first settlement day, if the cumulative volumes count only from that day. It
+    /// is `None` once officers have entered the earlier totals for every older vintage.
     pub counted_from: Option<Date>,
 }
 
@@ -190,8 +190,11 @@ impl Ledger {
         Ok(DailyReport { date: day.date, lines, total, average_price, counted_from })
     }
 
-    /// Returns whether earlier totals are missing for any allowance that existed on the first day
-    /// and has a vintage before that day's year.
+    /// Returns whether officers still have to enter the totals from before the `first` settlement
+    /// day for any allowance.
+    ///
+    /// Only allowances that existed on that day and have a vintage before its year need such
+    /// totals.
     fn is_missing_earlier_totals(&self, first: &Day) -> bool {
         let entered: Vec<_> = self.earlier_totals.keys().map(|code| code.published()).collect();
         let year = first.date.yyyymmdd() / 10_000;
@@ -224,8 +227,10 @@ impl Ledger {
         })
     }
 
-    /// Returns a year's compliance totals by province. There is no grand total, because subtracting
-    /// the groups from it would reveal the firms that are left out.
+    /// Returns a year's compliance totals by province.
+    ///
+    /// There is no national total. Subtracting the published groups from it would reveal the
+    /// figures of the firms that are left out.
     #[must_use]
     pub fn compliance_summary(&self, year: ComplianceYear, today: Date) -> ComplianceSummary {
         let minimum_group = self.minimum_group(today);
@@ -255,8 +260,8 @@ fn group(
     let sum = |of: fn(&Obligation) -> Quantity| {
         Quantity(firms.iter().fold(0, |sum, line| sum.saturating_add(of(line).0)))
     };
-    // The names of firms with a shortfall are public, so those firms must reach the minimum group
-    // size on their own.
+    // The names of firms with a shortfall are public. Their total shortfall is therefore published
+    // only if there are at least `minimum` such firms.
     let short = firms.iter().filter(|line| line.shortfall().0 > 0).count();
     (firms.len() >= minimum).then(|| ComplianceGroup {
         province,

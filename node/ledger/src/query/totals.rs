@@ -8,7 +8,8 @@ use crate::ledger::Ledger;
 use crate::receipt::Holding;
 use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
 
-/// Sums over all accounts whose balances are sealed. This is an index and has no record.
+/// The total of each position over all accounts. An account whose balances have changed is left out
+/// until the ledger is next sealed. These totals are not stored, but rebuilt on loading.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PositionTotals {
     /// The totals per instrument. With so few instruments, a linear scan is faster than a binary
@@ -35,8 +36,8 @@ impl PositionTotals {
         self.by_instrument.iter_mut().for_each(|(_, total)| *total = total.released());
     }
 
-    /// Combines an account's holdings with the totals. No sum can overflow, because none exceeds
-    /// the issued quantity.
+    /// Adds an account's holdings to the totals or subtracts them, depending on `with`. No total
+    /// can overflow, because none exceeds the issued quantity.
     fn change(&mut self, held: BalancesView<'_>, with: impl Fn(i64, i64) -> i64) {
         for (code, holding) in held.holdings() {
             let known = self.by_instrument.iter().position(|(of, _)| *of == code);
@@ -69,7 +70,8 @@ pub struct InstrumentTotals {
     pub held: Quantity,
     /// The held quantity, by position.
     pub positions: Holding,
-    /// The balances of the control accounts. The issued quantity is negative.
+    /// The balances of the instrument's control accounts. The `Issued` account shows the issued
+    /// quantity as a negative number.
     pub control_accounts: Vec<(GoodsControl, Quantity)>,
     /// The last close, or the reference price if there is no close yet.
     pub last_close: Price,

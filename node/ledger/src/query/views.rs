@@ -23,11 +23,13 @@ pub struct AccountView {
     pub cash: Vec<(BankId, CashBalance)>,
 }
 
-/// One settlement bank: balance = deposited + interbank - withdrawn = sub-ledgers
-/// + fees + reserve + suspense + proceeds.
+/// One settlement bank and its money.
+///
+/// `balance` equals deposits plus interbank receipts minus withdrawals. It also equals the account
+/// holders' money plus the fees, reserve, suspense and proceeds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BankView {
-    /// Interbank category code.
+    /// The bank's three-digit interbank code.
     pub id: BankId,
     pub name: String,
     /// The total that the bank must hold for the registry.
@@ -42,10 +44,11 @@ pub struct BankView {
     pub proceeds: Fen,
     /// The bank's latest balance report.
     pub reported: Option<ReportedBalance>,
-    /// The balance that the bank had to hold at the end of that report's date.
+    /// The balance that the bank had to hold at the end of the day to which its latest report
+    /// refers.
     pub expected_as_reported: Option<Fen>,
-    /// The actor that submitted that report. It is unknown for a report before version 12 of the
-    /// rules.
+    /// The actor that submitted the bank's latest balance report. It is unknown for a report that
+    /// was made before version 12 of the rules.
     pub reported_by: Option<String>,
 }
 
@@ -77,9 +80,9 @@ pub struct InstrumentView {
     pub issued: Quantity,
     /// Total quantity in all positions of all accounts.
     pub held: Quantity,
-    /// The permanently retired quantities. Issued equals held plus their sum.
+    /// The permanently retired quantities. `issued` equals `held` plus the sum of these.
     pub retired: Retired,
-    /// Base of the next price limits.
+    /// The last closing price, from which the next day's price limits are computed.
     pub last_close: Price,
     /// The date of the last close, or `None` if there is no close yet.
     pub last_close_date: Option<Date>,
@@ -125,7 +128,8 @@ pub struct TradeRecord {
     /// The trade as it was accepted, or as it was amended.
     pub trade: Trade,
     pub status: TradeStatus,
-    /// Whether the trade was settled immediately, outside the day's stream.
+    /// Whether the trade was sent singly and settled immediately, instead of arriving in a chunk of
+    /// the day's trades.
     pub immediate: bool,
 }
 
@@ -142,12 +146,12 @@ pub struct Statement {
     pub sold: Fen,
 }
 
-/// One instrument's line of a day's price board.
+/// One instrument's prices and volumes on one day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DailyPrice {
     pub instrument: InstrumentCode,
     pub date: Date,
-    /// Base of the day's limits.
+    /// The previous closing price, from which the day's price limits are computed.
     pub previous_close: Price,
     /// Opening price of the listed trades.
     pub open: Option<Price>,
@@ -167,6 +171,7 @@ pub struct DailyPrice {
     /// Total amount of the block trades.
     pub block_amount: Fen,
     pub auction: Volume,
-    /// Whether the day's manifest was accepted, which settles the close.
+    /// Whether the closing price is settled, which happens when the exchange's manifest for the day
+    /// is accepted.
     pub settled: bool,
 }

@@ -1,7 +1,8 @@
 //! Records of stored responses.
 //!
-//! Each record begins with the ledger time, term and index of a log entry. The actor, request id,
-//! fingerprint and outcome of one response follow. A shared record holds several responses.
+//! Each record begins with a header: the ledger time, term and index of a log entry. It continues
+//! with the actor, request id, fingerprint and outcome of a response. A record in the shared format
+//! holds several responses after one header.
 
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::Stored;
@@ -30,7 +31,8 @@ pub(crate) const SHARED_FORMAT: u8 = 2;
 /// Returns the header of a record for this response.
 pub(crate) fn head(format: u8, answer: &Answer) -> [u8; 25] {
     let mut head = [format; 25];
-    // The time comes first, so that expiry need not decode the rest.
+    // The time comes first, so that the check for expired responses need not decode the rest of the
+    // record.
     let fields = [answer.ledger_time.0.cast_unsigned(), answer.term, answer.log_index];
     head[1..].copy_from_slice(fields.map(u64::to_be_bytes).as_flattened());
     head
@@ -340,7 +342,8 @@ fn read_result(reader: &mut Reader<'_>) -> Result<TradeResult, Problem> {
     })
 }
 
-/// Responses are held in memory in their encoded form.
+/// The record of stored responses. The ledger holds responses in their encoded form, so writing the
+/// record only copies bytes.
 impl Record for record::Answer {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         writer.raw(&ledger.answers.record(self.0)?);

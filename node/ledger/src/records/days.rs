@@ -33,7 +33,8 @@ impl DerefMut for Days {
 }
 
 impl Days {
-    /// Returns the day to which a record that is being loaded belongs.
+    /// Returns the day with this date, so that one of its records can be loaded into it. Fails if
+    /// the day's own record was not loaded first.
     pub(super) fn loaded(&mut self, date: Date) -> Result<&mut Day, Problem> {
         self.get_mut(&date).ok_or_else(|| "its day is missing".to_owned())
     }

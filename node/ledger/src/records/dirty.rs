@@ -1,5 +1,7 @@
-//! Sets of dirty records, which have changed since they were last sealed or persisted. Kinds that
-//! change by the thousands use bit sets, and the other kinds share a tree.
+//! Sets of dirty records, which have changed since they were last hashed or persisted.
+//!
+//! The kinds of record that change thousands at a time are tracked in bit sets. All other kinds
+//! share one `BTreeSet`.
 
 use std::collections::BTreeSet;
 
@@ -13,12 +15,13 @@ use crate::types::{AccountId, BankId, Date};
 pub(crate) struct DirtySet {
     balances: DenseSet,
     banks: DenseSet,
-    /// The status pages of the first day that changed. Other days' pages go into `others`.
+    /// The changed pages of trade statuses of one day, `statuses_of`, which is the first day that
+    /// had such a change. Pages of any other day go into `others`.
     statuses: DenseSet,
     statuses_of: Option<Date>,
     /// Personal carbon inclusion accounts.
     inclusive: DenseSet,
-    /// The ordinals of new response records, which only increase.
+    /// The ordinals of newly added response records, in ascending order.
     answers: Vec<u64>,
     others: BTreeSet<RecordKey>,
 }
@@ -45,7 +48,8 @@ impl DirtySet {
                 self.answers.push(ordinal);
                 return true;
             }
-            // An older ordinal usually belongs to a record that is expiring.
+            // This is not the newest response record, usually because an old record is expiring.
+            // Add it to `others`, unless `answers` already has it.
             return self.answers.binary_search(&ordinal).is_err() && self.others.insert(record);
         }
         self.others.insert(record)
@@ -96,7 +100,8 @@ impl DirtySet {
         self.inclusive.sort();
         let balances = self.balances.take();
         let mut others: Vec<RecordKey> = self.take().collect();
-        // The input consists of sorted runs, which the stable sort merges quickly.
+        // The keys are already sorted within each kind, and the stable sort merges such runs
+        // quickly.
         others.sort();
         SortedKeys { balances, others }
     }
@@ -111,8 +116,8 @@ pub(crate) struct SortedKeys {
 }
 
 impl SortedKeys {
-    /// Splits the other keys into those that sort before all balances and those that sort after
-    /// them.
+    /// Returns the keys that are not balances, in two slices: those that sort before the balance
+    /// records, and those that sort after them.
     pub(crate) fn others(&self) -> (&[RecordKey], &[RecordKey]) {
         let balances = RecordKey::from(record::Balances(AccountId(0)));
         self.others.split_at(self.others.partition_point(|record| *record < balances))

@@ -1,20 +1,20 @@
 //! The table of record kinds, with one row per kind. A row marked `by hand` has its own
 //! implementation of [`Record`].
 //!
-//! A key is the row's number (u8), followed by its parts. Each part has a fixed length and is
-//! big-endian, so keys sort as bytes.
+//! A record's key is the row's number (u8), followed by the key's parts. Each part has a fixed
+//! length and is big-endian, so the encoded keys sort in the same order as their values.
 //!
-//! A value is a format tag (u8), followed by the encoding that its `Stored` or `Record`
+//! A record's value is a format tag (u8), followed by the encoding that its `Stored` or `Record`
 //! implementation writes. `stored_struct!` lists the fields in order, and `stored_numbers!` lists
 //! the codes. The format tag is 1, except that days and batches use 2, balances use 2 or 3, and
 //! responses use 1 or 2. A reader rejects any other tag.
 //!
-//! These bytes are permanently part of digests and of data on disk, and golden tests in
-//! `tests/ledger` pin them. Third parties hash the value of an account's record (event 2 in
-//! `docs/formats.md`).
+//! These encodings must never change, because they are part of digests and of data on disk. Golden
+//! tests in `tests/ledger` pin them. Third parties also hash the value of an account's record
+//! (event 2 in `docs/formats.md`).
 //!
 //! Records of kinds 31 to 35, 41, 42, 45 and 46 are numbered from 1 without gaps and are never
-//! removed. A later decision updates the existing record.
+//! removed. A later decision, such as the approval of a surrender, updates the existing record.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -63,7 +63,7 @@ records! {
     3 Holidays() in holidays: BTreeSet<Date>, unless default;
     4 Instrument(instrument: InstrumentCode) in instruments: BTreeMap<InstrumentCode, Instrument>;
     5 Bank(bank: BankId) in banks: Banks;
-    /// An account's holder.
+    /// An account holder's credit code, name and kind.
     6 Account(account: AccountId), by hand;
     /// An account's holdings and cash.
     7 Balances(account: AccountId), by hand;
@@ -81,11 +81,12 @@ records! {
     /// The Merkle tree over all events.
     15 Journal(), by hand;
     16 Proposal(id: ProposalId) in proposals: Proposals, by hand;
-    /// The last ids that were assigned.
+    /// The last proposal id that was assigned.
     17 Counters() in counters: Counters, unless default;
     /// A dated value of a parameter.
     18 Parameter(number: u64) in parameters: Parameters;
-    /// An account's restrictions, limits and closure. An account without any has no record.
+    /// An account's restrictions, daily limits and closure. An open account without restrictions or
+    /// limits has no record.
     19 Holder(account: AccountId) in holders: Holders;
     20 Pledge(id: PledgeId) in pledges: Pledges;
     21 Freeze(id: FreezeId) in freezes: Freezes;
@@ -127,7 +128,8 @@ records! {
         in carry_over_limits: BTreeMap<(AccountId, InstrumentCode), compliance::CarryOverLimit>;
     45 CarryOverApplication(number: u64) in compliance: Compliance;
     46 Lock(number: u64) in locks: Book<lock::Lock>;
-    /// The last day of a consent. A withdrawn consent has no record.
+    /// The last day on which a firm lets a bank see its emissions. The record is removed when the
+    /// firm withdraws that consent.
     47 Consent(account: AccountId, bank: BankId) in consents: BTreeMap<(AccountId, BankId), Date>;
     /// The allowances that a seller owes the reserve. A zero debt has no record.
     48 TonnesOwed(account: AccountId, instrument: InstrumentCode)
@@ -140,19 +142,19 @@ records! {
     51 Restoration() in restoration: Option<Restoration>;
     /// A signing policy for log checkpoints, keyed by the event that set it.
     52 Policy(event: u64) in policies: Policies;
-    /// The most recent proof certificate of a subject, keyed by the certificate's event tag and the
-    /// subject's id.
+    /// The most recent proof certificate of a subject. The key is the number of the certificate's
+    /// `EventKind` variant, and the subject's id.
     53 Certificate(kind: u32, number: u64) in certificates: Certificates;
     54 SigningKey(key: [u8; 32]) in signing_keys: SigningKeys;
-    /// The day from which a role must sign.
+    /// The day from which a role must sign its requests.
     55 Demand(role: u32) in demands: BTreeMap<u32, Date>;
-    /// The banks' balances at the start of a day on which any of them changed, keyed by days
-    /// since 1970.
+    /// All banks' balances at the start of a day, stored only for days on which a balance changed.
+    /// The key is the number of days since 1970.
     56 OpeningBalances(day: u32) in opening_balances: BTreeMap<u32, Vec<(BankId, Fen)>>;
     /// The actor that submitted a bank's latest balance report.
     57 Reporter(bank: BankId) in reporters: BTreeMap<BankId, String>;
-    /// The payment of a repo leg, keyed by the ordinal of the settlement day whose payment
-    /// instructions include it.
+    /// The payment for a repo leg. `day` counts settlement days from 1, and selects the day whose
+    /// payment instructions include this payment.
     58 RepoPayment(day: u32, number: u32)
         in repo_payments: BTreeMap<(u32, u32), repo::RepoPayment>;
     /// The security for an account's debt to the reserve at a bank.
@@ -163,12 +165,13 @@ records! {
     /// The latest price for margin calls under `strict`, with its day.
     61 MarginPrice(instrument: InstrumentCode)
         in margin_prices: BTreeMap<InstrumentCode, (Date, Price)>;
-    /// The event that reversed an event.
+    /// For an event that was reversed, the number of the event that reversed it.
     62 Reversal(event: u64) in reversals: BTreeMap<u64, u64>;
-    /// The event of an issuance, by the hash of its account, instrument and document.
+    /// The number of the event that made an issuance. The key is the hash of the issuance's
+    /// account, instrument and document.
     63 Issuance(key: [u8; 32]) in issuances: BTreeMap<[u8; 32], u64>;
     64 Sectors(account: AccountId) in sectors: BTreeMap<AccountId, Vec<compliance::Sector>>;
-    /// The person who holds an identity, by the identity's hash.
+    /// The person who holds a TLS identity. The key is the hash of the identity.
     65 Person(key: [u8; 32]) in persons: BTreeMap<[u8; 32], PersonOf>;
     /// The last day of a freeze.
     66 FreezeExpiry(id: FreezeId) in freeze_expiries: FreezeExpiries;
@@ -183,11 +186,14 @@ records! {
         in locked_proceeds: BTreeMap<(AccountId, InstrumentCode, BankId), cash::LockedProceeds>;
     71 PendingRecall(account: AccountId, instrument: InstrumentCode)
         in pending_recalls: BTreeMap<(AccountId, InstrumentCode), Quantity>;
-    /// The later date on which a settlement day's trades were delivered.
+    /// The date on which a settlement day's trades were delivered, if that was later than the
+    /// trading day.
     72 LateDelivery(date: Date) in late_deliveries: BTreeMap<Date, Date>;
-    /// The event in which a province declined a surrender whose allowances a helper had provided.
+    /// For a surrender that another holder made on a firm's behalf, the number of the event in
+    /// which the province declined it.
     73 RefusedHelp(surrender: u64) in refused_help: BTreeMap<u64, u64>;
-    /// The event of the previous issuance with the same account, instrument and document.
+    /// For an issuance event, the number of the previous event that issued the same instrument to
+    /// the same account under the same document.
     74 EarlierIssuance(event: u64) in earlier_issuances: BTreeMap<u64, u64>;
 }
 
@@ -197,32 +203,37 @@ macro_rules! changed_by_hand {
     };
 }
 
-// The kinds that have no `Table` to `put` into, and the state that each kind's `Marked` token
-// unlocks. `Ledger::trades_mut` marks the batches and statuses of trades.
+// Some kinds of record have no `Table`, so code changes their state directly. It first calls
+// `Ledger::mark` to get a `Marked` token. This list says which state each kind's token gives access
+// to. Batches and statuses of trades are not listed, because `Ledger::trades_mut` marks them.
 //
-// The compiler cannot detect a token for the wrong key, a change of other state under a province's
-// token, or a misuse of `Marked::NOTHING`. The tests detect these by recomputing the digests.
+// The compiler cannot detect three mistakes: a token for the wrong key, a `Province` token that is
+// used to change other compliance state, and a misuse of `Marked::NOTHING`. The tests detect them
+// by recomputing the digests.
 changed_by_hand! {
-    // The topology's record depends on the genesis, so both may have to be marked before either
-    // changes.
+    // The topology's record depends on the genesis. Code that changes both must mark both records
+    // before it changes either.
     Genesis opens Option<entry::Genesis>;
     Topology opens Option<Arc<cluster::Topology>>;
-    // The clock's record also holds the next ordinal, which is stored in `Answers`.
-    // `Answers::begin_record` therefore requires this token.
+    // The `Clock` record also stores the ordinal of the next response record, although that field
+    // lives in `Answers`. `Answers::begin_record` increments the field, so it requires a `Clock`
+    // token.
     Clock opens LedgerTime;
-    // A new account is appended to both lists together. Balances change in place, twice per trade,
-    // and cache their own hash.
+    // Opening an account appends to both `Account` and `Balances`. A trade updates two `Balances`
+    // entries in place, and each entry caches its hash.
     Account opens Segmented<account::Account>;
     Balances opens Segmented<balances::Balances>;
-    // A queue of encoded responses, and an append-only Merkle tree.
+    // These two have no `Table`, because `Answers` is a queue of encoded responses and `Tree` is an
+    // append-only Merkle tree.
     Answer opens Answers;
     Journal opens Tree;
-    // The province index needs the account's kind, which the record does not contain.
+    // `Province` has no `Table`, because indexing an account's province needs the account's kind,
+    // which this record does not contain.
     Province opens Compliance;
 }
 
-/// Returns whether the key belongs to a kind of record that is numbered from 0 or 1 without gaps
-/// and never removed. A store may group many such records together.
+/// Returns whether the key belongs to a kind of record that is numbered without gaps and never
+/// removed. A store can pack many consecutive records of such a kind into one value.
 #[must_use]
 pub fn is_dense(key: &[u8]) -> bool {
     matches!(
@@ -242,7 +253,8 @@ impl RecordKey {
         writer.finish()
     }
 
-    /// Returns whether the record belongs to the answers digest instead of the state digest.
+    /// Returns whether the record counts towards the digest of stored responses and ledger time,
+    /// instead of the state digest.
     pub(crate) fn is_of_answers(self) -> bool {
         matches!(self, Self::Clock(_) | Self::Answer(_))
     }

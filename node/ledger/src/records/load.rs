@@ -28,8 +28,9 @@ pub struct Loader {
 }
 
 impl Loader {
-    /// Creates a loader that leaves the trades of finished days evicted. `store` must contain the
-    /// same records that are given to this loader.
+    /// Creates a loader that does not load the trades of finished days into memory. They are read
+    /// from `store` when needed, so `store` must contain the same records that this loader is
+    /// given.
     #[must_use]
     pub fn with_eviction(store: DayStore) -> Self {
         Self { store: Some(store), ..Self::default() }
@@ -88,8 +89,8 @@ impl Loader {
         if let (RecordKey::Day(_), Some(store)) = (record, &self.store)
             && let Some(mut before) = ledger.days.open(&Marked::NOTHING).last_entry()
         {
-            // Evict the previous day before its trades are loaded. Their records sort after all day
-            // records.
+            // A newer day has arrived, so mark the previous day as evicted. Its trades are then
+            // never loaded into memory, because trade records sort after all day records.
             before.get_mut().evict_trades(store);
         }
         record.load(ledger, value, hash)?;
@@ -165,7 +166,8 @@ impl Ledger {
     }
 }
 
-/// Reports a problem against the day's own record, when no more specific record can be named.
+/// Builds a corruption error that names a day's own record. Use it when the problem cannot be
+/// traced to a more specific record.
 pub(crate) fn corrupt_day(date: Date, problem: Problem) -> CorruptRecord {
     corrupt(&RecordKey::from(record::Day(date)).to_bytes(), problem)
 }

@@ -72,7 +72,8 @@ fn member(reader: &mut Reader<'_>) -> Result<Member, Problem> {
     Ok(Member { node_id: reader.u64()?, storage_id: reader.array()? })
 }
 
-/// The record is absent until the first entry is applied.
+/// The record of ledger time and the next response ordinal. It does not exist until the first log
+/// entry is applied.
 impl Record for record::Clock {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         if ledger.now() == LedgerTime::default() && ledger.answers.next_ordinal == 0 {
@@ -203,7 +204,7 @@ impl Account {
     }
 }
 
-/// The account's balances are in a separate record.
+/// The record of an account's holder. The account's balances are in a separate record.
 impl Record for record::Account {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         ledger.account_at(self.0)?.write_record(writer);

@@ -1,8 +1,8 @@
 //! The ledger's state as records: keys and values in a canonical encoding. The digests are sums of
 //! the records' hashes, and the store persists the records.
 //!
-//! `kinds` lists all kinds of record, `table` defines how records change, and `seal` updates the
-//! digests.
+//! The module `kinds` lists all kinds of record, `table` defines how records change, and `seal`
+//! updates the digests.
 
 pub(crate) mod answer;
 mod changes;
@@ -39,7 +39,8 @@ use crate::types::{Date, InstrumentCode};
 
 /// The format tag (first byte) of most record values.
 pub(crate) const FORMAT: u8 = 1;
-/// Number of trade statuses per record. Grouping them lets delivery rewrite few records.
+/// Number of trade statuses per record. Grouping them means that delivering many trades rewrites
+/// only a few records.
 pub(crate) const STATUSES_PER_RECORD: u32 = 64;
 
 impl Writer {

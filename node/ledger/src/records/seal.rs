@@ -1,5 +1,7 @@
-//! Keeps the digests up to date. A record's hash is subtracted from the sums when the record is
-//! marked dirty, and its new hash is added when the entry is sealed.
+//! Keeps the digests up to date. Each digest is a sum of record hashes.
+//!
+//! Before a record changes, it is marked dirty and its old hash is subtracted. After a log entry
+//! has been applied, sealing adds the new hashes of all dirty records.
 
 use super::changes::Changes;
 use super::dirty::DirtySet;
@@ -16,13 +18,15 @@ use crate::types::AccountId;
 pub(crate) struct Digests {
     /// Records changed since the last seal. Their old hashes have been subtracted from the sums.
     dirty: DirtySet,
-    /// The accounts whose balances changed since the last seal. No set is needed, because dirty
-    /// balances have a zero `summed` hash.
+    /// The accounts whose balances changed since the last seal. A plain list is enough to avoid
+    /// duplicates, because dirty balances can be recognized by their all-zero `summed` hash.
     dirty_balances: Vec<AccountId>,
     /// Records sealed since the last `take_changes`.
     changed: DirtySet,
-    /// The accounts whose balances were sealed since the last `take_changes`. `changes_round`
-    /// prevents duplicates, which avoids a cache miss in a set of millions.
+    /// The accounts whose balances were sealed since the last `take_changes`.
+    ///
+    /// Duplicates are avoided through `Balances::changes_round`. A set of millions of accounts
+    /// would cost a cache miss for each lookup.
     changed_balances: Vec<AccountId>,
     /// Number of calls of `take_changes` so far.
     rounds: u32,
@@ -152,8 +156,8 @@ impl Ledger {
         }
     }
 
-    /// For a batch or status record, returns its day's own hash sum, which also includes the
-    /// record.
+    /// If `record` holds trades or their statuses, returns the separate hash sum that their day
+    /// keeps over such records. Otherwise returns `None`.
     fn sum_of_trades(&mut self, record: RecordKey) -> Option<&mut HashSum> {
         let (RecordKey::Batch(record::Batch(date, _))
         | RecordKey::Statuses(record::Statuses(date, _))) = record
@@ -163,8 +167,8 @@ impl Ledger {
         self.days.open(&Marked::NOTHING).get_mut(&date).map(|day| &mut day.records)
     }
 
-    /// Marks an account's balances as dirty. They change more often than any other record, so they
-    /// cache their hash.
+    /// Marks an account's balances as dirty, and subtracts their cached hash from the digest.
+    /// Balances cache their hash because they change more often than any other record.
     fn mark_balances_dirty(&mut self, id: AccountId) {
         let days = self.days_opened();
         let all = self.balances.open(&Marked::NOTHING);
@@ -179,14 +183,16 @@ impl Ledger {
         self.digests.dirty_balances.push(id);
     }
 
-    /// Returns whether the hashes of all balances are in the sums.
+    /// Returns whether all changes of balances have been sealed, so that the digests include them.
     pub(crate) fn is_sealed(&self) -> bool {
         self.digests.dirty_balances.is_empty()
     }
 
-    /// Seals dirty balances early, before they leave the CPU cache. With few accounts it waits
-    /// longer, which avoids rehashing balances that change again. The timing does not affect any
-    /// result.
+    /// Hashes dirty balances early once enough have accumulated, while they are still in the CPU
+    /// cache. This affects only speed.
+    ///
+    /// A ledger with few accounts uses a higher threshold, because the same balances are likely to
+    /// change again and would be hashed twice.
     pub(crate) fn seal_many_balances(&mut self) {
         const FEW_ACCOUNTS: usize = 32_768;
         let many = if self.balances.len() <= FEW_ACCOUNTS { 4_096 } else { 2 * READ_AHEAD };
@@ -208,7 +214,8 @@ impl Ledger {
         self.digests.dirty_balances = dirty;
     }
 
-    /// Encodes all the balances before hashing any, so that the CPU can overlap the work.
+    /// Hashes a small batch of dirty balances and adds them to the digest. It encodes all of them
+    /// before hashing any, so that the CPU can overlap the work.
     fn seal_few_balances(&mut self, few: &[AccountId]) {
         let mut scratch = std::mem::take(&mut self.digests.scratch);
         scratch.clear();
@@ -218,7 +225,8 @@ impl Ledger {
             let written = RecordKey::from(record::Balances(*id)).write_hashed(self, &mut scratch);
             *bytes = written.map(|()| (start, scratch.as_slice().len()));
         }
-        // If the round counter ever saturates, balances are listed at every change.
+        // If `rounds` ever reaches `u32::MAX`, `round` is `None`. Accounts may then be listed more
+        // than once in `changed_balances`, which is harmless.
         let (days, round) = (self.days_opened(), self.digests.rounds.checked_add(1));
         let all = self.balances.open(&Marked::NOTHING);
         for (id, bytes) in few.iter().zip(places) {

@@ -1,13 +1,13 @@
-//! How records change.
+//! The types and functions through which records are changed.
 //!
 //! State that is stored as records is wrapped in [`Recorded`]. Any code can read it, but a change
 //! must first mark its record as dirty. Otherwise the change would be missing from the digest and
 //! from the disk. [`Ledger::put`], [`Ledger::change`] and [`Ledger::remove`] mark and change in one
 //! step.
 //!
-//! Kinds that are changed by hand need a [`Marked`] token of their own kind, or the change does not
-//! compile. The compiler cannot check that the token is for the right key. The tests check that by
-//! recomputing the digests.
+//! Code that changes state directly needs a [`Marked`] token for that kind of record, or it does
+//! not compile. The compiler cannot check that the token is for the right key. The tests check that
+//! by recomputing the digests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -34,8 +34,8 @@ pub(crate) struct Recorded<T> {
 #[must_use]
 pub(crate) struct Marked<K>(PhantomData<K>);
 
-/// A kind of record whose token unlocks the [`Recorded`] state `T`. The module `kinds` lists the
-/// implementations.
+/// Implemented by a kind of record whose `Marked` token gives mutable access to the [`Recorded`]
+/// state `T`. The module `kinds` lists the implementations.
 #[diagnostic::on_unimplemented(
     message = "the mark of `{Self}` does not open `{T}`",
     note = "use `put`, `change` or `remove`, or see `changed_by_hand!` in records/kinds.rs"
@@ -48,8 +48,10 @@ pub(crate) enum NoRecord {}
 impl<T> Opens<T> for NoRecord {}
 
 impl Marked<NoRecord> {
-    /// A token that unlocks all state. It is for data that is in no record, such as indexes, and
-    /// for loading, which marks nothing. Rules must not use it.
+    /// A token that gives mutable access to any state without marking a record as dirty.
+    ///
+    /// Use it only while loading, or to change data that is not stored, such as indexes. Command
+    /// handlers must not use it.
     pub(crate) const NOTHING: Self = Self(PhantomData);
 }
 
@@ -166,8 +168,8 @@ impl Ledger {
         K::table_mut(self).state.remove(key);
     }
 
-    /// Marks a record that is about to change, and returns the token. The record's hash is out of
-    /// the digest until the entry is sealed.
+    /// Marks a record as dirty before it is changed, and returns a token that permits the change.
+    /// The digest excludes the record until the ledger is next sealed.
     pub(crate) fn mark<K: Record>(&mut self, key: K) -> Marked<K> {
         self.mark_dirty(key.into());
         Marked(PhantomData)
@@ -209,7 +211,7 @@ impl<K: Key, V: Clone> Removable<K> for BTreeMap<K::Numbers, V> {
     }
 }
 
-/// The table of a kind with at most one record.
+/// An `Option` serves as the table of a kind that has at most one record.
 impl<K: Key<Numbers = ()>, V: Clone> Table<K> for Option<V> {
     type Value = V;
 

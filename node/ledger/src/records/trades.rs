@@ -17,16 +17,16 @@ use crate::types::{
     TradeStatus,
 };
 
-/// Format tag of a batch. Format 1 also contained a hash of the chunk.
+/// Format tag of a batch of trades. The older format 1 also stored a hash of the chunk.
 const BATCH_FORMAT: u8 = 2;
 
 impl Ledger {
-    /// Returns a day's trades for modification. Marks the batch that starts at index `batch`, and
-    /// the status pages that cover `statuses`.
+    /// Returns a day's trades for modification. It first marks as dirty the batch that starts at
+    /// index `batch`, and the status pages that cover the indexes in `statuses`.
     ///
-    /// Only this function marks those records. A delivery step changes thousands of statuses in
-    /// place, and each page is marked once. No `Marked` token is used, because either argument may
-    /// be empty.
+    /// Only this function marks those records. It takes a range because a delivery step changes
+    /// thousands of statuses, and each page should be marked only once. It uses no `Marked` token,
+    /// because either argument may be empty.
     pub(crate) fn trades_mut(
         &mut self,
         date: Date,
@@ -60,8 +60,8 @@ fn batch_at(day: &Day, first: u32) -> Option<(Batch, Range<usize>)> {
     Some((*day.trades.batches.get(at)?, usize::try_from(first).ok()?..end))
 }
 
-/// Trades that arrived together, with their chunk's number and running count unless they are
-/// immediate trades.
+/// The record of trades that arrived together. If they came in a chunk, it also holds the chunk's
+/// number and the day's count of trades up to that chunk.
 impl Record for record::Batch {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         write_batch(writer, &ledger.days.get(&self.0)?.whole(), self.1)
@@ -87,7 +87,7 @@ impl Record for record::Batch {
     }
 }
 
-/// One status byte for each trade of a page.
+/// The record of one page of trade statuses, with one byte for each trade.
 impl Record for record::Statuses {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         write_statuses(writer, &ledger.days.get(&self.0)?.whole(), self.1)
@@ -224,7 +224,8 @@ fn load_batch(day: &mut Day, first: u32, value: &[u8]) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Counts the chunk and the trades of an evicted day's batch, without loading the trades.
+/// Adds a batch to an evicted day's counts of chunks and trades, without loading the trades
+/// themselves.
 fn count_batch(away: &mut Away, value: &[u8]) -> Result<(), Problem> {
     let (chunk, trades) = read_batch_size(value)?;
     if let Some(number) = chunk {

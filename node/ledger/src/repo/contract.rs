@@ -90,8 +90,11 @@ impl Ledger {
         Ok(())
     }
 
-    /// Under `strict`, checks that both prices are within the block band around the last close.
-    /// Otherwise a repo that is never returned would be a gift outside the exchange.
+    /// Under `strict` controls, checks that both prices of a repo are within the price band for
+    /// block trades.
+    ///
+    /// Otherwise two accounts could give away allowances or money outside the exchange, through a
+    /// mispriced repo that is never returned.
     fn check_repo_prices(&self, terms: &RepoTerms) -> Result<(), Rejection> {
         if !self.is_strict() {
             return Ok(());
@@ -139,8 +142,8 @@ impl Ledger {
         Err(Rejection::new(Reason::ReturnDatePassed, "return_date", message))
     }
 
-    /// Checks that the return did not fall due while the repo was on offer. A return that was
-    /// already due at the proposal is allowed, because both parties agreed to it.
+    /// Rejects an offered repo if its return leg fell due while it waited for the buyer. A return
+    /// that was already due when the repo was offered is allowed, because both parties knew that.
     fn check_return_ahead(&self, repo: &Repo) -> Result<(), Rejection> {
         let due_at = repo.terms.due_at();
         let fell_due = repo.proposed_at < due_at && due_at <= self.now();
@@ -233,7 +236,8 @@ impl Ledger {
     ) -> Rejection {
         let terms = &repo.terms;
         let leg = if opening { terms.opening_leg() } else { terms.return_leg() };
-        // Newer rules leave balances out of the message, because the caller may be the other party.
+        // Newer versions of the rules leave balances out of the message, because the caller may be
+        // the other party.
         let is_discreet = self.rules_version() >= REPO_REJECTIONS_ARE_DISCREET;
         match short {
             RepoShortage::Frozen => {
@@ -299,8 +303,10 @@ impl Ledger {
     }
 }
 
-/// Builds the rejection for a leg whose asset is present but needed for undelivered trades. The
-/// message has no figures, because the caller may be the other party.
+/// Builds the rejection for a repo leg when the account has enough allowances or money, but needs
+/// them for undelivered trades.
+///
+/// The message has no figures, because the caller may be the other party.
 fn needed_for_trades(AccountId(account): AccountId, RepoId(repo): RepoId) -> Rejection {
     let message = format!(
         "the return of repo {repo} would take what account {account} needs for undelivered \

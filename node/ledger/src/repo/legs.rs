@@ -9,7 +9,8 @@ use crate::receipt::{CashBalance, Holding};
 use crate::records::record;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 
-/// One leg: the giver delivers allowances to the taker, which pays `amount`.
+/// One leg of a repo. The `giver` delivers allowances to the `taker`, and the `taker` pays `amount`
+/// for them.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Leg {
     pub(super) giver: AccountId,
@@ -23,7 +24,8 @@ pub(super) struct Leg {
     taker_purpose: Purpose,
 }
 
-/// The balances after a leg, computed before anything moves.
+/// Both parties' balances as they will be after a repo leg. They are computed before anything
+/// moves.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Moved {
     giver_holding: Holding,
@@ -45,7 +47,8 @@ impl RepoTerms {
         self.opening_leg().outflows()
     }
 
-    /// Returns the opening leg. Its amount cannot overflow, because the terms were checked.
+    /// Returns the opening leg. Its amount cannot overflow, because the terms were validated when
+    /// the repo was offered.
     pub(super) fn opening_leg(&self) -> Leg {
         Leg {
             giver: self.seller,

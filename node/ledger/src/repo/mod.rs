@@ -1,5 +1,7 @@
-//! Repos (碳回购): one contract for a transfer of title and a dated return leg. Between the legs, the
-//! buyer owns the allowances and may dispose of them. Nothing is locked.
+//! Repos (碳回购): a sale of allowances, with an agreement to buy them back on a fixed date.
+//!
+//! The sale is the opening leg, and the repurchase is the return leg. In between, the buyer owns
+//! the allowances and may sell them. Nothing is locked.
 
 mod contract;
 mod legs;
@@ -19,7 +21,7 @@ pub(crate) use payments::RepoPayment;
 pub(crate) use state::Repos;
 pub use types::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
 
-/// Maximum number of one seller's repos that may await their buyers.
+/// Maximum number of one seller's repo offers that buyers have not answered yet.
 pub const REPOS_PROPOSED_LIMIT: usize = 100;
 /// Maximum time that the buyer has to accept: 30 days.
 pub const REPO_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
@@ -61,10 +63,11 @@ pub enum RepoCommand {
 }
 
 impl Ledger {
-    /// Under `strict`, returns the tonnes of vintages earlier than `vintage` that an account
-    /// received by repo and had not returned at the end of `to`.
+    /// Returns the tonnes that an account had bought through repos and not yet returned at the end
+    /// of `to`. Only vintages earlier than `vintage` count.
     ///
-    /// A failed repo counts only if it opened on or after `from`.
+    /// A failed repo counts only if it opened on or after `from`. The result is always 0 unless
+    /// `strict` controls are in force.
     pub(crate) fn bought_by_repo(
         &self,
         account: AccountId,

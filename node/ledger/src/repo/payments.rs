@@ -1,5 +1,5 @@
-//! The payments of repo legs, for the banks' payment instructions. The refund of a reversed trade
-//! is instructed in the same way.
+//! Records the payments of repo legs, so that the banks' payment instructions include them. The
+//! refund of a reversed trade is recorded in the same way.
 //!
 //! A leg can settle at any time, but the instructions of a delivered day must not change. A leg
 //! therefore belongs to the first settlement day whose trades have not been delivered yet.
@@ -34,8 +34,8 @@ impl Ledger {
         self.put(record::RepoPayment(day, number), payment);
     }
 
-    /// Returns the amounts that accounts receive at a bank for the repo legs of a settlement day.
-    /// Payments are negative.
+    /// Returns each account's payments at a bank for the repo legs of a settlement day. Money
+    /// received is positive, and money paid is negative.
     #[must_use]
     pub fn repo_sides(&self, date: Date, bank: BankId) -> Vec<(AccountId, Fen)> {
         let day = u32::try_from(self.days.range(..=date).count()).unwrap_or(u32::MAX);

@@ -1,5 +1,7 @@
-//! The return leg. It is attempted automatically when it falls due, on request after that, and
-//! automatically a last time at the end of the grace period.
+//! A repo's return leg.
+//!
+//! The ledger attempts it automatically when it falls due. If that fails, it can be retried on
+//! request, and the ledger makes a last attempt when the grace period ends.
 
 use super::contract::wrong_state;
 use super::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
@@ -14,8 +16,8 @@ use crate::types::{AccountId, LedgerTime};
 const DUE_REPOS_PER_ENTRY: usize = 1_000;
 
 impl Ledger {
-    /// Delivers a return leg on request. `account` is a party, or `None` for the exchange and the
-    /// registry.
+    /// Delivers a repo's return leg on request. `account` is the party that requests it, or `None`
+    /// if the exchange or the registry does.
     pub(super) fn return_repo(
         &mut self,
         id: RepoId,

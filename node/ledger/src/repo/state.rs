@@ -12,13 +12,14 @@ use crate::types::{AccountId, LedgerTime};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Repos {
     all: Segmented<Repo>,
-    /// Index of repos by the time of their next automatic processing.
+    /// Index of repos by their next deadline: the expiry of the offer, the return date, or the end
+    /// of the grace period.
     due: BTreeSet<(LedgerTime, RepoId)>,
     /// Index of offered and open repos, by party.
     waiting: BTreeSet<(AccountId, RepoId)>,
     /// Index of each account's repos, in ascending order.
     of_account: BTreeMap<AccountId, Vec<RepoId>>,
-    /// Index of the number of each seller's repos that await their buyers.
+    /// For each seller, the number of its repo offers that buyers have not answered yet.
     proposed: BTreeMap<AccountId, usize>,
 }
 

@@ -43,7 +43,8 @@ pub enum RepoState {
     Open,
     /// The return leg has settled.
     Returned,
-    /// The return leg could not be delivered in time. The buyer keeps the title.
+    /// The return leg could not be delivered in time. The buyer remains the owner of the
+    /// allowances.
     Failed,
     /// A party declined or withdrew the offer before it opened.
     Declined,
@@ -128,7 +129,8 @@ impl RepoTerms {
 }
 
 impl Repo {
-    /// Returns the next time at which the repo is due for automatic processing, if any.
+    /// Returns the repo's next deadline, at which the ledger must expire its offer or attempt its
+    /// return leg. Returns `None` if the repo has ended.
     pub(crate) fn due(&self) -> Option<LedgerTime> {
         match self.state {
             RepoState::Proposed => Some(self.expires_at),

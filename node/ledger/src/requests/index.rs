@@ -1,5 +1,7 @@
-//! The index from a request to its stored response. A lookup reads two cache lines, where a tree
-//! would read five. The tables are never iterated, so no response depends on the seed.
+//! The index from a request to its stored response.
+//!
+//! It uses hash tables because a lookup reads two cache lines, where a tree would read five. The
+//! tables are never iterated, so their random seed cannot affect any response.
 
 use hashbrown::HashTable;
 use sha2::{Digest as _, Sha256};
@@ -43,7 +45,8 @@ impl Seed {
     }
 }
 
-/// Selects a table, using bits of the hash that the tables themselves do not use.
+/// Selects one of the hash tables. It uses bits of the hash that a table does not use to place its
+/// entries.
 fn part_of(hash: u64) -> usize {
     usize::from(hash.to_le_bytes()[5])
 }
