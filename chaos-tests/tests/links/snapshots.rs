@@ -265,7 +265,7 @@ async fn a_snapshot_waits_for_room_and_the_node_stays_as_it_was() -> anyhow::Res
     bed.cluster.restart(bed.away).await?;
     eventually("the leader to say why the node lags", TIMEOUT, || async {
         let log = bed.cluster.log(bed.leader)?;
-        let told = log.lines().any(|line| line.contains("an arriving snapshot needs"));
+        let told = log.lines().any(|line| line.contains("an incoming snapshot needs"));
         Ok(told.then_some(()))
     })
     .await?;

@@ -80,7 +80,7 @@ async fn a_registry_begins_with_the_newest_rules_that_every_member_knows() -> an
     cluster.launch_with(earlier, &["--rules-up-to", "3"])?;
     cluster.answering(earlier, DEADLINE).await?;
     let refused = cluster.operator()?.bootstrap_with_rules("", 4).await.expect_err("not known");
-    assert!(refused.to_string().contains("knows them up to 3"), "{refused}");
+    assert!(refused.to_string().contains("supports only versions up to 3"), "{refused}");
     assert_eq!(cluster.bootstrap().await?.rules_version, 3);
 
     cluster.stop(earlier).await?;

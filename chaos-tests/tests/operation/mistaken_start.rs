@@ -52,7 +52,7 @@ async fn a_second_process_never_ends_the_running_node() -> anyhow::Result<()> {
     "empty".clone_into(&mut config.node.data_dir);
     let mut stray = start_by_hand(&cluster, "stray", &config)?;
     eventually("a peer to refuse the stray process", DEADLINE, || async {
-        Ok(cluster.log(peer)?.contains("a node is refused").then_some(()))
+        Ok(cluster.log(peer)?.contains("a peer was rejected").then_some(()))
     })
     .await?;
     stray.kill()?;
@@ -60,7 +60,7 @@ async fn a_second_process_never_ends_the_running_node() -> anyhow::Result<()> {
     cluster.registryctl("operator-1", ["failover", "prefer", "--city", "shanghai"]).await?;
     cluster.agreed_state(DEADLINE).await?;
     assert_eq!(cluster.exited(running)?, None, "{}", cluster.log(running)?);
-    assert!(!cluster.log(peer)?.contains("two processes take part"));
+    assert!(!cluster.log(peer)?.contains("two processes are running"));
     Ok(())
 }
 

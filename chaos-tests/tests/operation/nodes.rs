@@ -55,7 +55,7 @@ async fn a_node_that_cannot_join_is_refused_and_nothing_changes() -> anyhow::Res
     let mut cluster = start("refused-node", &spares).await?;
     let before = cluster.agreed_state(DEADLINE).await?.digest;
     let refused = cluster.admit(14, "shanghai").await.expect_err("it does not run").to_string();
-    assert!(refused.contains("does not answer") && refused.contains("start it"), "{refused}");
+    assert!(refused.contains("does not respond") && refused.contains("start it"), "{refused}");
     cluster.restart(14).await?;
     let refused = cluster.admit(14, "wuhan").await.expect_err("another city").to_string();
     assert!(refused.contains("configured for shanghai, not for wuhan"), "{refused}");
@@ -85,7 +85,7 @@ async fn a_node_without_the_log_takes_nobody_s_vote() -> anyhow::Result<()> {
     cluster.applied(14, leader.applied_log_index, DEADLINE).await?;
     cluster.kill(14)?;
     let refused = seat(&cluster, "14", "12").await.expect_err("it is dead").to_string();
-    assert!(refused.contains("NOT_CAUGHT_UP") && refused.contains("given no vote"), "{refused}");
+    assert!(refused.contains("NOT_CAUGHT_UP") && refused.contains("not promoted"), "{refused}");
     let unchanged = record(&cluster, "the record", |_| true).await?;
     assert_eq!(voters(&unchanged), [[11, 12, 13], [21, 22, 23]]);
     assert_eq!(unchanged.commanded, unchanged.in_force);
@@ -184,7 +184,7 @@ async fn a_node_has_moved_once_it_answers_where_it_was_moved_to() -> anyhow::Res
     let before = record(&cluster, "the record", |_| true).await?;
     let refused = move_to(&cluster, moved, (&nowhere, &new), "10").await.expect_err("nobody");
     let told = refused.to_string();
-    assert!(told.contains("does not answer") && told.contains("start it"), "{told}");
+    assert!(told.contains("does not respond") && told.contains("start it"), "{told}");
     assert_eq!(record(&cluster, "the record", |_| true).await?, before);
 
     // The others reach it, clients do not: it still serves them at its old port.

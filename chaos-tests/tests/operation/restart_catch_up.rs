@@ -127,7 +127,7 @@ async fn a_node_that_lost_its_disk_is_refused_under_its_old_id_and_the_others_go
     for _ in 0..2 {
         cluster.launch_with(wiped, &[])?;
         assert_ne!(cluster.exit_code(wiped, CATCH_UP).await?, 0);
-        assert!(cluster.log(wiped)?.contains("the log beside it is gone"));
+        assert!(cluster.log(wiped)?.contains("the log that belongs to it is missing"));
     }
     cluster.wipe(wiped)?;
     let empty = cluster.restart(wiped).await?;

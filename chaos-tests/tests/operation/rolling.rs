@@ -60,7 +60,7 @@ async fn all_restarted(name: &str, layout: Layout, leader_goes: Leader) -> anyho
     // Nobody waited for an election: each leader that was stopped had transferred the leadership.
     let mut transfers = 0;
     for id in cluster.node_ids() {
-        transfers += cluster.log(id)?.matches("leadership handed over").count();
+        transfers += cluster.log(id)?.matches("leadership transferred").count();
     }
     assert!(transfers >= leaders_stopped, "{transfers} of {leaders_stopped} handed over");
     interrupted_for_less_than(LONGEST_GAP, &logs, &machine.stalls(&cluster));

@@ -46,7 +46,7 @@ async fn of_two_processes_that_are_one_node_one_ends_and_nobody_else_notices() -
     .await?;
     let told = if is_copy { tail(&log, 5) } else { cluster.log(copied)? };
     assert_eq!(status.code(), Some(RUNS_TWICE), "{told}");
-    assert!(told.contains(&format!("another process takes part as node {copied}")), "{told}");
+    assert!(told.contains(&format!("is also running as node {copied}")), "{told}");
     some_more(&working).await?;
 
     // The one that the others dial goes on alone.

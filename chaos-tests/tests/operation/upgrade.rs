@@ -150,8 +150,8 @@ async fn a_node_that_does_not_know_the_new_rules_stops_and_goes_on_once_upgraded
     assert_eq!(surrender(&cluster).await?, "VINTAGE_EXPIRING");
     assert_eq!(cluster.exit_code(behind, DEADLINE).await?, OTHER_VERSION);
     let told = cluster.log(behind)?;
-    let why = "puts in force version 2 of the rules; this program";
-    assert!(told.contains(why) && told.contains("applies versions up to 1"), "{told}");
+    let why = "activates version 2 of the rules; this release";
+    assert!(told.contains(why) && told.contains("supports versions up to 1"), "{told}");
     assert!(!told.contains("panicked"), "{told}");
 
     // The others go on, and starting the same program again changes nothing.
@@ -221,7 +221,7 @@ async fn the_preflight_lets_a_wholly_upgraded_cluster_activate() -> anyhow::Resu
         cluster.registryctl("registry-officer-1", [&command, more].concat()).await
     };
     let told = to("3", &[]).await.expect_err("not the next version").to_string();
-    assert!(told.contains("version 1 is in force, 3 is asked for"), "{told}");
+    assert!(told.contains("version 1 of the rules is in force, and version 3 is requested"), "{told}");
     to("2", &["--dry-run"]).await?;
     let proposed = to("2", &["--output", "json"]).await?;
     let proposed: serde_json::Value = serde_json::from_str(&proposed)?;
@@ -241,7 +241,7 @@ async fn the_preflight_lets_a_wholly_upgraded_cluster_activate() -> anyhow::Resu
     assert!(told.contains("UNKNOWN_PROPOSAL"), "{told}");
     assert_eq!(rules_in_force(&cluster).await?, [2; 6]);
     let told = to("2", &[]).await.expect_err("in force already").to_string();
-    assert!(told.contains("version 2 is in force, 2 is asked for"), "{told}");
+    assert!(told.contains("version 2 of the rules is in force, and version 2 is requested"), "{told}");
     Ok(())
 }
 

@@ -279,7 +279,7 @@ async fn a_registry_is_restored_to_a_position_as_another_cluster() -> anyhow::Re
     let first = cluster.endpoint(FIRST)?;
     let bootstrap = ["--endpoints", &first, "cluster", "bootstrap"];
     let refused = cluster.registryctl_alone(OPERATOR, bootstrap).await.expect_err("two of them");
-    assert!(refused.to_string().contains("holds a log already"), "{refused}");
+    assert!(refused.to_string().contains("already has a Raft log"), "{refused}");
     cluster.stop(12).await?;
     cluster.wipe(12)?;
     cluster.restart(12).await?;

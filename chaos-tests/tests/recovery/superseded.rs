@@ -59,7 +59,7 @@ async fn an_epoch_without_a_recovery_behind_it_is_refused_at_the_start() -> anyh
         (cluster.data_dir(22)?.join("recovery.epoch"), cluster.data_dir(22)?.join("recovery.away"));
     cluster.kill(22)?;
     std::fs::rename(&kept, &away)?;
-    for (id, says) in [(lost[0], "remove it"), (22, "recovery.epoch beside it says 0")] {
+    for (id, says) in [(lost[0], "remove it"), (22, "the file recovery.epoch says 0")] {
         cluster.launch_with(id, &[])?;
         assert_ne!(cluster.exit_code(id, DEADLINE).await?, 0);
         let log = cluster.log(id)?;
@@ -83,6 +83,6 @@ async fn a_node_on_a_copy_of_another_nodes_folder_is_refused() -> anyhow::Result
     cluster.launch_with(22, &[])?;
     assert_ne!(cluster.exit_code(22, DEADLINE).await?, 0);
     let log = cluster.log(22)?;
-    assert!(log.contains("storage.id") && log.contains("from elsewhere"), "{log}");
+    assert!(log.contains("storage.id") && log.contains("from another node"), "{log}");
     Ok(())
 }

@@ -11,7 +11,7 @@ use registry_client::{RegistryClient, TwoOfficers};
 use super::{DEADLINE, lose, recover, start, start_with};
 
 /// Of an entry that is in the log and not applied.
-const UNKNOWN: &str = "nobody here knows whether it is final";
+const UNKNOWN: &str = "this node does not know whether that entry was committed";
 
 /// Two operators decide, the leader answers, and the other city is cut off before it
 /// hears that it was final.

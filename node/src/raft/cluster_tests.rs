@@ -523,7 +523,7 @@ async fn a_command_that_a_node_does_not_know_stops_it_before_it_applies_anything
     let entry = Payload(vec![0x08, 0x01, 0x1a, 0x03, 0xc2, 0x3e, 0x00].into());
     leader.raft().client_write_ff(entry, None).await.expect("it goes into the log");
     let stopped = within(leader.inner.applied.stopped.wait()).await.to_string();
-    assert!(stopped.contains("a command of kind 1000"), "{stopped}");
+    assert!(stopped.contains("a command of the unknown kind 1000"), "{stopped}");
     for node in cities.nodes.values() {
         assert_eq!(node.ledger().read().await.digest, before);
     }

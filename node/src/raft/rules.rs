@@ -285,11 +285,11 @@ mod tests {
         let command = [&known.encode_to_vec()[..], &[0x1a, 0x03, 0xc2, 0x3e, 0x00]].concat();
         let field = [&known.encode_to_vec()[..], &[0x78, 0x01]].concat();
         for (bytes, what) in [
-            (command, "log entry 9 has a command of kind 1000"),
+            (command, "log entry 9 has a command of the unknown kind 1000"),
             (field, "number 15 of storage.v1.LogBatch"),
             (batch(None, &[]).encode_to_vec(), "an empty command"),
             (batch(Some(open_bank("r")), &[7; 5]).encode_to_vec(), "a salt of 5 bytes"),
-            (LogBatch { format: 2, ..known }.encode_to_vec(), "the format 2"),
+            (LogBatch { format: 2, ..known }.encode_to_vec(), "the unknown format 2"),
         ] {
             let told = checked(&bytes).expect_err(what);
             assert!(told.contains(what) && told.contains("do not wipe it"), "{told}");
@@ -308,6 +308,6 @@ mod tests {
         let refused = apply(&[]).expect("as ever").remove(0).outcome.expect_err("without an id");
         assert_eq!(refused.reason, Reason::FieldMissing);
         let later = apply(&[7; SALT_BYTES]).expect_err("the leader knows more");
-        assert!(later.to_string().contains("cannot be read here (request_id"), "{later}");
+        assert!(later.to_string().contains("cannot decode (request_id"), "{later}");
     }
 }

@@ -300,7 +300,7 @@ async fn an_archive_that_does_not_go_on_where_the_backup_ends_is_refused() {
     let of_term = |index| Entry { log_id: log_id(4, index), ..entry(index) };
     kept.archive("fork", CLUSTER, (2..ARCHIVE_END).map(of_term));
     let fork = kept.refused("fork", None);
-    assert!(fork.to_string().contains("not the one that the backup ends with"), "{fork}");
+    assert!(fork.to_string().contains("differs from the backup's last entry"), "{fork}");
     let of_later_format = |index| entry_of_format(index, BATCH_FORMAT + 1);
     kept.archive("newer", CLUSTER, (BACKUP_END + 1..ARCHIVE_END).map(of_later_format));
     let newer = kept.refused("newer", None);
@@ -331,7 +331,7 @@ async fn an_archive_that_does_not_go_on_where_the_backup_ends_is_refused() {
     }
     fs::write(middle, &segments[middle][..segments[middle].len() - 1]).expect("cut");
     let cut = kept.refused("archive", None);
-    assert!(cut.to_string().contains("ends within the record of entry"), "{cut}");
+    assert!(cut.to_string().contains("ends in the middle of entry"), "{cut}");
     fs::write(middle, &segments[middle]).expect("as it was");
 
     // At its very end a cut is an interruption: what is before it counts.
@@ -373,12 +373,12 @@ async fn a_backup_that_is_not_what_was_made_is_refused() {
     }
     fs::write(backup.join("000099.sst"), b"foreign").expect("written");
     let foreign = kept.refused("archive", None);
-    assert!(foreign.to_string().contains("does not name it"), "{foreign}");
+    assert!(foreign.to_string().contains("does not list this file"), "{foreign}");
     fs::remove_file(backup.join("000099.sst")).expect("removed");
 
     kept.change_manifest(|manifest| manifest.log_index += 1);
     let other = kept.refused("archive", None);
-    assert!(other.to_string().contains("not of the state"), "{other}");
+    assert!(other.to_string().contains("log position or digests differ"), "{other}");
     kept.change_manifest(|manifest| manifest.log_index -= 1);
     kept.change_manifest(|manifest| manifest.store_format += 1);
     let newer = kept.refused("archive", None);

@@ -37,7 +37,7 @@ pub(crate) use threads::StorageThreads;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StorageError {
     /// A file system operation failed.
-    #[error("{what} {path}: {error}")]
+    #[error("cannot {what} {path}: {error}")]
     Io {
         /// The attempted operation.
         what: &'static str,
@@ -46,7 +46,7 @@ pub(crate) enum StorageError {
         error: std::io::Error,
     },
     /// A RocksDB operation failed.
-    #[error("{what}: {error}")]
+    #[error("cannot {what}: {error}")]
     Rocks {
         /// The attempted operation.
         what: &'static str,

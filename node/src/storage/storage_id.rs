@@ -76,7 +76,7 @@ mod tests {
         check_log_is_there(data).expect("both");
         fs::remove_dir(&log).expect("the log goes");
         let refused = check_log_is_there(data).expect_err("an id without its log");
-        assert!(refused.to_string().contains("the log beside it is gone"), "{refused}");
+        assert!(refused.to_string().contains("the log that belongs to it is missing"), "{refused}");
         let other = tempfile::tempdir().expect("temporary folder");
         assert_ne!(open(other.path(), true).expect("interrupted before"), id);
     }

@@ -49,7 +49,7 @@ pub(super) fn check_ended(
     }
     let is_right = |(node, why): &(String, String)| {
         let has_lost_some = why.contains("but this node acknowledged");
-        let is_not_alone = why.contains("another process takes part as node");
+        let is_not_alone = why.contains("is also running as node");
         (has_lost_some && Some(node.as_str()) == rotten)
             || (is_not_alone && twins.contains(&node.as_str()))
     };

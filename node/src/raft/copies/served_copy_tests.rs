@@ -145,7 +145,7 @@ async fn an_altered_account_is_refused() {
     // As a short number, and one tonne more.
     alter_balances(&stored.ledger(), &[0x80, 0xa6, 0x04], &[0x81, 0xa6, 0x04]);
     let refused = stored.refused();
-    assert!(refused.contains("do not have the digest"), "{refused}");
+    assert!(refused.contains("do not match the digest"), "{refused}");
 }
 
 #[tokio::test]
@@ -160,7 +160,7 @@ async fn a_folder_that_is_no_whole_copy_is_refused_with_its_reason() {
     other.cluster_id = "another".to_owned();
     let opened = StoredCopy::open(Arc::new(other), stored.data(), false);
     let Err(error) = opened else { panic!("another cluster's copy was opened") };
-    assert!(format!("{error:#}").contains("is of cluster"), "{error:#}");
+    assert!(format!("{error:#}").contains("belongs to cluster"), "{error:#}");
 
     let table = std::fs::read_dir(stored.ledger()).expect("listed").find_map(|item| {
         let path = item.expect("listed").path();

@@ -210,8 +210,8 @@ mod tests {
         for (serious, told) in [
             (of_voters(&[&[11, 12, 13]]), "{11, 12, 13}"),
             (of_voters(&[&[11, 12, 13], moved]), "{21, 22, 24}"),
-            (seat(22), "decision about the cluster"),
-            (seat(24), "decision about the cluster"),
+            (seat(22), "changes the cluster topology"),
+            (seat(24), "changes the cluster topology"),
             (torn, "cannot be read"),
         ] {
             let found = wuhan.changed_by(&serious).unwrap_or_default();

@@ -58,7 +58,7 @@ fn only_a_survivor_of_an_approved_plan_proves_an_epoch() {
         old.take(document, WITH_A_LOG, true).expect_err("no proof").to_string()
     };
     let not_named = refused(signed(&six[5], &plan));
-    assert!(not_named.contains("no survivor of the plan"), "{not_named}");
+    assert!(not_named.contains("not a survivor in the recovery plan"), "{not_named}");
     let by_one = vec!["operator/1".to_owned(); 2];
     let by_one = state(&six[3], plan.encode_to_vec(), by_one, None, false).expect("signed");
     assert!(refused(by_one).contains("two people"));
@@ -95,7 +95,7 @@ fn of_two_plans_of_one_number_the_recorded_one_went_on() {
         state(&six[3], with_two.encode_to_vec(), maker_and_checker(), None, true).expect("signed");
     let split =
         alone.take(recorded.clone(), WITH_A_LOG, true).expect_err("both recorded").to_string();
-    assert!(split.contains("the cluster is split"), "{split}");
+    assert!(split.contains("the cluster has split"), "{split}");
     alone.take(recorded, WITH_A_LOG, false).expect("a proof");
     assert_eq!(alone.later().map(|later| later.plan.clone()), Some(with_two));
 }
@@ -149,7 +149,7 @@ fn an_epoch_of_another_node_or_cluster_is_refused_at_the_start() {
     let begun = RecoveryEpochRecord::of(signed(&six[3], &elsewhere)).expect("a statement");
     epoch::write(&six[3].node.data_dir, &begun).expect("written");
     let foreign = Epochs::open(&six[3]).err().expect("of another cluster").to_string();
-    assert!(foreign.contains("is of cluster other"), "{foreign}");
+    assert!(foreign.contains("belongs to cluster other"), "{foreign}");
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn a_file_that_nobody_signed_moves_nobody() {
     assert_eq!(epochs(&six[0]).later(), None, "nothing supersedes it");
     epoch::write(&six[3].node.data_dir, &begun).expect("written");
     let refused = Epochs::open(&six[3]).err().expect("not what it wrote").to_string();
-    assert!(refused.contains("proves nothing"), "{refused}");
+    assert!(refused.contains("cannot be verified"), "{refused}");
 }
 
 #[test]
@@ -188,7 +188,7 @@ fn an_epoch_is_said_anew_under_a_new_peer_authority() {
     forget_authority(&pki, AuthorityOf::Peer).expect("all are renewed");
     assert_eq!(survivor.check_proof(), Ok(()), "it says so anew");
     let told = later.check_proof().expect_err("it has another node's word only");
-    assert!(told.contains("asked for it anew"), "{told}");
+    assert!(told.contains("requesting a newly signed proof"), "{told}");
     let proof = survivor.proof(true).expect("signed").expect("it has one");
     later.take(proof, WITH_A_LOG, true).expect("a proof");
     assert_eq!(later.check_proof(), Ok(()));

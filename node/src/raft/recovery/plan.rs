@@ -66,7 +66,7 @@ pub(crate) enum RecoveryError {
     OwnCity(String),
     /// Some nodes in the lost city still respond.
     #[error(
-        "{lost} is not lost, because these of its nodes still respond: {answering}. Stop every \
+        "{lost} is not lost, because these nodes still respond: {answering}. Stop every \
          node in {lost} permanently first; if both cities continued, their ledgers would diverge"
     )]
     Answering {

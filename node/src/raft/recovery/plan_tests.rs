@@ -141,7 +141,7 @@ fn an_override_is_sealed_by_nodes_of_both_cities_as_the_ledger_knows_them() {
     let by = |ids: &[u64]| check_signers(&topology(), &ids.iter().copied().collect());
     by(&[11, 23]).expect("one of each city");
     let none_of =
-        |city: &str| Err(RecoveryError::NotSealed(format!("no node of {city} signed it")));
+        |city: &str| Err(RecoveryError::NotSealed(format!("no node in {city} signed the override")));
     assert_eq!(by(&[21, 22, 23]), none_of("shanghai"));
     assert_eq!(by(&[11, 99]), none_of("wuhan"), "the ledger knows no node 99");
 }
@@ -217,7 +217,7 @@ fn a_city_that_was_taken_out_goes_on_only_when_all_is_accepted() {
     assert_eq!(leaving, Err(RecoveryError::TooFew { survivors: 0, voters: 3, needed: 2 }));
     topology.in_force = topology.voters();
     let out = check_survivors(&topology, &plan());
-    assert_eq!(out, Err(RecoveryError::Contradiction("a survivor is no voter")));
+    assert_eq!(out, Err(RecoveryError::Contradiction("one of the survivors is not a voter")));
     let told = |with_override, with_possible_loss| {
         check_survivors(&topology, &RecoveryPlan { with_override, with_possible_loss, ..plan() })
     };

@@ -216,7 +216,7 @@ async fn bytes_that_changed_on_the_way_are_refused_and_then_sent_again() {
         let status = bed.refused().await;
         assert_eq!(status.code(), Code::DataLoss, "{status}");
         assert!(status.message().contains(&table.name), "{status}");
-        assert!(status.message().contains("sends it again by itself"), "{status}");
+        assert!(status.message().contains("resends it automatically"), "{status}");
 
         fs::write(&path, right).expect("written");
         bed.send().await.expect("taken");
@@ -265,22 +265,22 @@ async fn what_a_node_cannot_take_is_refused_with_the_reason_before_it_is_sent() 
         (
             |manifest| manifest.files[0].length_bytes = 1 << 60,
             Code::ResourceExhausted,
-            "free space or enlarge its disk",
+            "free some space or enlarge its disk",
         ),
         (
             |manifest| manifest.cluster_id = "theirs".to_owned(),
             Code::FailedPrecondition,
-            "of cluster theirs, this node belongs to ours",
+            "to cluster theirs, but this node belongs to ours",
         ),
         (
             |manifest| manifest.format += 1,
             Code::FailedPrecondition,
-            "run the version that wrote it",
+            "run the release that wrote this data",
         ),
         (
             |manifest| manifest.files[0].name = "../escape".to_owned(),
             Code::InvalidArgument,
-            "no plain file name",
+            "not a plain file name",
         ),
     ];
     for (change, code, why) in cases {

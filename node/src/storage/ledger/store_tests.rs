@@ -203,7 +203,7 @@ fn a_damaged_page_is_told_at_the_start() {
         }
     };
     let cut = refused(&page[..page.len() - 1]);
-    assert!(cut.contains("its slots do not fit"), "{cut}");
+    assert!(cut.contains("the page's records are malformed"), "{cut}");
     let mut other_amount = page.to_vec();
     *other_amount.last_mut().expect("not empty") ^= 1;
     let changed = refused(&other_amount);

@@ -420,7 +420,7 @@ fn check(snapshots: &SnapshotStore, manifest: &[u8]) -> Result<SnapshotManifest,
     let manifest = match decode_manifest(manifest, "an incoming snapshot") {
         // Report the error as `BadSnapshot`. `Corrupt` would wrongly say that this node's own data
         // is damaged.
-        Err(StorageError::Corrupt { why, .. }) => Err(bad(format!("its manifest: {why}"))),
+        Err(StorageError::Corrupt { why, .. }) => Err(bad(format!("the snapshot's manifest is invalid: {why}"))),
         decoded => decoded,
     }?;
     let (ours, theirs) = (snapshots.cluster_id.as_ref(), manifest.cluster_id.as_str());

@@ -198,7 +198,7 @@ async fn a_snapshot_that_does_not_fit_is_refused_before_a_byte_of_it_came() {
     let huge = bed.altered(|manifest| manifest.files[0].length_bytes = 1 << 60);
     let error = ArrivingSnapshot::begin(&snapshots, 12, &huge).map(|_| ()).expect_err("no room");
     assert!(matches!(error, StorageError::NoRoom { .. }), "{error}");
-    assert!(error.to_string().contains("free space"), "{error}");
+    assert!(error.to_string().contains("free some space"), "{error}");
     send(&snapshots, &bed.made, &bed.manifest).expect("one that fits is taken");
 }
 
