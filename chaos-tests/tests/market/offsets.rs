@@ -250,7 +250,7 @@ async fn what_counts_here_is_cancelled_there_whatever_fails() -> anyhow::Result<
     let report: serde_json::Value = serde_json::from_slice(&stopped.stdout)?;
     assert!(stopped.status.success() && report["calls_unanswered"].as_u64() > Some(0), "{report}");
     let told = fs::read_to_string(notes_of(&cluster, "bridge-a"))?;
-    assert!(told.contains("the registry of CCER does not answer"), "{told}");
+    assert!(told.contains("the CCER registry does not respond"), "{told}");
     audit(&year).await
 }
 
@@ -451,7 +451,7 @@ async fn one_round_says_how_it_went_and_trusts_only_whom_it_is_told_to() -> anyh
     }
     let by_name = other.address().replace("127.0.0.1", "localhost");
     let (code, said) = once(bridge_run(&cluster, "bridge-a", &by_name)?).await?;
-    assert!(code == Some(1) && said.contains("only a loopback address"), "{code:?} {said}");
+    assert!(code == Some(1) && said.contains("except for a loopback address"), "{code:?} {said}");
     assert!(offsets(&year).await?.is_empty());
     assert_eq!(other.books().unacknowledged(), ["F-1"]);
 

@@ -105,7 +105,7 @@ async fn nodes_people_and_authorities_get_new_certificates_under_load() -> anyho
         anyhow::Ok(())
     };
     registry.connector().renew(&formerly)?;
-    refused("no node can be talked to").await?;
+    refused("cannot communicate with any node").await?;
     pki::renew_user(&dir, Role::Registry, "officer-1", Renewal { days: -1, new_key: false })?;
     registry.connector().renew(&Identity::from_pki(&dir, "registry-officer-1")?)?;
     refused("the certificate ended on").await?;

@@ -71,7 +71,7 @@ async fn a_recovery_is_finished_with_those_who_are_there_and_takes_the_others_in
     cluster.kill(dies.node_id)?;
     cluster.kill(stays.node_id)?;
     let alone = recover(&cluster, "shanghai", &[]).await.expect_err("one of three").to_string();
-    assert!(alone.contains("2 of them must answer"), "{alone}");
+    assert!(alone.contains("2 of the survivors must respond"), "{alone}");
     cluster.restart(stays.node_id).await?;
     let report = cluster.plan().work_dir().join("recovery.json").display().to_string();
     let told = recover(&cluster, "shanghai", &["--report", &report]).await;

@@ -246,7 +246,7 @@ async fn an_override_is_sealed_in_both_cities(cluster: &Cluster, file: &str) -> 
 async fn a_city_that_lives_or_a_city_without_the_right_is_refused() -> anyhow::Result<()> {
     let mut cluster = start("city-not-lost", &[]).await?;
     let refused = recover(&cluster, "beijing", &[]).await.expect_err("no such city").to_string();
-    assert!(refused.contains("cannot be given up; the cluster has shanghai, wuhan"), "{refused}");
+    assert!(refused.contains("not a witness site; the cluster has shanghai, wuhan"), "{refused}");
     let refused = recover(&cluster, "shanghai", &[]).await.expect_err("it lives").to_string();
     assert!(
         refused.contains("shanghai is not lost, because these nodes still respond: sh-1, sh-2, sh-3"),

@@ -166,7 +166,7 @@ async fn survivors_whose_disks_were_put_back_do_not_pass_for_everything() -> any
     let refused = recover(&cluster, "shanghai", &[]).await.expect_err("33 deposits are missing");
     let refused = refused.to_string();
     assert!(refused.contains("wh-2, wh-3") && refused.contains("--accept-loss"), "{refused}");
-    assert!(refused.contains(" at least are lost"), "{refused}");
+    assert!(refused.contains("At least log entries "), "{refused}");
     let told = recover(&cluster, "shanghai", &["--accept-loss"]).await;
     let told: Value = serde_json::from_str(&cluster.with_logs(told)?)?;
     assert_eq!(told["rpo_entries"], "unknown", "{told}");

@@ -123,9 +123,9 @@ pub enum PlanError {
     },
     /// Another city has the right to recover.
     #[error(
-        "{own} may not fail over alone, because {holder} has the right to recover: use a sealed \
-         override that was issued to {own} in this recovery epoch (`--override FILE`, and \
-         `--with-override` for the checker)"
+        "{own} does not have the right to recover alone, because {holder} holds that right: use \
+         a sealed override that was issued to {own} in this recovery epoch (`--override FILE`, \
+         and `--with-override` for the checker)"
     )]
     NoRight {
         /// The city of the survivors.

@@ -82,7 +82,7 @@ fn the_city_that_goes_on_needs_the_right_or_an_override() {
         topology.recovery_city = "shanghai".to_owned();
     }
     let refused = without.plan("shanghai", false, false).expect_err("no right").to_string();
-    assert!(refused.contains("wuhan has not the right to recover"), "{refused}");
+    assert!(refused.contains("wuhan does not have the right to recover"), "{refused}");
     without.plan("shanghai", true, false).expect("with an override");
 }
 
@@ -132,7 +132,7 @@ fn an_interrupted_recovery_is_finished_with_a_majority_of_its_plan() {
     assert_eq!(others.absent(&plan), [""]);
     let (alone, _) = begun(&[(22, 1_004, 81)]);
     let told = alone.unfinished().expect_err("one of three").to_string();
-    assert!(told.contains("2 of them must answer"), "{told}");
+    assert!(told.contains("2 of the survivors must respond"), "{told}");
     // One of them went on with the lost city meanwhile: it is not part of the plan now.
     let (ahead, _) = begun(&[(21, 4, 95), (22, 1_004, 81), (23, 4, 79)]);
     assert_eq!(ahead.unfinished().expect("two of three"), Some(plan.clone()));
@@ -140,7 +140,7 @@ fn an_interrupted_recovery_is_finished_with_a_majority_of_its_plan() {
     // Most of them did: nobody can finish it.
     let (gone_on, _) = begun(&[(21, 4, 95), (22, 1_004, 81), (23, 4, 95)]);
     let told = gone_on.unfinished().expect_err("one of three is left").to_string();
-    assert!(told.contains("never finished") && told.contains("for good"), "{told}");
+    assert!(told.contains("never finished") && told.contains("permanently"), "{told}");
 }
 
 #[test]
@@ -176,7 +176,7 @@ fn while_voters_change_the_survivors_must_hold_what_either_could_acknowledge() {
     };
     let refused = seated(&[(21, 4, 80), (22, 4, 80)]).plan("shanghai", false, false);
     let refused = refused.expect_err("23 and 24 may hold more").to_string();
-    assert!(refused.contains("1 of 3 voters survived, 2 must"), "{refused}");
+    assert!(refused.contains("1 of 3 voters survived, but 2 are needed"), "{refused}");
     let with_new = seated(&[(21, 4, 80), (22, 4, 80), (24, 4, 81)]).plan("shanghai", false, false);
     let with_new = with_new.expect("two of each");
     assert_eq!((with_new.chosen_node_id, with_new.survivors.len()), (24, 3));

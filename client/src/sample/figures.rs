@@ -418,25 +418,25 @@ mod tests {
     #[test]
     fn every_bad_field_names_row_column_value_and_what_to_do() {
         let cases = [
-            (0, "2021-02-29", "write a day"),
-            (0, "2021-13-01", "write a day"),
-            (0, "+021-12-16", "write a day"),
+            (0, "2021-02-29", "write a valid date"),
+            (0, "2021-13-01", "write a valid date"),
+            (0, "+021-12-16", "write a valid date"),
             (1, "0", "write a price"),
             (1, "-43.06", "write a price"),
             (1, "NaN", "write a price"),
             (1, "1000000.01", "write a price"),
-            (2, "43.14", "write a price from the low of 43.15 to the high of 45.20"),
-            (2, "45.21", "write a price from the low of 43.15 to the high of 45.20"),
+            (2, "43.14", "write a price between the day's low of 43.15 and its high of 45.20"),
+            (2, "45.21", "write a price between the day's low of 43.15 and its high of 45.20"),
             (3, "", "write a price"),
             (3, "inf", "write a price"),
-            (4, "45.21", "write at most the high of 45.20"),
+            (4, "45.21", "write a price no higher than the day's high of 45.20"),
             (6, "-1", "write a whole number of tonnes"),
             (6, "100000000001", "write a whole number of tonnes"),
             (6, "99999999999999999999", "write a whole number of tonnes"),
-            (7, "0.00", "write the amount of the 901715 listed tonnes"),
+            (7, "0.00", "write the amount in yuan that matches the listed volume of 901715 t"),
             (7, "39874009.6051", "write an amount"),
             (7, "10000000000000.01", "write an amount"),
-            (9, "0", "write the amount of the 19579226 block tonnes"),
+            (9, "0", "write the amount in yuan that matches the block volume of 19579226 t"),
             (9, "777 344 108.35", "write an amount"),
         ];
         for (column, value, remedy) in cases {
@@ -444,7 +444,7 @@ mod tests {
             fields[column] = value;
             let message = read(&fields).unwrap_err().to_string();
             let name = COLUMNS[column].name;
-            let start = format!("line 2, column {name}: {value:?} cannot stand here; {remedy}");
+            let start = format!("line 2, column {name}: {value:?} is not valid here; {remedy}");
             assert!(message.starts_with(&start), "{message}");
         }
     }
@@ -468,9 +468,9 @@ mod tests {
         let cases = [
             (String::new(), "the header must be"),
             (header.replace("open", "opening"), "the header must be"),
-            (format!("{header}\n{row}\n{row}\n"), "line 3, column date: \"2021-12-16\" cannot"),
+            (format!("{header}\n{row}\n{row}\n"), "line 3, column date: \"2021-12-16\" is not valid"),
             (format!("{header}\n{row},1\n"), "line 2: the row has more cells than the header"),
-            (format!("{header}\n2021-12-16\n"), "line 2, column previous_close_yuan: \"\" cannot"),
+            (format!("{header}\n2021-12-16\n"), "line 2, column previous_close_yuan: \"\" is not valid"),
         ];
         for (text, expected) in cases {
             let message = read_figures(text.as_bytes()).unwrap_err().to_string();

@@ -161,16 +161,17 @@ fn impossible_figures_say_what_contradicts_what() {
         (DayFigures { close_fen: 4421, ..record() }, "close_yuan 44.21 is not 44.22"),
         (
             tiny(2, 8_700, 4_350),
-            "listed_tco2e 2 contradicts open, high and low: 3 different prices need a tonne each",
+            "listed_tco2e 2 is too small for the open, high and low prices: at least one tonne \
+             must trade at each of these 3 different prices",
         ),
         (
             tiny(3, 13_201, 4_400),
-            "with a tonne at each of them the listed tonnes are worth 132.00 to 132.00",
+            "at each of these prices, the amount must be between 132.00 and 132.00",
         ),
         (blocks(100_001, 400_000_000), "block_yuan 4000000.00 contradicts block_tco2e 100001"),
         (blocks(200_000, 800_050_000), "block_yuan 8000500.00 contradicts block_tco2e 200000"),
-        (blocks(250_001, 250_001 * 3_014 + 99_999), "at prices from 30.14 to 55.98"),
-        (blocks(400_000, 400_000 * 5_598 - 1), "at prices from 30.14 to 55.98"),
+        (blocks(250_001, 250_001 * 3_014 + 99_999), "at a price from 30.14 to 55.98"),
+        (blocks(400_000, 400_000 * 5_598 - 1), "at a price from 30.14 to 55.98"),
     ];
     for (figures, expected) in cases {
         let message = generate(&figures, 1, None).unwrap_err().to_string();

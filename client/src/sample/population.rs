@@ -336,7 +336,7 @@ mod tests {
             let message = read(&fields).unwrap_err().to_string();
             let name = COLUMNS[column].name;
             assert!(message.starts_with(&format!("line 2, column {name}: ")), "{message}");
-            assert!(message.contains(&format!("cannot stand here; {remedy}")), "{message}");
+            assert!(message.contains(&format!("is not valid here; {remedy}")), "{message}");
         }
     }
 

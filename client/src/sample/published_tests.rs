@@ -46,7 +46,7 @@ fn tonnes_and_yuan_of_auctions_come_together() {
     let both = ",auction_tco2e,auction_yuan";
     for (headings, cells) in [(both, ",1000,"), (both, ",0,5.00"), (",auction_tco2e", ",1000")] {
         let told = read(headings, cells).unwrap_err();
-        assert!(told.starts_with("line 2") && told.contains("auctioned tonnes"), "{told}");
+        assert!(told.starts_with("line 2") && told.contains("the auction volume"), "{told}");
     }
 }
 

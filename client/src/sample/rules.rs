@@ -228,7 +228,7 @@ mod tests {
             (|f| f.listed_amount_fen = 901_715 * 4521, "listed_yuan 40766535.15 is not within"),
             (
                 |f| f.block_quantity_tco2e = 99_999,
-                "block_tco2e 99999 is less than one block trade, 100000 t",
+                "block_tco2e 99999 is less than the minimum size of a block trade, 100000 t",
             ),
             (
                 |f| f.block_amount_fen = 19_579_226 * 3014 - 1,
@@ -236,14 +236,14 @@ mod tests {
             ),
             (|f| f.block_quantity_tco2e = 0, "block_yuan 777344108.35 is not 0.00"),
             (|f| f.session = None, "listed_yuan 39874009.60 is not 0.00"),
-            (|f| f.session = None, "listed_tco2e 901715 does not go with open, high and low"),
+            (|f| f.session = None, "listed_tco2e 901715 is inconsistent with the open, high and low"),
             (
                 |f| {
                     f.session = None;
                     f.listed_quantity_tco2e = 0;
                     f.listed_amount_fen = 0;
                 },
-                "close_yuan 44.22 is not the previous close 43.06, as it must be without a listed trade",
+                "close_yuan 44.22 is not the previous close 43.06, but the two must be equal",
             ),
         ];
         for (change, expected) in cases {

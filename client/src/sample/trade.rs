@@ -417,16 +417,16 @@ mod tests {
             (7, "-500", "write a whole number of tonnes"),
             (8, "0.00", "write a price"),
             (8, "43.6551", "write a price"),
-            (9, "2021-12-16", "write day and time"),
-            (9, "2021-12-16T09:30:00.0001+08:00", "write day and time"),
-            (9, "2021-12-16T24:30:00.000+08:00", "write day and time"),
+            (9, "2021-12-16", "write the date and time"),
+            (9, "2021-12-16T09:30:00.0001+08:00", "write the date and time"),
+            (9, "2021-12-16T24:30:00.000+08:00", "write the date and time"),
         ];
         for (column, value, remedy) in cases {
             let mut fields = GOOD;
             fields[column] = value;
             let message = read(&fields).unwrap_err().to_string();
             let name = COLUMNS[column].name;
-            let start = format!("line 2, column {name}: {value:?} cannot stand here; {remedy}");
+            let start = format!("line 2, column {name}: {value:?} is not valid here; {remedy}");
             assert!(message.starts_with(&start), "{message}");
         }
     }

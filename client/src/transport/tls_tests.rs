@@ -187,7 +187,7 @@ fn a_missing_damaged_or_foreign_revocation_list_is_an_error() {
     for (file, why) in [
         ("none.crl", "none.crl cannot be used"),
         ("client-ca.pem", "not a complete revocation list"),
-        ("peer-ca.crl", "no CA in the client CA file signed"),
+        ("peer-ca.crl", "not signed by any CA in the client CA file"),
     ] {
         let identity = Identity::from_pki(dir.path(), "registry-officer-1").expect("made by init");
         let error = identity.checking_revocation(&dir.path().join(file)).expect_err(file);

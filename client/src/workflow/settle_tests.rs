@@ -129,7 +129,8 @@ async fn a_day_with_other_trades_is_left_alone_in_every_state() {
 async fn a_closed_day_with_other_sums_is_not_cleared() {
     let (outcome, asked, _) = settle(&plan(41), vec![day_of(&plan(40), DayState::Closed)]).await;
     let error = outcome.expect_err("other trades").to_string();
-    assert!(error.contains("it has 40 trades, 4000 t, 174600.00 yuan, the plan 41"), "{error}");
+    let expected = "the day has 40 trades, 4000 t, 174600.00 yuan, but the supplied trades have 41";
+    assert!(error.contains(expected), "{error}");
     assert!(asked.is_empty(), "{asked:?}");
 }
 

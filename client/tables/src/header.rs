@@ -197,7 +197,7 @@ mod tests {
         }
         let told = search.failed().in_full();
         assert!(
-            told.starts_with("line 2: the header lacks columns: sum_yuan: \"name, sum\""),
+            told.starts_with("line 2: the header is missing columns: sum_yuan: \"name, sum\""),
             "{told}"
         );
     }

@@ -70,7 +70,7 @@ fn a_column_that_may_be_absent_is_needed_where_it_stands() {
         ("name,code\nx,a1\n", "A1/x"),
         ("name\nx\n", "/x"),
         ("name,code\nx,\n", "line 2, column code: the cell is empty"),
-        ("code\na1\n", "line 1: the header lacks columns: name:"),
+        ("code\na1\n", "line 1: the header is missing columns: name:"),
     ];
     for (file, expected) in cases {
         assert!(read(file).starts_with(expected), "{}", read(file));
@@ -93,30 +93,30 @@ fn what_is_not_certain_is_refused_with_its_place() {
     let cases = [
         (
             "A1,x,\"1,5\",,",
-            "line 2, column tonnes: a comma stands where decimals may begin: \"1,5\"",
+            "line 2, column tonnes: the comma may be a decimal separator: \"1,5\"",
         ),
-        ("A1,x,1.200,,", "line 2, column tonnes: the point may stand before decimals"),
+        ("A1,x,1.200,,", "line 2, column tonnes: the point may be a decimal point"),
         ("A1,x,1E+3,,", "line 2, column tonnes: the number is written with an exponent"),
-        ("9.1E+17,x,1,,", "line 2, column code: a spreadsheet took this for a number"),
+        ("9.1E+17,x,1,,", "line 2, column code: a spreadsheet treated this identifier as a number"),
         ("A1,x,1,,01/02/2024", "line 2, column date: the year does not come first"),
-        ("A1,x,1,,44398", "line 2, column date: this is a spreadsheet's count of days"),
+        ("A1,x,1,,44398", "line 2, column date: this is a spreadsheet's serial day number"),
         ("A1,x,#N/A,,", "line 2, column tonnes: the spreadsheet could not compute"),
         ("A1,\"x\ny\",1,,", "line 2, column name: there is a line break"),
         ("A1,\"绿能\"示例,1,,", "line 2, column name: text follows a closing quotation mark"),
         ("A1,\"绿能,1,,", "line 2, column name: a quotation mark opens here"),
         ("A1,x,1,200,,", "line 2: the row has more cells than the header: 6, not 5"),
-        ("A1,x,1,200", "line 2: the row has fewer cells than the header, and two of them"),
+        ("A1,x,1,200", "line 2: the row has fewer cells than the header, and a comma may have split"),
         ("A1,,1,,", "line 2, column name: the cell is empty"),
-        ("合计,,1200,,", "line 2: this row is a total of others: \"合计\""),
-        ("Total:,x,1200,,", "line 2: this row is a total of others: \"Total:\""),
+        ("合计,,1200,,", "line 2: this row is a total of other rows: \"合计\""),
+        ("Total:,x,1200,,", "line 2: this row is a total of other rows: \"Total:\""),
     ];
     for (row, expected) in cases {
         let told = refused(&format!("code,name,tonnes,price_yuan,date\n{row}\n"));
         assert!(told.starts_with(expected), "{row}: {told}");
     }
     assert!(refused(PLAIN.trim_end_matches(",,,\n")).starts_with("line 3: the file ends within"));
-    assert!(refused("name,tonnes\nx,1\n").starts_with("line 1: the header lacks columns: code,"));
-    assert!(refused("").starts_with("no row has the names"));
+    assert!(refused("name,tonnes\nx,1\n").starts_with("line 1: the header is missing columns: code,"));
+    assert!(refused("").starts_with("no header row with this table's column names"));
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn a_firm_may_be_called_total() {
 fn an_open_quotation_mark_is_found_before_the_file_ends() {
     let file =
         format!("code,name,tonnes,price_yuan,date\nA1,\"x,,,\n{}", "A2,y,,,\n".repeat(500_000));
-    assert!(refused(&file).starts_with("line 2: a row may have 1 MB"));
+    assert!(refused(&file).starts_with("line 2: the row exceeds the limit of 1 MB"));
 }
 
 #[test]
@@ -217,7 +217,7 @@ fn a_formula_without_a_result_is_not_empty() {
         let book = with_sheet(&row(format!("<c>{formula}</c>")));
         let told = table(&book).expect_err(formula).in_full();
         let expected =
-            "line 2, column tonnes: the file has this formula without its result: \"=6*2\"";
+            "line 2, column tonnes: the file contains this formula but not its result: \"=6*2\"";
         assert!(told.starts_with(expected), "{told}");
     }
     assert_eq!(rows(&with_sheet(&row("<c><f>6*2</f><v>12</v></c>".to_owned())))[0][2], "12");
@@ -263,7 +263,7 @@ fn units_of_another_size_are_refused_wherever_they_stand() {
     ];
     for (file, line) in files {
         let told = refused(&file);
-        assert!(told.starts_with(&format!("{line}the file says that its numbers")), "{told}");
+        assert!(told.starts_with(&format!("{line}the file declares a unit larger")), "{told}");
         assert!(told.contains("in yuan, tonnes or grams"), "{told}");
     }
     let others = format!("单位：元、吨\n{header},市值（万元）\nA1,x,1,,,5\n");
@@ -291,19 +291,19 @@ fn what_is_written_is_read_back_the_same() {
 #[test]
 fn other_files_are_no_workbooks() {
     let told = |file: &[u8]| table(file).expect_err("no workbook").in_full();
-    assert!(told(b"PK\x03\x04").starts_with("this is no xlsx workbook"));
-    assert!(told(b"\xd0\xcf\x11\xe0\xa1\xb1").starts_with("this is a workbook of the old kind"));
+    assert!(told(b"PK\x03\x04").starts_with("the file is not a readable xlsx workbook"));
+    assert!(told(b"\xd0\xcf\x11\xe0\xa1\xb1").starts_with("this workbook is in the old xls format"));
 }
 
 #[test]
 fn a_row_of_units_and_a_fence_are_called_what_they_are() {
     let (header, rows) = PLAIN.split_once('\n').expect("a header");
     let cases = [
-        (format!("{header}\n,,吨,元/吨,\n{rows}"), "line 2: this row has the units"),
-        (format!("{header}\n单位,-,(tCO2e),yuan,-\n{rows}"), "line 2: this row has the units"),
-        (format!("{header}\n,,万吨,元,\n{rows}"), "line 2: the file says that its numbers stand"),
-        (format!("```csv\n{PLAIN}```\n"), "line 5: this line is a fence of Markdown"),
-        (format!("```\n{PLAIN}```"), "line 5: this line is a fence of Markdown"),
+        (format!("{header}\n,,吨,元/吨,\n{rows}"), "line 2: this row contains the columns' units"),
+        (format!("{header}\n单位,-,(tCO2e),yuan,-\n{rows}"), "line 2: this row contains the columns' units"),
+        (format!("{header}\n,,万吨,元,\n{rows}"), "line 2: the file declares a unit larger"),
+        (format!("```csv\n{PLAIN}```\n"), "line 5: this line is a Markdown code fence"),
+        (format!("```\n{PLAIN}```"), "line 5: this line is a Markdown code fence"),
     ];
     for (file, expected) in cases {
         let told = refused(&file);

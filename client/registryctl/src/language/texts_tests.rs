@@ -246,13 +246,14 @@ fn composed_texts_are_told_sentence_by_sentence() {
         ("Example: a firm of Wuhan", "Example: a firm of Wuhan"),
         ("serving", "正常服务"),
         (
-            "voters left: shanghai: 1 of 3 would be left, 2 are needed; wuhan: 3 of 3 would be \
-             left, 2 are needed",
-            "剩余投票节点: shanghai：3 个中将剩余 1 个，需要 2 个; wuhan：3 个中将剩余 3 个，需要 2 个",
+            "voters left: shanghai: 1 of 3 voters would be left, and 2 are needed; wuhan: 3 of 3 \
+             voters would be left, and 2 are needed",
+            "剩余投票节点: shanghai：3 个投票节点中将剩余 1 个，至少需要 2 个; wuhan：3 个投票节点中将剩余 3 个，至少需要 2 个",
         ),
         (
-            "shanghai: 1 of 3 would be left, 2 are needed; wuhan: 3 of 3 would be left, 2 are needed",
-            "shanghai：3 个中将剩余 1 个，需要 2 个; wuhan：3 个中将剩余 3 个，需要 2 个",
+            "shanghai: 1 of 3 voters would be left, and 2 are needed; wuhan: 3 of 3 voters would \
+             be left, and 2 are needed",
+            "shanghai：3 个投票节点中将剩余 1 个，至少需要 2 个; wuhan：3 个投票节点中将剩余 3 个，至少需要 2 个",
         ),
         (
             "line 6 of /home/clerk/the books of last year/books-total.csv",

@@ -141,7 +141,7 @@ fn a_record_that_was_cut_off_at_the_end_is_told_and_written_again() {
     let first = segments(folder.path()).remove(0);
     let whole = fs::read(&first).expect("readable");
     fs::write(&first, &whole[..whole.len() - 1]).expect("cut");
-    assert!(told(folder.path()).contains("it ends within the record of entry 1"));
+    assert!(told(folder.path()).contains("the record of entry 1 is truncated"));
     fs::write(&first, whole).expect("as it was");
     let mut again = ArchiveWriter::open(folder.path(), SMALL).expect("opens").expect("an archive");
     assert_eq!(again.next_index(), 4);
@@ -231,7 +231,7 @@ fn segments_that_are_missing_or_of_elsewhere_are_told() {
     fs::write(&paths[1], hidden).expect("as it was");
     let first = fs::read(&paths[0]).expect("readable");
     fs::remove_file(&paths[0]).expect("removed");
-    assert!(told(folder.path()).contains("those before it are missing"));
+    assert!(told(folder.path()).contains("the earlier segments are missing"));
     fs::write(&paths[0], first).expect("as it was");
 
     let other = tempfile::tempdir().expect("a folder");
@@ -245,7 +245,7 @@ fn segments_that_are_missing_or_of_elsewhere_are_told() {
     assert_eq!(mixed.reason(), "OTHER_CLUSTER", "{mixed}");
     fs::remove_file(&target).expect("removed");
     fs::write(folder.path().join("notes"), "x").expect("written");
-    assert!(told(folder.path()).contains("nothing but its segments"));
+    assert!(told(folder.path()).contains("must contain only segments"));
 }
 
 #[test]
