@@ -209,7 +209,7 @@ async fn many_carried_over(scene: &Scene) -> anyhow::Result<()> {
 
     let process = format!("carry-over process --document d --applied-until {DAY_AFTER}");
     let with_one_id = format!("{process} --request-id batch-1");
-    scene.assert_refused(OFFICER, &with_one_id, "makes several proposals").await;
+    scene.assert_refused(OFFICER, &with_one_id, "creates several proposals").await;
     assert_eq!(scene.run(CHECKER, "control list").await?["proposals"], serde_json::json!([]));
 
     let orders = approve_each(scene, &process, "applications").await?;
@@ -222,6 +222,6 @@ async fn many_carried_over(scene: &Scene) -> anyhow::Result<()> {
         assert_eq!(scene.registered(firm, NEW).await?, tonnes);
         assert_eq!(scene.registered(firm, INSTRUMENT).await?, 1_000 - tonnes);
     }
-    scene.assert_refused(OFFICER, &process, "no application").await;
+    scene.assert_refused(OFFICER, &process, "no pending carry-over application").await;
     Ok(())
 }

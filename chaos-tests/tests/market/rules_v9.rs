@@ -269,7 +269,7 @@ async fn limits_fixed(scene: &Scene, folder: &Path) -> anyhow::Result<()> {
         )
     };
     std::fs::write(&file, table(51))?;
-    scene.assert_refused(OFFICER, &fix, "net sales of firms differ: 1").await;
+    scene.assert_refused(OFFICER, &fix, "net sales differ from the registry's figures: 1").await;
     std::fs::write(&file, table(50))?;
     let proposed = scene.run(OFFICER, &fix).await?;
     assert_eq!(column(&proposed["excluded"], "account_id"), "5");
@@ -294,7 +294,7 @@ async fn carried_over(scene: &Scene) -> anyhow::Result<()> {
     scene.assert_refused(firm, &format!("{decline} 2"), "APPLICATION_CLOSED").await;
     scene.assert_refused(firm, &format!("{decline} 3"), "UNKNOWN_APPLICATION").await;
     let process = "carry-over process --document d --applied-until";
-    scene.assert_refused(OFFICER, &format!("{process} {DAY}"), "no application").await;
+    scene.assert_refused(OFFICER, &format!("{process} {DAY}"), "no pending carry-over application").await;
     scene.by_two([OFFICER, CHECKER], &format!("{process} 2099-12-31")).await?;
     let listed = scene.run(firm, "carry-over applications").await?;
     assert_eq!(column(&listed["applications"], "state"), "DONE DECLINED");

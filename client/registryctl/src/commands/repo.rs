@@ -274,7 +274,7 @@ mod tests {
             let repo = Some(Repo { state: state.into(), ..Default::default() });
             page(&RepoReply { repo, ..Default::default() }).json()["verdict"].to_string()
         };
-        assert!(told(RepoState::Proposed).contains("before the buyer accepts"));
+        assert!(told(RepoState::Proposed).contains("until the buyer accepts"));
         assert_eq!(told(RepoState::Open), "null");
     }
 }

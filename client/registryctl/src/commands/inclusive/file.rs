@@ -74,12 +74,12 @@ mod tests {
         assert_eq!(name(&lines), name(&lines.clone()));
         assert_ne!(name(&lines), name(&lines[..1]));
         for (row, expected) in [
-            (format!("{ID},-1"), "line 3, column quantity_grams: this cannot stand here: \"-1\""),
-            (format!("{ID},1.5"), "line 3, column quantity_grams: this cannot stand here: \"1.5\""),
+            (format!("{ID},-1"), "line 3, column quantity_grams: this value is not valid here: \"-1\""),
+            (format!("{ID},1.5"), "line 3, column quantity_grams: this value is not valid here: \"1.5\""),
             (format!("{ID},"), "line 3, column quantity_grams: the cell is empty"),
-            (format!("{},1", &ID[1..]), "line 3, column owner_id: this cannot stand here"),
-            (ID.replace('0', "g") + ",1", "line 3, column owner_id: this cannot stand here"),
-            ("合计,5".to_owned(), "line 3: this row is a total of others: \"合计\""),
+            (format!("{},1", &ID[1..]), "line 3, column owner_id: this value is not valid here"),
+            (ID.replace('0', "g") + ",1", "line 3, column owner_id: this value is not valid here"),
+            ("合计,5".to_owned(), "line 3: this row is a total of other rows: \"合计\""),
         ] {
             let file = format!("owner_id,quantity_grams\n{ID},5\n{row}\n");
             let told = read(file.as_bytes()).expect_err(&row).in_full();

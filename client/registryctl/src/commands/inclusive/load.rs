@@ -299,7 +299,7 @@ mod tests {
         let error = error.expect_err("a person twice");
         let place = error.downcast_ref::<Place>().expect("a place");
         assert!(place.0.starts_with("line 4 of p.csv, person 0101"), "{place}");
-        assert!(format!("{error:#}").contains("stands in line 2 already"), "{error:#}");
+        assert!(format!("{error:#}").contains("already appears in line 2"), "{error:#}");
         assert_eq!(exit::code(&error), exit::REJECTED);
     }
 }

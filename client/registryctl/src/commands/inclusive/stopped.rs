@@ -212,10 +212,10 @@ mod tests {
         let many = lines(10_000);
         let (second, _) = told(&many, 8_192, rejected("lines[1].quantity_grams"));
         assert!(second.starts_with("line 8195 of p.csv, person"), "{second}");
-        assert!(second.contains("the persons above line 8194 are credited"), "{second}");
+        assert!(second.contains("the lines above line 8194 are credited"), "{second}");
         assert!(second.contains("--from-line 8194"), "{second}");
         let (whole, _) = told(&many, 8_192, rejected("total_grams"));
-        assert!(whole.starts_with("lines 8194 to 10001 of p.csv; the persons"), "{whole}");
+        assert!(whole.starts_with("lines 8194 to 10001 of p.csv; the lines"), "{whole}");
     }
 
     /// The advice must repeat `--from-line`, because the previous command credited the lines above

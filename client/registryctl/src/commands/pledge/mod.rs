@@ -74,7 +74,7 @@ pub(crate) enum PledgeCommand {
     /// The payment is made from the account's money at that bank. Once the claim is paid in full,
     /// the collateral is released, even if the pledge is being enforced.
     Pay(party::Pay),
-    /// Propose to authorize the sale of a defaulted pledge's collateral (registry).
+    /// Propose to allow the sale of a defaulted pledge's collateral (registry).
     ///
     /// After the approval, the exchange sells the allowances with `pledge sell`.
     ///

@@ -210,7 +210,7 @@ fn a_saved_file_stays_and_verifying_it_tells_what_is_signed() {
         .expect("a new file");
     let refused = crate::commands::common::files::write_new(&verify.file, "another")
         .expect_err("it is there");
-    assert!(refused.to_string().ends_with("is there already"), "{refused}");
+    assert!(refused.to_string().ends_with("already exists"), "{refused}");
     let told = verify.run().expect("genuine").json();
     assert_eq!(
         (&told["kind"], &told["fulfilment"]),

@@ -93,7 +93,7 @@ mod tests {
         let topology = Topology { nodes: (1..=3).map(node).collect(), ..Default::default() };
         let told =
             |answered: &[u64]| returned(&topology, &answered.iter().copied().collect(), "shanghai");
-        assert!(told(&[1, 3]).contains("counts again"), "{}", told(&[1, 3]));
-        assert!(told(&[2]).ends_with("these do not: sh-1, sh-3"), "{}", told(&[2]));
+        assert!(told(&[1, 3]).contains("rejoins the quorum"), "{}", told(&[1, 3]));
+        assert!(told(&[2]).ends_with("do not respond: sh-1, sh-3"), "{}", told(&[2]));
     }
 }

@@ -51,7 +51,8 @@ fn lifted(order: &RestrictionLifting, account: &Account) -> Vec<String> {
     let mut standing = account.restrictions.iter();
     let found = standing.find(|of| (of.restriction_id, of.by_exchange) == (id, order.by_exchange));
     let Some(found) = found else {
-        let why = format!("{who} has no restriction {id} imposed by this institution");
+        let why = format!("{who} has no restriction {id} from the institution that would lift it (the \
+             registry or the exchange)");
         return vec![format!("as things stand this would be refused: {why}")];
     };
     let (what, reason) = (restricted(found.scope()), &found.reason);
@@ -94,7 +95,7 @@ mod tests {
         let order = RestrictionLifting { restriction_id: 7, ..Default::default() };
         assert!(lifted(&order, &account)[0].contains("would be refused"));
         let order = RestrictionLifting { by_exchange: true, ..order };
-        assert_eq!(lifted(&order, &account)[1], "other restrictions stay: 1");
+        assert_eq!(lifted(&order, &account)[1], "other restrictions that remain in force: 1");
     }
 
     #[test]

@@ -93,9 +93,10 @@ mod tests {
         };
         let change = ParameterChange { name, value: "7.5".to_owned(), ..Default::default() };
         let expected = [
-            "7.5% takes the place of 10% as the price band of listed trades",
-            "a row that was entered before begins on 2027-01-04, and counts from then",
-            "rows of their own go before it for CCER",
+            "the price band of listed trades changes from 10% to 7.5%",
+            "another value is already scheduled for 2027-01-04, and replaces this value from \
+                 that day on",
+            "this value does not apply to the following, which have their own values: CCER",
         ];
         assert_eq!(replaced(&change, &now), expected);
         let of_one = ParameterChange { instrument: "CCER".to_owned(), ..change };

@@ -143,10 +143,11 @@ mod tests {
             state: SurrenderState::Pending.into(),
             ..Default::default()
         };
-        assert!(approved(&own).is_some_and(|told| told.starts_with("account 17 surrenders 5 t")));
+        assert!(approved(&own).is_some_and(|told| told.starts_with("account 17 permanently surrenders 5 t")));
         let helped = Surrender { helper_account_id: 21, ..own };
         let expected =
-            "account 21 loses 5 t of CEA-2025 for good, to meet what account 17 owes for 2025";
+            "account 21 permanently loses 5 t of CEA-2025, to cover the 2025 obligation of \
+             account 17";
         assert_eq!(approved(&helped).as_deref(), Some(expected));
         assert_eq!(approved(&Surrender { state: SurrenderState::Asked.into(), ..helped }), None);
     }
@@ -160,10 +161,11 @@ mod tests {
                 Obligation { shortfall_tco2e, pending_allowances_tco2e, ..Default::default() };
             entrusted(&order, "F", &owed, 500).join("; ")
         };
-        assert!(told(100, 100, 0).ends_with("100 t of them meet what F owes for 2025, for good"));
-        assert!(told(120, 100, 0).ends_with("the other 20 t go to F as its true-up"));
-        assert!(told(70, 100, 0).ends_with("it has still to surrender 30 t"));
-        assert!(told(100, 100, 40).contains("60 t of them meet"));
+        assert!(told(100, 100, 0).ends_with("100 t of the province's allowances are permanently surrendered for the 2025 \
+             obligation of F"));
+        assert!(told(120, 100, 0).ends_with("the remaining 20 t go to F as its final allocation (true-up)"));
+        assert!(told(70, 100, 0).ends_with("the holder must still surrender 30 t for 2025"));
+        assert!(told(100, 100, 40).contains("60 t of the province's allowances are permanently"));
         assert!(told(100, 100, 100).contains("would be refused"));
     }
 }

@@ -29,7 +29,7 @@ fn an_instrument_is_the_same_under_its_published_code() {
     let row = |code| format!("{A},Example Power,emitter,{code},300,700,,\n");
     let read = books(&row("CEA21")).expect("good books");
     assert_eq!(read.accounts[0].books.holdings[0].instrument, "CEA-2021");
-    assert!(refused(&(row("CEA") + &row("CEA-2020"))).contains("this one stands above"));
+    assert!(refused(&(row("CEA") + &row("CEA-2020"))).contains("this instrument is already listed above"));
 }
 
 #[test]
@@ -80,17 +80,17 @@ fn a_bad_row_is_named_by_line_and_column() {
         ("{B},,emitter,,,,,", "name", "empty"),
         ("{B},x,bank,,,,,", "kind", "emitter (重点排放单位), institution"),
         ("{B},x,,,,,,", "kind", "empty"),
-        ("{B},x,emitter,,5,,,", "registered_tco2e", "write the instrument too"),
-        ("{B},x,emitter,,,0,,", "trading_tco2e", "write the instrument too"),
+        ("{B},x,emitter,,5,,,", "registered_tco2e", "fill in the instrument too"),
+        ("{B},x,emitter,,,0,,", "trading_tco2e", "fill in the instrument too"),
         ("{B},x,emitter,CEA-2020,,,,", "registered_tco2e", "at least 1 t"),
         ("{B},x,emitter,CEA-2020,0,0,,", "registered_tco2e", "at least 1 t"),
         ("{B},x,emitter,CEA-2020,-1,2,,", "registered_tco2e", "whole number"),
         ("{B},x,emitter,CEA-2020,1,+2,,", "trading_tco2e", "whole number"),
         ("{B},x,emitter,CEA-2020,1.5,,,", "registered_tco2e", "whole number"),
         ("{B},x,emitter,CEA-2020,9223372036854775808,,,", "registered_tco2e", "whole number"),
-        ("{B},x,emitter,,,,,5.00", "amount_yuan", "write the bank too"),
-        ("{B},x,emitter,,,,1020,5.00", "bank_id", "three digits"),
-        ("{B},x,emitter,,,,ICBC,5.00", "bank_id", "three digits"),
+        ("{B},x,emitter,,,,,5.00", "amount_yuan", "fill in the bank too"),
+        ("{B},x,emitter,,,,1020,5.00", "bank_id", "three-digit code"),
+        ("{B},x,emitter,,,,ICBC,5.00", "bank_id", "three-digit code"),
         ("{B},x,emitter,,,,102,", "amount_yuan", "at least 0.01"),
         ("{B},x,emitter,,,,102,0.00", "amount_yuan", "at least 0.01"),
         ("{B},x,emitter,,,,102,-5", "amount_yuan", "at least 0.01"),
@@ -99,9 +99,9 @@ fn a_bad_row_is_named_by_line_and_column() {
         // Further rows of the account in line 2.
         ("{A},y,emitter,CCER,1,,,", "name", "as in line 2"),
         ("{A},Power,province,CCER,1,,,", "kind", "as in line 2"),
-        ("{A},Power,emitter,,,,,", "instrument", "stands above"),
-        ("{A},Power,emitter,CEA-2020,1,,,", "instrument", "stands above"),
-        ("{A},Power,emitter,,,,102,1", "bank_id", "stands above"),
+        ("{A},Power,emitter,,,,,", "instrument", "already listed above"),
+        ("{A},Power,emitter,CEA-2020,1,,,", "instrument", "already listed above"),
+        ("{A},Power,emitter,,,,102,1", "bank_id", "already listed above"),
     ];
     for (row, column, expected) in rows {
         let row = row.replace("{A}", A).replace("{B}", B);
@@ -150,7 +150,7 @@ fn sums_out_of_range_are_told_before_anything_is_sent() {
     let most = i64::MAX;
     let told = refused(&format!("{A},x,emitter,CEA-2020,{most},,,\n{B},y,emitter,CEA-2020,1,,,\n"));
     assert!(told.starts_with("line 3, column registered_tco2e: "), "{told}");
-    assert!(told.contains("more than there can be"), "{told}");
+    assert!(told.contains("the total up to this row is too large"), "{told}");
     let yuan = "92233720368547758.07";
     let told = refused(&format!("{A},x,emitter,,,,102,{yuan}\n{B},y,emitter,,,,103,0.01\n"));
     assert!(told.starts_with("line 3, column amount_yuan: "), "{told}");
@@ -163,7 +163,7 @@ fn other_files_are_not_taken() {
         Err(fault) => fault.in_full(),
     };
     assert!(told("").contains("in the first row: uscc,name,kind"));
-    assert!(told("uscc,name\n").contains("lacks columns: kind,instrument"));
+    assert!(told("uscc,name\n").contains("is missing columns: kind,instrument"));
     assert!(told(HEADER).contains("no row below the header"));
     let cut_off = format!("{HEADER}{A},x,emitter");
     assert!(told(&cut_off).starts_with("line 2: the file ends within"), "{}", told(&cut_off));

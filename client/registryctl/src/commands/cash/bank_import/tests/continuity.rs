@@ -59,7 +59,10 @@ fn a_missing_sequence_number_is_a_gap_even_if_the_balances_agree() {
         gaps(&statements).into_iter().map(|gap| gap.cause).collect::<Vec<_>>()
     };
     assert_eq!(causes(">351<"), [""; 0]);
-    assert_eq!(causes(">352<"), ["statements are missing between the numbers 350 and 352"]);
+    assert_eq!(
+        causes(">352<"),
+        ["statements are missing between statement number 350 and statement number 352"]
+    );
 }
 
 #[test]

@@ -111,8 +111,8 @@ fn ambiguous_cells_are_refused_with_line_and_column() {
         (CHINESE, "B20211216001", "2.02112E+17", "line 4, column 交易流水号", "rounded"),
         (CHINESE, "B20211216001", "202112160012345000", "line 4, column 交易流水号", "rounded"),
         (CHINESE, "B20211216001", &long, "line 4, column 交易流水号", "not a valid bank reference"),
-        (CHINESE, "摘要", "状态", "line 2, column 状态", "is not known"),
-        (ENGLISH, "debit", "2", "line 5, column direction", "is not known"),
+        (CHINESE, "摘要", "状态", "line 2, column 状态", "is not recognised"),
+        (ENGLISH, "debit", "2", "line 5, column direction", "is not recognised"),
         (ENGLISH, "debit", "", "line 5, column amount_yuan", "credit or a debit"),
         (ENGLISH, "direction", "side", "line 2, column amount_yuan", "credit or a debit"),
     ];
