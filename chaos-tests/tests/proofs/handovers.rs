@@ -55,7 +55,7 @@ async fn no_key_vouches_for_a_policy_that_its_operator_has_not_accepted() -> any
     assert_eq!(policy["handed_over"], false);
     let early = format!("journal proof --event {} --out early.txt", policy["event"]);
     scene.fails(BANK, &early, (4, "lacks the policy")).await?;
-    scene.fails(ANYBODY, "verify early.txt --policy first.txt", (7, "too few have signed")).await?;
+    scene.fails(ANYBODY, "verify early.txt --policy first.txt", (7, "too few signatures")).await?;
 
     accept(&format!("{first}\n{sha256}  weak.txt\n"))?;
     let event = scene.handed_over(1).await?;

@@ -211,7 +211,7 @@ async fn a_busy_witness_is_retried_and_an_absent_witness_is_an_outage() -> anyho
     let policy: Policy = scene.read("policy.txt")?.parse()?;
     unsigned.signatures.retain(|line| policy.log_keys()[0].is_named_by(line));
     fs::write(scene.path("public/checkpoint"), unsigned.to_string())?;
-    scene.fails(ANYBODY, WATCH, (7, "too few have signed")).await?;
+    scene.fails(ANYBODY, WATCH, (7, "too few signatures")).await?;
     let mut forked: SignedCheckpoint = witnessed.parse()?;
     forked.checkpoint.root[0] ^= 1;
     fs::write(scene.path("public/checkpoint"), signed_by_all(&scene, forked)?)?;

@@ -52,8 +52,8 @@ pub(super) const IMPOSSIBLE_COUNT: u64 = 1 << 20;
 const FREEZE_BINDS_PROVINCES: u32 = 4;
 /// First rules version in which the top-up window restarts when a suspended day is resumed.
 const TOPUP_WINDOW_RESTARTS_ON_RESUME: u32 = 4;
-/// First rules version in which a repo cannot open if its return leg fell due while it was on
-/// offer.
+/// First rules version in which a repo offer cannot be accepted if its return date arrived while
+/// the offer was open.
 const REPO_OPENS_BEFORE_ITS_RETURN: u32 = 4;
 /// First rules version in which a pledge cannot be accepted or activated after its loan's maturity.
 const MATURITY_ENDS_OFFERS: u32 = 4;
@@ -61,7 +61,8 @@ const MATURITY_ENDS_OFFERS: u32 = 4;
 const PAYMENTS_HAVE_REFERENCES: u32 = 5;
 /// First rules version in which an account's name and credit code can be changed.
 const ACCOUNT_IDENTITY_CAN_CHANGE: u32 = 6;
-/// First rules version in which a carry-over cannot count sales of days that can still be opened.
+/// First rules version in which the sales period of a carry-over must not include a settlement day
+/// that can still be opened.
 const CARRY_OVER_EXCLUDES_OPENABLE_DAYS: u32 = 4;
 
 /// Counts of the items that the audit has checked and found correct.
@@ -109,7 +110,8 @@ pub struct Auditor {
     pub(crate) books: Books,
     tree: Tree,
     pub(crate) checkpoint: Option<Checkpoint>,
-    /// Root of the tree at the checkpoint's event count, once the audit has reached that count.
+    /// The Merkle root after as many events as `checkpoint` covers. `None` until the audit has
+    /// processed that many.
     pub(crate) root_then: Option<[u8; 32]>,
     log_index: u64,
     pub(crate) ledger_time_ms: i64,
@@ -126,7 +128,8 @@ pub struct Auditor {
     pub(crate) compliance: Compliance,
     pub(crate) pledges: Pledges,
     pub(crate) freezes: Freezes,
-    /// The parties and the quantity of an announced enforcement sale whose trade comes next.
+    /// The parties and the quantity of an enforcement sale. Set by the event that announces the
+    /// sale, and used by the next event, which settles its trade.
     selling: Option<(PledgeParties, i64)>,
     following: RequiredEvents,
     pub(crate) persons: Persons,
@@ -228,7 +231,7 @@ impl Auditor {
     ) -> Result<Event, Finding> {
         let next = self.event_count() + 1;
         let event = event
-            .map_err(|error| Violation::new("canonical bytes", "an event", error).at(next, ""))?;
+            .map_err(|error| Violation::new("encoding of the event", "a valid event", error).at(next, ""))?;
         let kind = event.what.name();
         self.check_place(&event, bytes).map_err(|wrong| wrong.at(next, kind))?;
         Ok(event)
@@ -237,7 +240,7 @@ impl Auditor {
     fn check_place(&self, event: &Event, bytes: &[u8]) -> CheckResult {
         same("number of the event", self.event_count() + 1, event.number)?;
         if event.to_bytes() != bytes {
-            return Err(Violation::new("canonical bytes", "the only encoding", "another one"));
+            return Err(Violation::new("encoding of the event", "the canonical encoding", "a different encoding"));
         }
         if event.log_index < self.log_index {
             let expected = format!("{} or later", self.log_index);
@@ -245,7 +248,7 @@ impl Auditor {
         }
         if event.ledger_time_ms < self.ledger_time_ms {
             let expected = format!("{} or later", self.ledger_time_ms);
-            return Err(Violation::new("ledger time, ms", expected, event.ledger_time_ms));
+            return Err(Violation::new("ledger time of the event, in ms", expected, event.ledger_time_ms));
         }
         self.cluster.check_founding(event)?;
         self.cluster.check_salt(event)?;
@@ -257,7 +260,7 @@ impl Auditor {
             | EventKind::TradesSettled { count, .. }
                 if !(1..=IMPOSSIBLE_COUNT).contains(&count) =>
             {
-                Err(Violation::new("count", format!("1 to {IMPOSSIBLE_COUNT}"), count))
+                Err(Violation::new("number of items in the event", format!("1 to {IMPOSSIBLE_COUNT}"), count))
             }
             _ => Ok(()),
         }
@@ -307,7 +310,7 @@ impl Auditor {
 
     fn check(&mut self, event: &Event, trades: &[TradeLine]) -> CheckResult {
         let named = event.trades_named().map_or(0, |range| range.count);
-        same("trades that the event names", named, trades.len() as u64)?;
+        same("number of trades that the event refers to", named, trades.len() as u64)?;
         self.check_in_force(&event.what)?;
         postings::check(event)?;
         self.holders.check_none_closed(event)?;
@@ -339,7 +342,7 @@ impl Auditor {
                 cluster_id,
                 ..
             } => {
-                same("root of the events that were copied", hex(&self.root()), hex(root_sha256))?;
+                same("Merkle root of the restored events", hex(&self.root()), hex(root_sha256))?;
                 self.cluster.restore((source_cluster_id, *source_recovery_epoch), cluster_id)?;
             }
             EventKind::Deposited {} | EventKind::Issued { .. } => {}
@@ -348,7 +351,7 @@ impl Auditor {
                 if *holder == HolderKind::Person {
                     let admitted =
                         self.parameters.admits_persons(beijing_days(event.ledger_time_ms));
-                    same("whether persons are admitted", true, admitted)?;
+                    same("whether natural persons may open accounts", true, admitted)?;
                 }
                 let called = (uscc.clone(), name.clone());
                 let holder = Holder { called, kind: Some(*holder) };
@@ -515,7 +518,7 @@ impl Auditor {
             }
             EventKind::PaymentReferenced { bank, reference } => {
                 let known = rules_version >= PAYMENTS_HAVE_REFERENCES;
-                same("references of payments under these rules", true, known)?;
+                same("whether the rules in force support payment references", true, known)?;
                 self.payments.refer(event, *bank, reference)?;
             }
             EventKind::ProvinceAssigned { .. }
@@ -828,8 +831,8 @@ impl Auditor {
         }
     }
 
-    /// Checks that an event that needs an earlier event follows it and matches it. Also records an
-    /// announced enforcement sale.
+    /// Checks that a payment of proceeds, a margin call or a cure was required by an earlier event,
+    /// and that the proceeds match their sale. Also records an enforcement sale.
     fn announced(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
         match (&event.what, awaited) {
             (EventKind::PledgedSold { parties, tonnes, .. }, _) => {
@@ -837,14 +840,14 @@ impl Auditor {
             }
             (EventKind::ProceedsPaid { fen, disposed, .. }, awaited) => {
                 let Some(Awaited::Proceeds { fen: due, disposed: done, .. }) = awaited else {
-                    return Err(Violation::new("proceeds", "after a sale", "without one"));
+                    return Err(Violation::new("payment of enforcement proceeds", "an enforcement sale directly before this event", "no such event"));
                 };
-                same("fen for the pledgee", *due, *fen)?;
-                same("pledge disposed of", *done, *disposed)?;
+                same("proceeds due to the pledgee, in fen", *due, *fen)?;
+                same("whether the enforcement of the pledge is complete", *done, *disposed)?;
             }
             (EventKind::MarginCalled { .. } | EventKind::MarginCured { .. }, None) => {
                 let found = event.what.name();
-                return Err(Violation::new("what follows", "no margin call or cure", found));
+                return Err(Violation::new("required follow-up event", "no margin call or cure", found));
             }
             _ => {}
         }
@@ -865,10 +868,10 @@ impl Auditor {
             ));
         }
         if let Some(last) = self.last_date.filter(|last| *last >= date) {
-            return Err(Violation::new("settlement day", format!("one after {last}"), date));
+            return Err(Violation::new("settlement day", format!("a day after {last}"), date));
         }
-        same(format!("{date} among the holidays"), false, self.holidays.contains(&date))?;
-        same(format!("{date} among the closed days"), false, self.parameters.is_closed(date))?;
+        same(format!("whether {date} is a holiday"), false, self.holidays.contains(&date))?;
+        same(format!("whether the market is closed on {date}"), false, self.parameters.is_closed(date))?;
         let mut day = Day::new(date, topup_window_ms)?;
         day.last_closes_fen = self.books.last_closes_fen();
         self.past_days.open(date, self.last_date.is_none())?;
@@ -888,7 +891,7 @@ impl Auditor {
     pub(crate) fn day_and_books(&mut self, date: Date) -> CheckResult<(&mut Day, &mut Books)> {
         let what = format!("settlement day {date}");
         let expected = self.day.as_ref().map(|day| day.date.to_string());
-        let expected = expected.map_or("none, all days are final".to_owned(), |date| {
+        let expected = expected.map_or("no such event, because all days are final".to_owned(), |date| {
             format!("{date}, the only day that is not final")
         });
         match self.day.as_mut().filter(|day| day.date == date) {

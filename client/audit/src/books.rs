@@ -18,7 +18,7 @@ pub(crate) struct Books {
     accounts: Vec<AccountBooks>,
     pub(crate) instruments: BTreeMap<Instrument, InstrumentBooks>,
     pub(crate) banks: BTreeMap<u64, BankBooks>,
-    /// Accounts that may have allowances in the pending-in part.
+    /// The accounts that may hold purchased allowances that are not tradable yet (`pending_in`).
     pending_in: BTreeSet<u64>,
     /// The number of court orders that freeze each account as a whole.
     frozen: BTreeMap<u64, i64>,
@@ -28,9 +28,10 @@ pub(crate) struct Books {
     pub(crate) trading_day: Option<Date>,
     /// The original credit code and name of each imported account that has since been renamed.
     pub(crate) loaded_as: BTreeMap<u64, Called>,
-    /// Each instrument's latest price for margin calls under `strict`, with its day.
+    /// The price and the date that margin calls use for each instrument under strict controls.
     pub(crate) margin_prices: BTreeMap<Instrument, (Date, i64)>,
-    /// The day of the event that is being checked, if `strict` is in force on it.
+    /// The day of the event that is being checked, in days since 1970-01-01. `None` unless strict
+    /// controls are in force on that day.
     pub(crate) strict_day: Option<i64>,
     /// The trades that the event being checked has delivered.
     pub(crate) just_delivered: Vec<TradeLine>,
@@ -47,9 +48,9 @@ kept!(
 pub(crate) struct AccountBooks {
     /// The account holder. `None` for imported accounts, because their event carries only a hash.
     pub(crate) holder: Option<Holder>,
-    /// The six parts of each holding, in the order of their codes.
+    /// The six positions of each holding, indexed by `PositionPart`.
     pub(crate) holdings: BTreeMap<Instrument, [i64; 6]>,
-    /// The two parts of the cash at each bank, in the order of their codes.
+    /// The available and the pending-out money at each bank, indexed by `CashPart`.
     pub(crate) cash: BTreeMap<u64, [i64; 2]>,
     /// Net tonnes sold (sales minus purchases), by day and instrument.
     sold: Vec<(Date, Instrument, i64)>,
@@ -75,9 +76,10 @@ pub(crate) type Called = (String, String);
 pub(crate) struct InstrumentBooks {
     /// The balance of the control account `issued`, which is never positive.
     pub(crate) issued_pot_tonnes: i64,
-    /// The other control accounts, which hold permanently retired allowances.
+    /// The balances of the control accounts for permanently retired allowances, in the order of
+    /// `RETIRED`.
     retired_tonnes: [i64; 4],
-    /// Total holdings over all accounts and parts.
+    /// The allowances held by all accounts, summed over all positions.
     pub(crate) held_tonnes: i64,
     pub(crate) last_close_fen: i64,
     pub(crate) last_close_date: Option<Date>,
@@ -92,9 +94,9 @@ kept!(
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BankBooks {
     pub(crate) name: String,
-    /// All control accounts, in the order of their codes.
+    /// The balances of the bank's control accounts, indexed by `CashPot`.
     pots_fen: [i64; 7],
-    /// Total cash over all accounts and parts.
+    /// The money of all accounts at this bank, both available and pending out.
     pub(crate) money_fen: i64,
     /// The balance that the bank last reported: its as-of date, its amount in fen, and the ledger
     /// time of the report.
@@ -138,7 +140,7 @@ impl InstrumentBooks {
 fn add(what: impl Fn() -> String, to: &mut i64, more: i64) -> CheckResult {
     *to = to
         .checked_add(more)
-        .ok_or_else(|| Violation::new(what(), "a sum of 64 bits", format!("{to} and {more}")))?;
+        .ok_or_else(|| Violation::new(what(), "a sum that fits in 64 bits", format!("{to} and {more}")))?;
     Ok(())
 }
 
@@ -184,12 +186,12 @@ impl Books {
     }
 
     fn instrument_mut(&mut self, code: Instrument) -> CheckResult<&mut InstrumentBooks> {
-        let known = || Violation::new("instrument", "one that was registered", code);
+        let known = || Violation::new("instrument", "a registered instrument", code);
         self.instruments.get_mut(&code).ok_or_else(known)
     }
 
     pub(crate) fn bank_mut(&mut self, bank: u64) -> CheckResult<&mut BankBooks> {
-        let known = || Violation::new("settlement bank", "one that was admitted", bank);
+        let known = || Violation::new("settlement bank", "an admitted bank", bank);
         self.banks.get_mut(&bank).ok_or_else(known)
     }
 
@@ -205,7 +207,7 @@ impl Books {
         match self.banks.insert(bank, books) {
             None => Ok(()),
             Some(_) => {
-                Err(Violation::new(format!("bank {bank}"), "not admitted before", "admitted"))
+                Err(Violation::new(format!("bank {bank}"), "a bank that is not admitted yet", "admitted"))
             }
         }
     }
@@ -215,7 +217,7 @@ impl Books {
             InstrumentBooks { last_close_fen: reference_price_fen, ..InstrumentBooks::default() };
         match self.instruments.insert(code, books) {
             None => Ok(()),
-            Some(_) => Err(Violation::new(code.to_string(), "not registered before", "registered")),
+            Some(_) => Err(Violation::new(code.to_string(), "an instrument that is not registered yet", "registered")),
         }
     }
 
@@ -261,7 +263,7 @@ impl Books {
             }
             Posting::Cash { bank, .. } | Posting::CashPot { bank, .. } => self.check_bank(bank),
         })?;
-        same("interbank over all banks", 0, self.interbank_fen)
+        same("sum of the interbank balances of all banks, in fen", 0, self.interbank_fen)
     }
 
     fn post(&mut self, posting: Posting) -> CheckResult {
@@ -286,7 +288,7 @@ impl Books {
                 add(what, &mut cash[part as usize], fen)
             }
             Posting::CashPot { bank, pot, fen } => {
-                let what = || format!("{pot} of bank {bank}");
+                let what = || format!("{pot} control account of bank {bank}");
                 add(what, &mut self.bank_mut(bank)?.pots_fen[pot as usize], fen)?;
                 match pot {
                     CashPot::Interbank => add(what, &mut self.interbank_fen, fen),
@@ -300,23 +302,23 @@ impl Books {
     fn check_place(&self, posting: Posting) -> CheckResult {
         match posting {
             Posting::Goods { account, instrument, part, .. } => check_not_negative(
-                || format!("{instrument} {part} of account {account}, tonnes"),
+                || format!("{part} {instrument} of account {account}, in tonnes"),
                 self.tonnes(account, instrument, part),
             ),
             Posting::Cash { account, bank, part, .. } => check_not_negative(
-                || format!("money {part} of account {account} at bank {bank}, fen"),
+                || format!("{part} money of account {account} at bank {bank}, in fen"),
                 self.fen(account, bank, part),
             ),
             Posting::GoodsPot { instrument, pot, .. } => {
                 let tonnes = self.instruments.get(&instrument).map_or(0, |books| books.pot(pot));
                 let is = if pot == GoodsPot::Issued { tonnes.saturating_neg() } else { tonnes };
-                check_not_negative(|| format!("{instrument} {pot}, tonnes"), is)
+                check_not_negative(|| format!("{pot} control account of {instrument}, in tonnes"), is)
             }
             Posting::CashPot { pot: CashPot::Interbank, .. } => Ok(()),
             Posting::CashPot { bank, pot, .. } => {
                 let fen = self.banks.get(&bank).map_or(0, |books| books.pot(pot));
                 let is = if pot == CashPot::Deposited { fen.saturating_neg() } else { fen };
-                check_not_negative(|| format!("{pot} at bank {bank}, fen"), is)
+                check_not_negative(|| format!("{pot} control account of bank {bank}, in fen"), is)
             }
         }
     }
@@ -325,7 +327,7 @@ impl Books {
         let Some(books) = self.instruments.get(&code) else { return Ok(()) };
         let gone: i128 = RETIRED.iter().map(|pot| i128::from(books.pot(*pot))).sum();
         same(
-            format!("{code} held by all accounts against issued, tonnes"),
+            format!("{code} held by all accounts (issued minus retired), in tonnes"),
             -i128::from(books.issued_pot_tonnes) - gone,
             books.held_tonnes.into(),
         )
@@ -335,7 +337,7 @@ impl Books {
         let Some(books) = self.banks.get(&bank) else { return Ok(()) };
         let outside: i128 = books.pots_fen.iter().map(|fen| i128::from(*fen)).sum();
         let what =
-            format!("money of all accounts at bank {bank} against its control accounts, fen");
+            format!("money of all accounts at bank {bank}, compared with its control accounts, in fen");
         same(what, -outside, books.money_fen.into())
     }
 
@@ -378,7 +380,7 @@ impl Books {
     }
 
     pub(crate) fn must_not_be_frozen(&self, account: u64) -> CheckResult {
-        same(format!("account {account} frozen"), false, self.is_frozen(account))
+        same(format!("whether account {account} is frozen"), false, self.is_frozen(account))
     }
 
     /// Adds `more` (1 or -1) to the number of court orders that freeze an account.
@@ -422,22 +424,22 @@ impl Books {
         trade.amount_fen().map_or(0, |fen| fen.saturating_sub(paid))
     }
 
-    /// Moves both legs of a trade.
+    /// Delivers a trade: moves its allowances to the buyer and its money to the seller.
     pub(crate) fn deliver(&mut self, trade: &TradeLine) -> CheckResult {
         let what = format!("trade {}", trade.number);
         if trade.tonnes <= 0 || trade.price_fen <= 0 || trade.buyer == trade.seller {
             let found = format!("{} t at {} fen", trade.tonnes, trade.price_fen);
             return Err(Violation::new(
                 what,
-                "positive tonnes and price, and two different accounts",
+                "a positive quantity and price, and two different accounts",
                 found,
             ));
         }
         let Some(fen) = trade.amount_fen() else {
-            return Err(Violation::new(what, "an amount of 64 bits", "more"));
+            return Err(Violation::new(what, "an amount that fits in 64 bits", "a larger amount"));
         };
         if let Some(short) = self.short_leg(trade) {
-            return Err(Violation::new(what, "both legs covered when it delivers", short));
+            return Err(Violation::new(what, "enough allowances and money for delivery", short));
         }
         let (instrument, part) = (trade.instrument, CashPart::Available);
         let (paying, receiving) = (u64::from(trade.buyer_bank), u64::from(trade.seller_bank));
@@ -470,7 +472,8 @@ impl Books {
         Ok(())
     }
 
-    /// Removes a reversed sale from the sums of its day. A purchase has negative tonnes.
+    /// Subtracts a reversed trade from the account's net sales on `date`. `tonnes` is negative if
+    /// the account was the buyer.
     pub(crate) fn forget_sale(
         &mut self,
         account: u64,
@@ -479,7 +482,7 @@ impl Books {
     ) -> CheckResult {
         let mut sold = self.account_mut(account)?.sold.iter_mut().rev();
         let none =
-            || Violation::new(format!("trades of account {account} on {date}"), "some", "none");
+            || Violation::new(format!("trades of account {account} on {date}"), "at least one", "none");
         let (.., sum) =
             sold.find(|(on, of, _)| (*on, *of) == (date, instrument)).ok_or_else(none)?;
         *sum = sum.saturating_sub(tonnes);
@@ -496,7 +499,8 @@ impl Books {
         sold.iter().filter(counts).map(|(.., tonnes)| i128::from(*tonnes)).sum()
     }
 
-    /// Moves all pending-in allowances to the trading part. Called when a day opens.
+    /// Makes all purchased allowances tradable, by moving them from `pending_in` to `trading`.
+    /// Called when a settlement day opens.
     pub(crate) fn release_pending_in(&mut self) -> CheckResult {
         for account in std::mem::take(&mut self.pending_in) {
             for (code, parts) in &mut self.account_mut(account)?.holdings {

@@ -41,11 +41,12 @@ pub(crate) const ACCOUNT_LIFECYCLE: u32 = 8;
 /// First rules version with offsets, auctions, cover of defaults, trading fees, carry-over by
 /// application, locks and consents.
 pub(crate) const RULES_V9: u32 = 9;
-/// First rules version with policies, proof certificates and participants' signatures.
+/// First rules version with signing policies for log checkpoints, proof certificates and
+/// participants' signatures.
 pub(crate) const PROOFS: u32 = 11;
 
-/// First rules version in which claims on an account block more kinds of outflow, and officers can
-/// decline offers of collateral.
+/// First rules version in which restrictions and undelivered trades block more kinds of outflow
+/// from an account, and officers can decline offers of collateral.
 pub(crate) const OUTFLOWS_GATED: u32 = 12;
 
 /// First rules version with the `controls` parameter, corrections of mistakes, dated bank reports
@@ -55,8 +56,8 @@ pub(crate) const FINANCIAL_CONTROLS: u32 = 12;
 /// First rules version in which a freeze can hold money, queue and expire, and banks are notified
 /// when a freeze holds an open withdrawal.
 pub(crate) const FREEZES_HAVE_TERMS: u32 = 13;
-/// First rules version in which trades can be reversed, recalls can be pending, and every
-/// unreversed issuance keeps its document in use.
+/// First rules version in which trades can be reversed and a recall can stay pending. From this
+/// version, a document counts as used until every issuance under it is reversed.
 pub(crate) const FURTHER_CORRECTIONS: u32 = 13;
 /// First rules version in which delays caused by officers or provinces do not count against a firm.
 pub(crate) const DELAYS_ARE_EXCUSED: u32 = 13;
@@ -67,11 +68,12 @@ pub(crate) const FURTHER_CONTROLS: u32 = 13;
 /// First rules version in which a city that is rejoining the quorum can leave it again.
 const REJOINING_CITY_CAN_LEAVE: u32 = 3;
 
-/// First rules version in which a learner can be promoted to a voter slot of a city that is out of
-/// the quorum, unless that city is rejoining.
+/// First rules version in which a city that is out of the quorum can have a learner promoted to
+/// voter, except while that city is rejoining.
 const CITY_OUT_PROMOTES_LEARNERS: u32 = 3;
 
-/// First rules version in which events have a salt.
+/// First rules version in which each event has a salt: random bytes that prevent guessing the event
+/// from its hash.
 const SALTED_EVENTS: u32 = 5;
 
 /// A city that is out of the quorum.
@@ -97,7 +99,7 @@ pub(crate) struct Cluster {
     admitted: Vec<u64>,
     /// The cluster id stated in the `Founded` event.
     cluster_id: String,
-    /// After a restore, the cluster id that the next event must bootstrap.
+    /// After a restore, the id of the new cluster. The next event must be `Founded` with this id.
     to_be_founded: Option<String>,
 }
 
@@ -109,7 +111,7 @@ impl Cluster {
     pub(crate) fn check_founding(&self, event: &Event) -> CheckResult {
         let must = event.number == 1 || self.to_be_founded.is_some();
         let founded = matches!(event.what, EventKind::Founded { .. });
-        same("whether the event founds the registry", must, founded)
+        same("whether the event bootstraps the registry", must, founded)
     }
 
     pub(crate) fn id(&self) -> &str {
@@ -118,7 +120,7 @@ impl Cluster {
 
     pub(crate) fn found(&mut self, cluster_id: &str) -> CheckResult {
         if let Some(awaited) = self.to_be_founded.take() {
-            same("cluster that is founded", awaited.as_str(), cluster_id)?;
+            same("id of the cluster that is bootstrapped", awaited.as_str(), cluster_id)?;
         }
         cluster_id.clone_into(&mut self.cluster_id);
         Ok(())
@@ -126,10 +128,10 @@ impl Cluster {
 
     /// Resets the cluster's state after a restore. The rules version stays in force.
     pub(crate) fn restore(&mut self, source: (&str, u64), cluster_id: &str) -> CheckResult {
-        same("cluster that was copied", self.cluster_id.as_str(), source.0)?;
+        same("id of the cluster whose backup was restored", self.cluster_id.as_str(), source.0)?;
         same("recovery epoch", self.recovery_epoch, source.1)?;
         if cluster_id == source.0 {
-            return Err(Violation::new("cluster to be founded", "another one", cluster_id));
+            return Err(Violation::new("id of the restored cluster", "an id different from the source cluster's", cluster_id));
         }
         let (to_be_founded, activations) = (Some(cluster_id.to_owned()), self.activations);
         *self = Self { to_be_founded, activations, ..Self::default() };
@@ -141,8 +143,8 @@ impl Cluster {
         1 + self.activations
     }
 
-    /// Checks that the event has a salt, which makes it unguessable, exactly if the rules require
-    /// one. The event that activates those rules already has a salt.
+    /// Checks that the event has a salt if and only if the rules in force require a salt. The event
+    /// that activates those rules must already have a salt.
     pub(crate) fn check_salt(&self, event: &Event) -> CheckResult {
         let activates = matches!(
             event.what,
@@ -165,7 +167,7 @@ impl Cluster {
         if is_returning && self.rules_version() >= REJOINING_CITY_CAN_LEAVE {
             return Ok(());
         }
-        same("city that is out", "none", self.city_out())
+        same("city that is out of the quorum", "none", self.city_out())
     }
 
     fn check_promotion(&self, city: &str) -> CheckResult {
@@ -173,7 +175,7 @@ impl Cluster {
         if !out.returning && self.rules_version() >= CITY_OUT_PROMOTES_LEARNERS {
             return Ok(());
         }
-        Err(Violation::new("city of the node", "one whose nodes can become voters", city))
+        Err(Violation::new("city of the node", "a city whose nodes can become voters", city))
     }
 
     pub(crate) fn take(&mut self, event: &Event) -> CheckResult {
@@ -189,7 +191,7 @@ impl Cluster {
                 self.out = Some(Out { city: city.clone(), returning: false });
             }
             ClusterChange::CityReturning => {
-                same("city that is out", city.as_str(), self.city_out())?;
+                same("city that is out of the quorum", city.as_str(), self.city_out())?;
                 same("city that is rejoining the quorum", "none", self.city_returning())?;
                 self.out = Some(Out { city: city.clone(), returning: true });
             }
@@ -204,17 +206,17 @@ impl Cluster {
             }
             ClusterChange::NodeAdmitted => {
                 if self.admitted.contains(node_id) {
-                    return Err(Violation::new("node", "one never admitted before", node_id));
+                    return Err(Violation::new("node", "a node that was never added before", node_id));
                 }
                 self.admitted.push(*node_id);
             }
             ClusterChange::RulesActivated => {
                 let next = self.rules_version() + 1;
                 let told = note.split_once(':').map_or("none", |(version, _)| version);
-                same("rules put in force", format!("version {next}").as_str(), told)?;
+                same("version of the rules that is activated", format!("version {next}").as_str(), told)?;
                 if next > RULES_KNOWN {
-                    let known = format!("at most {RULES_KNOWN}: audit with a later version");
-                    return Err(Violation::new("rules that this audit knows", known, next));
+                    let known = format!("at most {RULES_KNOWN} (use a newer release to audit this journal)");
+                    return Err(Violation::new("version of the rules that this audit supports", known, next));
                 }
                 self.activations += 1;
             }

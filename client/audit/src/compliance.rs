@@ -41,7 +41,8 @@ use super::state::stored_books::kept;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Compliance {
     provinces: BTreeMap<u64, u8>,
-    /// Accounts that have done something reserved for provincial accounts, such as allocating.
+    /// The accounts that have performed an operation that only a province's account may perform,
+    /// such as an allocation.
     pub(crate) allocators: BTreeSet<u64>,
     allocations: u64,
     emissions: u64,
@@ -55,7 +56,8 @@ pub(crate) struct Compliance {
     carried: BTreeMap<(u64, Instrument), i128>,
     /// Tonnes pre-allocated minus later recalls, by account and vintage.
     pre_allocated: BTreeMap<(u64, Instrument), i128>,
-    /// Number of each firm's requests that await a helper's response.
+    /// For each firm, the number of its open requests that another holder (a helper) surrender
+    /// allowances on its behalf.
     waiting_for_help: BTreeMap<u64, u64>,
     /// The day on which each surrender was applied for. A surrender audited by an older release has
     /// no entry and counts as on time.
@@ -65,7 +67,8 @@ pub(crate) struct Compliance {
     offsets: Offsets,
     to_carry: Applications,
     sectors: BTreeMap<u64, Vec<Sector>>,
-    /// The provincial account that paid each entrusted surrender, by surrender number.
+    /// By surrender number, the provincial account that provided the allowances of each entrusted
+    /// surrender (one that a province makes for a firm).
     entrusted_from: BTreeMap<u64, u64>,
     /// The number of the first surrender for which `entrusted_from` is reliable.
     givers_known_from: Option<u64>,
@@ -73,7 +76,8 @@ pub(crate) struct Compliance {
     pending_recalls: BTreeMap<(u64, Instrument), i64>,
     /// The actual delivery day of each settlement day that was delivered late.
     late_deliveries: BTreeMap<Date, i64>,
-    /// Helpers' surrenders that a province declined under version 13 of the rules or later.
+    /// The numbers of surrenders, made by another holder for a firm, that a province declined under
+    /// version 13 of the rules or later.
     refused_help: BTreeSet<u64>,
 }
 
@@ -122,7 +126,7 @@ impl Compliance {
             }
             EventKind::Allocated { .. } => self.allocate(event, books, in_force),
             EventKind::EmissionsRecorded { emissions, account, year, tonnes, .. } => {
-                next("entry of emissions", &mut self.emissions, *emissions)?;
+                next("emissions record", &mut self.emissions, *emissions)?;
                 self.province_of(*account)?;
                 not_negative(*tonnes)?;
                 let owed = Owed { emissions: *emissions, tonnes: *tonnes, ..Owed::default() };
@@ -130,19 +134,19 @@ impl Compliance {
                     None => Ok(()),
                     Some(before) => {
                         let what = format!("emissions of account {account} in {year}");
-                        let found = format!("entry {} as well", before.emissions);
-                        Err(Violation::new(what, "recorded once", found))
+                        let found = format!("an earlier record {}", before.emissions);
+                        Err(Violation::new(what, "only one record", found))
                     }
                 }
             }
             EventKind::EmissionsCorrected { emissions, corrects, account, tonnes, .. } => {
-                next("entry of emissions", &mut self.emissions, *emissions)?;
+                next("emissions record", &mut self.emissions, *emissions)?;
                 not_negative(*tonnes)?;
                 let mut of_account = self.owed.iter_mut().filter(|((_, of), _)| of == account);
                 let counts = of_account.find(|(_, owed)| owed.emissions == *corrects);
-                let expected = format!("an entry of account {account} that counts");
+                let expected = format!("a current emissions record of account {account}");
                 let (_, owed) =
-                    counts.ok_or_else(|| Violation::new("corrected entry", expected, corrects))?;
+                    counts.ok_or_else(|| Violation::new("emissions record that is corrected", expected, corrects))?;
                 (owed.emissions, owed.tonnes) = (*emissions, *tonnes);
                 Ok(())
             }
@@ -206,14 +210,14 @@ impl Compliance {
         match owed.next().filter(|_| is_last) {
             None => Ok(()),
             Some(((_, account), _)) => {
-                Err(Violation::new(format!("obligations of {year}"), account, "not among them"))
+                Err(Violation::new(format!("obligations of {year}"), account, "no such entry in the node's list"))
             }
         }
     }
 
     pub(crate) fn province_of(&self, account: u64) -> CheckResult<u8> {
         let what = format!("province of account {account}");
-        let missing = || Violation::new(what, "one that was assigned", "none");
+        let missing = || Violation::new(what, "an assigned province", "none");
         self.provinces.get(&account).copied().ok_or_else(missing)
     }
 
@@ -232,18 +236,18 @@ impl Compliance {
         let ((account, from, burned), Some((_, to, _))) =
             (goods_of(&event.postings)?, in_account(event.postings.get(2..).unwrap_or_default()))
         else {
-            return Err(Violation::new("postings", "what was minted", "none"));
+            return Err(Violation::new("postings", "a posting that credits the new vintage", "none"));
         };
         in_force.check_usable(from)?;
         let later = from.vintage().zip(to.vintage()).filter(|(old, new)| old < new);
         let Some((_, vintage)) = later else {
-            return Err(Violation::new("vintage", format!("one later than {from}"), to));
+            return Err(Violation::new("vintage", format!("a vintage later than {from}"), to));
         };
         if let Some(day) = open_day.filter(|day| (sold_from..=sold_to).contains(&day)) {
-            return Err(Violation::new("days whose trades count", "final", day));
+            return Err(Violation::new("settlement days whose sales count for the carry-over", "final", day));
         }
         let sold = books.net_sold(account, vintage, *sold_from, *sold_to);
-        same(format!("tonnes that account {account} sold net"), sold, (*net_sold).into())?;
+        same(format!("net sales of account {account}, in tonnes"), sold, (*net_sold).into())?;
         if in_force.rules_version >= RULES_V9 {
             self.check_may_carry(account, vintage, books, in_force)?;
             self.check_within_limit((account, to), burned.saturating_neg())?;
@@ -255,7 +259,7 @@ impl Compliance {
         if *carried <= limit {
             return Ok(());
         }
-        let what = format!("tonnes that account {account} carried over into {to}");
+        let what = format!("quantity that account {account} carried over into {to}");
         Err(Violation::new(what, format!("at most {limit}"), *carried))
     }
 }
@@ -299,10 +303,10 @@ fn next(what: &str, last: &mut u64, number: u64) -> CheckResult {
 }
 
 fn not_negative(tonnes: i64) -> CheckResult {
-    if tonnes >= 0 { Ok(()) } else { Err(Violation::new("verified tonnes", "0 or more", tonnes)) }
+    if tonnes >= 0 { Ok(()) } else { Err(Violation::new("verified emissions, in tonnes", "0 or more", tonnes)) }
 }
 
 fn goods_of(postings: &[Posting]) -> CheckResult<(u64, Instrument, i64)> {
-    let missing = || Violation::new("postings", "tonnes of an account", "none");
+    let missing = || Violation::new("postings", "a posting of allowances to an account", "none");
     in_account(postings).ok_or_else(missing)
 }

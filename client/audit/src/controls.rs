@@ -47,7 +47,8 @@ pub(crate) struct Controls {
     pub(crate) ceilings: BTreeMap<u64, i64>,
     pub(crate) balances: DatedBalances,
     pub(crate) trade_reversals: TradeReversals,
-    /// The locked proceeds, by account, instrument and bank.
+    /// Sale proceeds that are locked as security for allowances owed to the reserve, by account,
+    /// instrument and bank.
     locked_proceeds: BTreeMap<(u64, Instrument, u64), LockedProceeds>,
 }
 
@@ -61,13 +62,14 @@ impl Auditor {
         self.parameters.is_strict(beijing_days(event.ledger_time_ms))
     }
 
-    /// Returns whether `strict` is in force with the rules that version 13 added to it.
+    /// Returns whether strict controls are in force, including the checks that version 13 of the
+    /// rules added to them.
     fn has_further_controls(&self, event: &Event) -> bool {
         self.cluster.rules_version() >= FURTHER_CONTROLS && self.is_strict(event)
     }
 
-    /// Checks an event of kinds 170 to 179 or 187 to 190, and returns the events that must follow
-    /// it.
+    /// Checks an event of the financial controls (event kinds 170 to 179 and 187 to 190), and
+    /// returns the events that must follow it.
     pub(crate) fn take_control(
         &mut self,
         event: &Event,

@@ -22,8 +22,17 @@ pub struct Finding {
     pub found: String,
 }
 
+/// The `kind` of a finding about a node's state instead of an event. JSON output contains this
+/// value.
+pub(crate) const NODE_STATE_KIND: &str = "as the node has it";
+
 fn kind_in_brackets(kind: &str) -> String {
-    if kind.is_empty() { String::new() } else { format!(" ({})", kind_name(kind)) }
+    let label = match kind {
+        "" => return String::new(),
+        NODE_STATE_KIND => "comparison with the node's state".to_owned(),
+        kind => kind_name(kind),
+    };
+    format!(" ({label})")
 }
 
 /// Converts an event kind to its wire name, such as `TradesAccepted` to `trades_accepted`.
@@ -108,12 +117,12 @@ pub(crate) fn same_page<T: PartialEq + fmt::Debug>(
             Some(expected) => {
                 return Err(Violation::new(what, format!("{expected:?}"), format!("{found:?}")));
             }
-            None => return Err(Violation::new(what, "no more", format!("{found:?}"))),
+            None => return Err(Violation::new(what, "no more entries", format!("{found:?}"))),
         }
     }
     match expected.next().filter(|_| is_last) {
         None => Ok(()),
-        Some(missing) => Err(Violation::new(what, format!("{missing:?}"), "not among them")),
+        Some(missing) => Err(Violation::new(what, format!("{missing:?}"), "no such entry in the node's list")),
     }
 }
 
@@ -121,7 +130,7 @@ pub(crate) fn same_page<T: PartialEq + fmt::Debug>(
 #[derive(Debug, thiserror::Error)]
 pub enum AuditError {
     /// The journal is invalid, or the node's state does not match it.
-    #[error("the books are broken at {0}")]
+    #[error("the audit found an inconsistency at {0}")]
     Broken(Box<Finding>),
     /// The journal is valid, but does not begin with the events of the checkpoint.
     #[error("the journal does not match checkpoint {given}: {found}")]
@@ -138,7 +147,7 @@ pub enum AuditError {
     #[error("journal file: {0}")]
     File(std::io::Error),
     /// The file was truncated or modified after the export, or is not an exported journal.
-    #[error("journal file: {0}; it was cut off or changed, export the journal again")]
+    #[error("journal file: {0}; the file was cut off or changed, so export the journal again")]
     Damaged(String),
 }
 

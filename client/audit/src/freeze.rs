@@ -1,5 +1,5 @@
-//! Audits court freezes: the assets that they hold and the pledges that they stay. All frozen
-//! assets must be returned, except those that the court awards to another party.
+//! Audits court freezes: the assets that they hold, and the pledges that they block (stay). All
+//! frozen assets must be returned, except those that the court awards to another party.
 
 mod expiry;
 mod money;
@@ -32,7 +32,7 @@ pub(crate) struct Freeze {
     pub(crate) stayed: Vec<PledgeParties>,
     /// The money that a freeze of money holds.
     pub(crate) fen: i64,
-    /// The tonnes or fen for which the freeze queues behind other freezes.
+    /// The tonnes or fen that this freeze is waiting for, because earlier freezes still hold them.
     pub(crate) queued: i64,
     pub(crate) expires_on: Option<Date>,
 }
@@ -70,11 +70,11 @@ impl Auditor {
                 return self.end_freeze(event, (*freeze, *account), stayed);
             }
             EventKind::FreezeExecuted { freeze, account, document, .. } => {
-                same("a document", false, document.trim().is_empty())?;
+                same("whether the court's document is missing", false, document.trim().is_empty())?;
                 self.freezes.execute(event, *freeze, *account, &self.books)?;
             }
             EventKind::FrozenMoneyPaid { freeze, account, document, .. } => {
-                same("a document", false, document.trim().is_empty())?;
+                same("whether the court's document is missing", false, document.trim().is_empty())?;
                 self.freezes.get_mut((*freeze, *account))?.pay_out(event)?;
             }
             EventKind::FreezeExpirySet { .. } => self.freezes.set_expiry(event, awaited)?,
@@ -104,7 +104,7 @@ impl Auditor {
         let mut new = imposed(event, (*account, *target), queueable, &self.books, &self.pledges)?;
         (new.court, new.document) = (court.clone(), document.clone());
         let (ours, said) = (format!("{:?}", new.stayed), format!("{stayed:?}"));
-        same("pledges under the stay", ours, said)?;
+        same("pledges that the freeze blocks", ours, said)?;
 
         let was_frozen = self.books.is_frozen(*account);
         self.freezes.apply(&new, 1, &mut self.books, &mut self.pledges)?;
@@ -121,11 +121,11 @@ impl Auditor {
         (freeze, account): (u64, u64),
         stayed: &[PledgeParties],
     ) -> CheckResult<Vec<Awaited>> {
-        let none = || Violation::new("freeze", "one that is in force", freeze);
+        let none = || Violation::new("freeze", "a freeze that is in force", freeze);
         let ended = self.freezes.standing.remove(&freeze).ok_or_else(none)?;
-        same("whose freeze is lifted", ended.account, account)?;
+        same("account whose freeze is lifted", ended.account, account)?;
         let (ours, said) = (format!("{:?}", ended.stayed), format!("{stayed:?}"));
-        same("pledges that were under the stay", ours, said)?;
+        same("pledges that the freeze blocked", ours, said)?;
         must_post(event, &ended.release_postings())?;
 
         let was_frozen = self.books.is_frozen(account);
@@ -184,7 +184,7 @@ impl Freeze {
 
 impl Freezes {
     fn get_mut(&mut self, (freeze, account): (u64, u64)) -> CheckResult<&mut Freeze> {
-        let none = || Violation::new("freeze", "one that is in force", freeze);
+        let none = || Violation::new("freeze", "a freeze that is in force", freeze);
         let found = self.standing.get_mut(&freeze).ok_or_else(none)?;
         same("account of the freeze", found.account, account)?;
         Ok(found)
@@ -198,9 +198,9 @@ impl Freezes {
     /// Audits the transfer of frozen allowances to another account. Allowances that came from
     /// `registered` are taken first.
     fn execute(&mut self, event: &Event, freeze: u64, account: u64, books: &Books) -> CheckResult {
-        let none = || Violation::new("freeze", "one that is in force", freeze);
+        let none = || Violation::new("freeze", "a freeze that is in force", freeze);
         let standing = self.standing.get_mut(&freeze).ok_or_else(none)?;
-        same("whose freeze is executed", standing.account, account)?;
+        same("account whose frozen allowances the court transfers", standing.account, account)?;
         let FreezeTarget::Tonnes { instrument, .. } = standing.target else {
             return Err(Violation::new(
                 "target of the freeze",
@@ -210,11 +210,11 @@ impl Freezes {
         };
         let Some(Posting::Goods { account: to, tonnes, .. }) = event.postings.last().copied()
         else {
-            return Err(Violation::new("postings", "tonnes for the receiver", "none"));
+            return Err(Violation::new("postings", "a posting that credits the receiver", "none"));
         };
         books.account(to)?;
-        same("a receiver that is not the holder", true, to != account)?;
-        same("tonnes that the court takes", true, tonnes > 0)?;
+        same("whether the receiver differs from the frozen account", true, to != account)?;
+        same("whether the quantity that the court transfers is positive", true, tonnes > 0)?;
         let goods = |account, part, tonnes| Posting::Goods { account, instrument, part, tonnes };
         let lines = [
             goods(account, PositionPart::Frozen, -tonnes),
@@ -222,7 +222,7 @@ impl Freezes {
         ];
         must_post(event, &lines)?;
         let held = standing.registered + standing.trading;
-        same("no more taken than the freeze holds", true, tonnes <= held)?;
+        same("whether the court transfers no more than the freeze holds", true, tonnes <= held)?;
         let from_registered = tonnes.min(standing.registered);
         standing.registered -= from_registered;
         standing.trading -= tonnes - from_registered;
@@ -260,15 +260,17 @@ impl Freezes {
             Posting::Goods { account, instrument, part: PositionPart::Frozen, .. } => {
                 let held = self.held.get(&(account, instrument)).copied().unwrap_or_default();
                 let is = books.tonnes(account, instrument, PositionPart::Frozen);
-                same(format!("tonnes of {instrument} frozen in account {account}"), held, is)
+                same(format!("quantity of {instrument} frozen in account {account}"), held, is)
             }
             _ => Ok(()),
         })
     }
 }
 
-/// Returns the freeze that an order must have created. It takes free assets first, then stays
-/// pledges, and queues for the remainder, which is at most `queueable`.
+/// Returns the freeze that a court order must have created.
+///
+/// A freeze takes unencumbered assets first, and then blocks pledges. It waits behind other freezes
+/// for the remainder, which must not exceed `queueable`.
 fn imposed(
     event: &Event,
     (account, target): (u64, FreezeTarget),
@@ -296,12 +298,12 @@ fn imposed(
         FreezeTarget::Pledge { pledge } => {
             let pledge = pledges.get(pledge)?;
             same("account of the freeze", pledge.parties.pledgor, account)?;
-            same("an active pledge", true, pledge.is_active())?;
+            same("whether the frozen pledge is active", true, pledge.is_active())?;
             freeze.stayed.push(pledge.parties);
         }
         FreezeTarget::Tonnes { account: of, instrument, tonnes } => {
             same("account of the freeze", of, account)?;
-            same("tonnes to freeze", true, tonnes > 0)?;
+            same("whether the quantity to freeze is positive", true, tonnes > 0)?;
             postings = freeze.take_free(tonnes, books);
             let mut reached = freeze.amount();
             for id in pledges.by_pledgor.get(&account).into_iter().flatten() {
@@ -309,7 +311,7 @@ fn imposed(
                 let offered = pledge.is_offer() && pledge.instrument == instrument
                     || pledge.other.is_some_and(|other| other.instrument == instrument);
                 if reached < tonnes && offered {
-                    let what = format!("offer of pledge {id} before pledges are stayed");
+                    let what = format!("offer of collateral for pledge {id}, which the freeze must end first");
                     return Err(Violation::new(what, "ended", "open"));
                 }
             }
@@ -321,14 +323,14 @@ fn imposed(
                 }
             }
             freeze.queued = (tonnes - reached).max(0);
-            same("tonnes within reach of the freeze", true, freeze.queued <= queueable)?;
+            same("whether the account has enough allowances for the freeze", true, freeze.queued <= queueable)?;
         }
         FreezeTarget::Money { account: of, fen, .. } => {
             same("account of the freeze", of, account)?;
-            between("money to freeze, fen", (1, i64::MAX), fen)?;
+            between("amount to freeze, in fen", (1, i64::MAX), fen)?;
             postings = freeze.take_free(fen, books);
             freeze.queued = fen - freeze.fen;
-            between("money that the freeze queues for, fen", (0, queueable), freeze.queued)?;
+            between("amount for which the freeze waits behind other freezes, in fen", (0, queueable), freeze.queued)?;
         }
     }
     must_post(event, &postings)?;

@@ -1,5 +1,5 @@
-//! Audits inclusive credits, which are counted in grams: platforms' quotas, persons' accounts,
-//! credits and vouchers.
+//! Audits inclusive credits: individuals' emission reductions, which platforms credit in grams.
+//! Covers platforms' quotas, personal accounts, credits and vouchers.
 
 use registry_proto::registry as wire;
 use sha2::{Digest as _, Sha256};
@@ -13,12 +13,13 @@ use registry_core::amount::format_fen;
 /// The exchange rate of vouchers: 1 kg is worth 2 yuan.
 const GRAMS_PER_FEN: i64 = 5;
 
-/// The inclusive books of all platforms, derived from the events.
+/// The quotas, personal accounts and vouchers of all inclusive-credit platforms, derived from the
+/// events.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Persons {
     /// The platforms. Platform 1 is at index 0.
     platforms: Vec<PlatformBooks>,
-    /// Number of persons' accounts, which is also the number of the last account.
+    /// Number of personal accounts, which is also the number of the last account.
     accounts: u64,
     /// The batches of accounts opened together, in order of account number.
     opened: Vec<Opened>,
@@ -66,7 +67,7 @@ kept!(
     VoucherBooks: account, platform, bank, grams, issued_at_ms, expires_at_ms, mark, closed_at_ms
 );
 
-/// A value that changes whenever any person's balance changes.
+/// A value that changes whenever the balance of any personal account changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Version {
     batches: u64,
@@ -74,7 +75,7 @@ pub(crate) struct Version {
 }
 
 fn plus(what: &str, grams: i64, more: i64) -> CheckResult<i64> {
-    let wrong = || Violation::new(what, "a sum of 64 bits", format!("{grams} and {more}"));
+    let wrong = || Violation::new(what, "a sum that fits in 64 bits", format!("{grams} and {more}"));
     grams.checked_add(more).ok_or_else(wrong)
 }
 
@@ -86,7 +87,8 @@ fn at_most(what: String, most: i64, found: i64) -> CheckResult {
     if found <= most { Ok(()) } else { Err(Violation::new(what, format!("{most} or less"), found)) }
 }
 
-/// Checks that the actor is the platform, because only the platform acts for its persons.
+/// Checks that the actor is the platform, because only a platform may act on its users' personal
+/// accounts.
 fn by_platform(platform: &PlatformBooks, event: &Event) -> CheckResult {
     same("actor", &format!("platform/{}", platform.name), &event.actor)
 }
@@ -100,7 +102,7 @@ impl Persons {
                 self.grant(*platform, name, *grams)
             }
             EventKind::InclusiveAccountsOpened { platform, first, count, owners_sha256 } => {
-                same("number of a person's new account", self.accounts + 1, *first)?;
+                same("number of a new personal account", self.accounts + 1, *first)?;
                 let books = self.platform(*platform)?;
                 by_platform(books, event)?;
                 books.accounts += count;
@@ -113,16 +115,16 @@ impl Persons {
                 let books = self.platform(*platform)?;
                 by_platform(books, event)?;
                 same("number of the batch", books.last_batch + 1, *batch)?;
-                positive("grams of the batch", *grams)?;
+                positive("credits in the batch, in grams", *grams)?;
                 // Every line credits at least one gram.
-                at_most("lines of the batch".to_owned(), *grams, (*count).cast_signed())?;
-                let credited = plus("grams credited", books.credited_grams, *grams)?;
-                at_most(format!("grams credited by {}", books.name), books.quota_grams, credited)?;
+                at_most("number of lines in the batch (each credits at least one gram)".to_owned(), *grams, (*count).cast_signed())?;
+                let credited = plus("total credited in grams", books.credited_grams, *grams)?;
+                at_most(format!("total credited by platform {}, in grams", books.name), books.quota_grams, credited)?;
                 (books.credited_grams, books.last_batch) = (credited, *batch);
                 Ok(())
             }
             EventKind::VoucherIssued { bank, .. } => {
-                same("a settlement bank", true, bank_exists(*bank))?;
+                same("whether the voucher's bank is an admitted settlement bank", true, bank_exists(*bank))?;
                 self.issue(event)
             }
             EventKind::VoucherRedeemed { voucher, bank } => {
@@ -130,14 +132,14 @@ impl Persons {
                 same(format!("bank of voucher {voucher}"), books.bank, *bank)?;
                 same("actor", &format!("bank/{bank}"), &event.actor)?;
                 let in_time = event.ledger_time_ms < books.expires_at_ms;
-                same(format!("voucher {voucher} redeemed in time"), true, in_time)?;
+                same(format!("whether voucher {voucher} is redeemed before it expires"), true, in_time)?;
                 (books.mark, books.closed_at_ms) = (VoucherState::Redeemed, event.ledger_time_ms);
                 Ok(())
             }
             EventKind::VouchersExpired { vouchers } => vouchers.iter().try_for_each(|voucher| {
                 let books = self.open_voucher(*voucher)?;
                 let over = event.ledger_time_ms >= books.expires_at_ms;
-                same(format!("time of voucher {voucher} over"), true, over)?;
+                same(format!("whether voucher {voucher} has reached its expiry time"), true, over)?;
                 (books.mark, books.closed_at_ms) = (VoucherState::Expired, event.ledger_time_ms);
                 Ok(())
             }),
@@ -146,7 +148,7 @@ impl Persons {
     }
 
     fn grant(&mut self, platform: u64, name: &str, grams: i64) -> CheckResult {
-        positive("grams of the quota", grams)?;
+        positive("quota granted to the platform, in grams", grams)?;
         if platform == self.platforms.len() as u64 + 1 {
             let known = self.platforms.iter().any(|books| books.name == name);
             same(format!("whether {name} was admitted before"), false, known)?;
@@ -154,7 +156,7 @@ impl Persons {
         }
         let books = self.platform(platform)?;
         same("name of the platform", books.name.as_str(), name)?;
-        books.quota_grams = plus("grams of the quotas", books.quota_grams, grams)?;
+        books.quota_grams = plus("total quota of the platform, in grams", books.quota_grams, grams)?;
         Ok(())
     }
 
@@ -176,14 +178,14 @@ impl Persons {
         same(format!("platform of account {account}"), of, platform)?;
         let books = self.platform(platform)?;
         by_platform(books, event)?;
-        positive("grams of the voucher", grams)?;
-        same("grams that do not make a whole fen", 0, grams % GRAMS_PER_FEN)?;
-        same("fen of the voucher", grams / GRAMS_PER_FEN, fen)?;
-        let burned = plus("grams burned", books.burned_grams, grams)?;
-        at_most(format!("grams burned at {}", books.name), books.credited_grams, burned)?;
+        positive("credits exchanged for the voucher, in grams", grams)?;
+        same("grams left over after converting the credits to whole fen", 0, grams % GRAMS_PER_FEN)?;
+        same("value of the voucher, in fen", grams / GRAMS_PER_FEN, fen)?;
+        let burned = plus("total exchanged for vouchers in grams", books.burned_grams, grams)?;
+        at_most(format!("total exchanged for vouchers on platform {}, in grams", books.name), books.credited_grams, burned)?;
         books.burned_grams = burned;
         let issued_at_ms = event.ledger_time_ms;
-        same("whether the voucher is good for some time", true, expires_at_ms > issued_at_ms)?;
+        same("whether the voucher expires after it is issued", true, expires_at_ms > issued_at_ms)?;
         let mark = VoucherState::Issued;
         self.vouchers.push(VoucherBooks {
             account,
@@ -199,7 +201,7 @@ impl Persons {
     }
 
     fn platform(&mut self, platform: u64) -> CheckResult<&mut PlatformBooks> {
-        let known = format!("one of {}", self.platforms.len());
+        let known = format!("a number from 1 to {}", self.platforms.len());
         let place = platform.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let books = place.and_then(|place| self.platforms.get_mut(place));
         books.ok_or_else(|| Violation::new("platform", known, platform))
@@ -209,14 +211,14 @@ impl Persons {
         let place = voucher.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let books = place.and_then(|place| self.vouchers.get_mut(place));
         let open = books.filter(|books| books.mark == VoucherState::Issued);
-        open.ok_or_else(|| Violation::new("voucher", "one that is open", voucher))
+        open.ok_or_else(|| Violation::new("voucher", "a voucher that is neither redeemed nor expired", voucher))
     }
 
     fn opening_of(&self, account: u64) -> CheckResult<&Opened> {
         let place = self.opened.partition_point(|opened| opened.last < account);
         let found = self.opened.get(place).filter(|opened| opened.first <= account);
-        let known = || format!("one of {}", self.accounts);
-        found.ok_or_else(|| Violation::new("account of a person", known(), account))
+        let known = || format!("a number from 1 to {}", self.accounts);
+        found.ok_or_else(|| Violation::new("personal account", known(), account))
     }
 
     fn platform_of(&self, account: u64) -> CheckResult<u64> {
@@ -234,16 +236,16 @@ impl Persons {
 
     /// Compares the node's complete list of platforms with the books.
     pub(crate) fn compare_platforms(&self, found: &[wire::Platform]) -> CheckResult {
-        same("platforms on the node", self.platforms.len(), found.len())?;
+        same("number of platforms on the node", self.platforms.len(), found.len())?;
         for ((id, books), platform) in (1_u32..).zip(&self.platforms).zip(found) {
             let what = |of: &str| format!("{of} of platform {id}");
             same(what("number"), id, platform.platform_id)?;
             same(what("name"), &books.name, &platform.platform)?;
             same(what("quota"), books.quota_grams, platform.quota_grams)?;
-            same(what("grams credited"), books.credited_grams, platform.credited_grams)?;
-            same(what("grams burned"), books.burned_grams, platform.burned_grams)?;
+            same(what("total credited in grams"), books.credited_grams, platform.credited_grams)?;
+            same(what("total exchanged for vouchers in grams"), books.burned_grams, platform.burned_grams)?;
             same(what("accounts"), books.accounts, platform.account_count.into())?;
-            same(what("last batch"), books.last_batch, platform.last_batch_number)?;
+            same(what("last batch number"), books.last_batch, platform.last_batch_number)?;
         }
         Ok(())
     }
@@ -263,7 +265,7 @@ impl Persons {
                 .ok()
                 .and_then(|_| self.vouchers.get(usize::try_from(id - 1).unwrap_or(usize::MAX)));
             let Some(books) = books else {
-                return Err(Violation::new("vouchers on the node", self.vouchers.len(), id));
+                return Err(Violation::new("number of vouchers on the node", self.vouchers.len(), id));
             };
             let expected = wire::Voucher {
                 voucher_id: voucher.voucher_id,
@@ -284,7 +286,7 @@ impl Persons {
 
     /// Checks, after the last page, that no voucher is missing.
     pub(crate) fn all_vouchers(&self, compared: u64) -> CheckResult {
-        same("vouchers on the node", self.vouchers.len() as u64, compared)
+        same("number of vouchers on the node", self.vouchers.len() as u64, compared)
     }
 }
 
@@ -310,14 +312,14 @@ impl PersonsCompared {
         found: &wire::InclusiveAccount,
     ) -> CheckResult {
         let id = u64::from(found.inclusive_account_id);
-        same("next account of a person on the node", self.accounts + 1, id)?;
+        same("next personal account on the node", self.accounts + 1, id)?;
         self.accounts = id;
         let opened = persons.opening_of(id)?;
-        let what = format!("platform of a person's account {id}");
+        let what = format!("platform of personal account {id}");
         same(what, opened.platform, found.platform_id.into())?;
         let grams = found.balance_grams;
         if grams < 0 {
-            return Err(Violation::new(format!("grams of account {id}"), "0 or more", grams));
+            return Err(Violation::new(format!("balance of personal account {id}, in grams"), "0 or more", grams));
         }
         let place = usize::try_from(opened.platform - 1).unwrap_or(usize::MAX);
         self.held.resize(self.held.len().max(persons.platform_count()), 0);
@@ -328,22 +330,22 @@ impl PersonsCompared {
         if id == opened.last {
             let hash = std::mem::take(&mut self.owners).finalize();
             let (first, last) = (opened.first, opened.last);
-            same_hash(format!("owners_sha256 of {first} to {last}"), &opened.sha256, &hash)?;
+            same_hash(format!("owners_sha256 of personal accounts {first} to {last}"), &opened.sha256, &hash)?;
         }
         Ok(())
     }
 
     /// Checks that no account is missing.
     pub(crate) fn finish(&self, persons: &Persons) -> CheckResult {
-        same("accounts of persons on the node", persons.accounts, self.accounts)
+        same("number of personal accounts on the node", persons.accounts, self.accounts)
     }
 
-    /// Checks that each platform's balances equal the grams credited minus the grams burned. This
-    /// holds only if nothing was credited or burned while the accounts were read.
+    /// Checks that each platform's personal balances add up to the grams credited minus the grams
+    /// exchanged for vouchers. This holds only if no balance changed while the accounts were read.
     pub(crate) fn check_sums(&self, persons: &Persons) -> CheckResult {
         for (books, held) in persons.platforms.iter().zip(&self.held) {
             let due = i128::from(books.credited_grams) - i128::from(books.burned_grams);
-            same(format!("grams of the persons of {}", books.name), due, *held)?;
+            same(format!("sum of the personal balances on platform {}, in grams", books.name), due, *held)?;
         }
         Ok(())
     }

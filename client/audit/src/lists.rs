@@ -1,9 +1,9 @@
 //! Rebuilds from events the rows that a node must list, with all their fields: emissions,
 //! surrenders, offsets, carry-over applications, locks, consents and parameters.
 //!
-//! Among the audit's rules, only those for proof certificates and punctuality use these rows. Books
-//! saved by an older release have no rows, so for a row created before then only its position in
-//! the list is compared.
+//! The checks of proof certificates and of surrender deadlines also use these rows. An audit state
+//! from an older release has no rows. For a row that was created before that state was saved, only
+//! its number is compared.
 
 mod compliance;
 mod locks;
@@ -78,12 +78,12 @@ rows! {
     Surrender.surrender_id in surrenders:
         "surrenders on the node", SurrenderApplied | HelpAsked | SurrenderEntrusted | OffsetApplied;
     CarryOverApplication.application_id in applications:
-        "applications to carry over on the node", CarryOverApplied;
+        "carry-over applications on the node", CarryOverApplied;
     Offset.offset_id in offsets: "offsets on the node", OffsetReceived;
     OffsetInstruction.instruction_id in instructions:
-        "instructions about offsets on the node", OffsetInstructed;
+        "instructions to the CCER registry on the node", OffsetInstructed;
     Lock.lock_id in locks: "locks on the node", LockOffered;
-    Parameter.parameter_id in parameters: "rows of parameters on the node", ParameterSet;
+    Parameter.parameter_id in parameters: "parameter changes on the node", ParameterSet;
 }
 
 /// The rows of a list, by number.
@@ -190,7 +190,7 @@ impl Auditor {
                     return Err(Violation::new(T::LIST, format!("{row:?}"), format!("{found:?}")));
                 }
                 None if compared <= made => same(T::LIST, compared, found.number())?,
-                None => return Err(Violation::new(T::LIST, "no more", format!("{found:?}"))),
+                None => return Err(Violation::new(T::LIST, "no more entries", format!("{found:?}"))),
             }
         }
         if is_last {

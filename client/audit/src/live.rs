@@ -14,7 +14,7 @@ use registry_core::error::ClientError;
 
 use crate::auditor::{AuditCounts, Auditor};
 use crate::cluster::FINANCIAL_CONTROLS;
-use crate::finding::{AuditError, CheckResult, Finding, Violation, same, same_hash};
+use crate::finding::{AuditError, CheckResult, Finding, NODE_STATE_KIND, Violation, same, same_hash};
 use crate::inclusive::PersonsCompared;
 use crate::journal::checkpoint::Checkpoint;
 use crate::journal::event::Event;
@@ -33,10 +33,10 @@ pub(crate) mod pages;
 pub(crate) mod registry;
 
 const PAGE_SIZE: u32 = 1_000;
-/// Page size for persons' accounts, which are small.
+/// Page size for personal accounts, which are small.
 const PERSONS_PER_PAGE: u32 = 8_192;
-/// Number of times that all persons' accounts are read before the audit skips the check of their
-/// sum.
+/// Maximum number of attempts to read all personal accounts without a balance changing. After that,
+/// the audit skips the check of their sum.
 const PERSONS_ATTEMPTS: usize = 3;
 
 /// The result of a successful audit of a running registry.
@@ -48,9 +48,9 @@ pub struct NodeReport {
     pub root_sha256: [u8; 32],
     /// Number of accounts compared.
     pub accounts: u64,
-    /// Number of holdings compared, each with its six parts.
+    /// Number of holdings compared, each in all six positions.
     pub holdings: u64,
-    /// Number of cash balances compared, each with its two parts.
+    /// Number of cash balances compared, each with its available and its pending-out money.
     pub cash_balances: u64,
     /// Number of banks compared.
     pub banks: u64,
@@ -60,10 +60,10 @@ pub struct NodeReport {
     pub obligations: u64,
     /// Number of inclusive platforms compared.
     pub platforms: u64,
-    /// Number of persons' inclusive accounts compared.
+    /// Number of personal accounts for inclusive credits that were compared.
     pub persons: u64,
-    /// Whether persons' total balances were compared with the grams credited minus the grams
-    /// burned. False if balances changed during every attempt.
+    /// Whether the sum of the personal balances was compared with the grams credited minus the
+    /// grams exchanged for vouchers. False if balances changed during every attempt.
     pub persons_summed: bool,
     /// Number of vouchers compared.
     pub vouchers: u64,
@@ -75,7 +75,7 @@ pub struct NodeReport {
     pub freezes: u64,
     /// Number of open withdrawals compared.
     pub withdrawals: u64,
-    /// Number of claims of the banks' reserves compared.
+    /// Number of accounts' debts to the reserves that were compared.
     pub claims: u64,
     /// The response metadata of the last comparison, including its log index.
     pub stamp: Stamp,
@@ -157,7 +157,7 @@ async fn goes_on(
     let mut feed = Feed::behind(reads, consistency, noted.event_count);
     let journal = feed.journal().await?;
     if journal.event_count < noted.event_count {
-        let found = format!("it has {} events", journal.event_count);
+        let found = format!("the journal has only {} events", journal.event_count);
         return Err(AuditError::OtherRoot { given: noted, found });
     }
     let log_index = journal.stamp.unwrap_or_default().log_index;
@@ -255,9 +255,9 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         let journal = self.feed.journal().await?;
         self.total = journal.event_count;
         self.advance(journal.stamp).await?;
-        let compared = same("events of the node", self.auditor.event_count(), journal.event_count)
+        let compared = same("number of events on the node", self.auditor.event_count(), journal.event_count)
             .and_then(|()| {
-                same_hash("root of the node", &self.auditor.root(), &journal.root_sha256)
+                same_hash("Merkle root of the node's journal", &self.auditor.root(), &journal.root_sha256)
             })
             .and_then(|()| self.auditor.check_complete());
         self.check(compared)?;
@@ -269,7 +269,8 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         let log_index = stamp.unwrap_or_default().log_index;
         if log_index < self.reached {
             let text = format!(
-                "the node responded as of log index {log_index} after a response as of {}",
+                "the node's response is at log index {log_index}, but an earlier response was \
+                 already at {}",
                 self.reached
             );
             return Err(ClientError::Protocol(text).into());
@@ -370,8 +371,8 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         }
     }
 
-    /// Compares persons' accounts, and their sum if no balance changes meanwhile. Returns the
-    /// number of accounts, and whether the sum was compared.
+    /// Compares all personal accounts, and also their sum if no balance changes meanwhile. Returns
+    /// the number of accounts, and whether the sum was compared.
     async fn persons(&mut self) -> Result<(u64, bool), AuditError> {
         let mut accounts = 0;
         for _ in 0..PERSONS_ATTEMPTS {
@@ -470,19 +471,19 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
 
     /// Attributes a finding about the node's state to the last event audited.
     fn check<T>(&self, checked: CheckResult<T>) -> Result<T, Finding> {
-        checked.map_err(|wrong| wrong.at(self.auditor.event_count(), "as the node has it"))
+        checked.map_err(|wrong| wrong.at(self.auditor.event_count(), NODE_STATE_KIND))
     }
 }
 
 /// Checks that the decoded fields that the node lists with an event match its canonical bytes.
 fn check_listed_fields(event: &Event, wire: &WireEvent) -> CheckResult {
-    same("listed number", event.number, wire.event)?;
-    same("listed log index", event.log_index, wire.log_index)?;
-    same("listed ledger time, ms", event.ledger_time_ms, wire.ledger_time_ms)?;
-    same("listed actor", &event.actor, &wire.actor)?;
-    same("listed postings", event.postings.len(), wire.postings.len())?;
+    same("event number that the node lists", event.number, wire.event)?;
+    same("log index that the node lists for the event", event.log_index, wire.log_index)?;
+    same("ledger time that the node lists for the event, in ms", event.ledger_time_ms, wire.ledger_time_ms)?;
+    same("actor that the node lists for the event", &event.actor, &wire.actor)?;
+    same("number of postings that the node lists for the event", event.postings.len(), wire.postings.len())?;
     match wire.what {
         Some(_) => Ok(()),
-        None => Err(Violation::new("listed content", event.what.name(), "none")),
+        None => Err(Violation::new("content that the node lists for the event", event.what.name(), "none")),
     }
 }

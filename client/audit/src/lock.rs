@@ -1,5 +1,6 @@
-//! Audits locks. The holder controls a lock until the clearing house accepts it, and then only the
-//! clearing house does.
+//! Audits locks: allowances that a holder sets aside for a clearing house. The holder can withdraw
+//! a lock until the clearing house accepts it. After that, only the clearing house can release or
+//! take it.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +43,7 @@ impl Locks {
                 by_firm(event, holder)?;
                 books.must_be_of_kind(house, HolderKind::Institution)?;
                 books.must_not_be_frozen(holder)?;
-                between("tonnes of a lock", (1, i64::MAX), tonnes)?;
+                between("locked quantity, in tonnes", (1, i64::MAX), tonnes)?;
                 self.offered = lock;
                 self.standing
                     .insert(lock, Lock { parties, instrument, tonnes, is_accepted: false });
@@ -74,7 +75,7 @@ impl Locks {
                 let mut accounts = event.postings.iter().filter_map(Posting::account);
                 let none = || {
                     Violation::new(
-                        "receiver of the tonnes of a lock",
+                        "receiver of the locked allowances",
                         "an account other than the holder",
                         "none",
                     )
@@ -100,11 +101,12 @@ impl Locks {
     fn get(&mut self, parties: LockParties) -> CheckResult<&mut Lock> {
         let found = self.standing.get_mut(&parties.lock).filter(|lock| lock.parties == parties);
         found.ok_or_else(|| {
-            Violation::new("lock", "one of these parties that holds tonnes", format!("{parties:?}"))
+            Violation::new("lock", "a lock between these parties that still holds allowances", format!("{parties:?}"))
         })
     }
 
-    /// Moves all of a lock's tonnes except `left` to the receiver's registered part.
+    /// Moves the locked allowances to the receiver's `registered` position, except for `left`
+    /// tonnes, which stay locked.
     fn give(
         &mut self,
         event: &Event,
@@ -113,7 +115,7 @@ impl Locks {
         receiver: u64,
     ) -> CheckResult {
         let lock = self.get(parties)?;
-        between(format!("tonnes left of lock {}", parties.lock), (0, lock.tonnes - 1), left)?;
+        between(format!("quantity that remains in lock {}", parties.lock), (0, lock.tonnes - 1), left)?;
         let (from, to) =
             ((parties.holder, PositionPart::PendingOut), (receiver, PositionPart::Registered));
         check_net_postings(event, &passed(lock.instrument, from, to, lock.tonnes - left))?;

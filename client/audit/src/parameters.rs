@@ -1,7 +1,7 @@
-//! Dated parameters: the rows that officers entered, and the values in force on a day.
+//! Dated parameters: the changes (rows) that officers entered, and the values in force on a day.
 //!
-//! Days are counted from 1970-01-01, and shares and bands are in basis points. A parameter without
-//! a row has its default, as all do before version 7 of the rules.
+//! Days are counted from 1970-01-01, and shares and price bands are in basis points. A parameter
+//! without a row has its default value. Before version 7 of the rules, no rows exist.
 
 mod controls;
 mod market;
@@ -24,7 +24,8 @@ use super::state::stored_books::kept;
 pub(crate) const WHOLE_BP: i64 = 10_000;
 const MAX_ROWS: u64 = 2_000;
 
-/// The scope of a row: an instrument, a year, or neither, which means all.
+/// The instrument or the year to which a parameter change applies. If both are `None`, it applies
+/// to all instruments and years.
 type Scope = (Option<Instrument>, Option<u64>);
 const ALL: Scope = (None, None);
 
@@ -46,7 +47,8 @@ pub(crate) struct Parameters {
 kept!(Parameters: entered, numbers, stretches);
 
 impl Parameters {
-    /// Checks and records a row. `last_opened` is the last settlement day that was opened.
+    /// Checks and records a parameter change. `last_opened` is the last settlement day that was
+    /// opened.
     pub(crate) fn take(&mut self, event: &Event, last_opened: Option<Date>) -> CheckResult {
         let EventKind::ParameterSet {
             parameter, name, instrument, year, value, valid_from, ..
@@ -57,7 +59,7 @@ impl Parameters {
         same("number of a new parameter", self.entered + 1, *parameter)?;
         if *parameter > MAX_ROWS {
             return Err(Violation::new(
-                "rows of parameters",
+                "number of parameter changes",
                 format!("at most {MAX_ROWS}"),
                 parameter,
             ));
@@ -74,7 +76,7 @@ impl Parameters {
                 self.stretches.insert(key, stretches);
             }
             None => {
-                let expected = "one within its range, in canonical form";
+                let expected = "a value within the parameter's range, in canonical form";
                 return Err(Violation::new(
                     format!("value of {name}"),
                     expected,
@@ -193,7 +195,8 @@ impl Parameters {
         same("whether repos are switched off", false, switch == Some(0))
     }
 
-    /// Returns whether an account without limits is treated as having limits of zero.
+    /// Returns whether an account without daily limits is treated as having limits of zero, so that
+    /// it always needs a checker.
     pub(crate) fn needs_second_person(&self, today: i64) -> bool {
         self.number(Name::SecondPerson, ALL, today) == Some(1)
     }
@@ -222,8 +225,8 @@ pub(crate) fn within(stretches: &[InclusiveSpan], at: i64) -> bool {
     stretches.iter().any(|(first, last)| (*first..=*last).contains(&at))
 }
 
-/// Returns the value in force on `day`: the latest row for this scope, or else the latest row for
-/// all scopes.
+/// Returns the value in force on `day`: the latest change for this instrument or year, or else the
+/// latest general change.
 fn standing<T>(rows: &Rows<T>, name: Name, scope: Scope, day: i64) -> Option<&T> {
     let last = |scope| rows.range((name, scope, i64::MIN)..=(name, scope, day)).next_back();
     last(scope).or_else(|| last(ALL)).map(|(_, value)| value)
@@ -236,7 +239,7 @@ fn check_scope(name: Name, (instrument, year): Scope) -> CheckResult {
         | Name::BlockThreshold
         | Name::ListedHours
         | Name::MarginVolume
-        | Name::BlockHours => ("an instrument, or all", year.is_none()),
+        | Name::BlockHours => ("one instrument or all instruments", year.is_none()),
         Name::ClosedDays
         | Name::SurrenderDeadline
         | Name::Vintages
@@ -251,7 +254,7 @@ fn check_scope(name: Name, (instrument, year): Scope) -> CheckResult {
         | Name::PreAllocationShareIndustry
         | Name::CarryOverBase
         | Name::CarryOverShare
-        | Name::CarryOverBaseIndustry => ("a year, or all", instrument.is_none()),
+        | Name::CarryOverBaseIndustry => ("one year or all years", instrument.is_none()),
         Name::Repos
         | Name::SecondPerson
         | Name::Persons
@@ -281,8 +284,8 @@ fn check_scope(name: Name, (instrument, year): Scope) -> CheckResult {
     Err(Violation::new(format!("scope of {name}"), expected, found))
 }
 
-/// Checks that a row does not take effect on a past day or on a settlement day that was already
-/// opened.
+/// Checks that a parameter change does not take effect on a past day, or on a settlement day that
+/// was already opened.
 fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64) -> CheckResult {
     let goes_by_trade_date = name <= Name::ClosedDays
         || matches!(
@@ -290,9 +293,9 @@ fn check_first_day(name: Name, from: Date, last_opened: Option<Date>, today: i64
             Name::BuyerDeadline | Name::SellerDeadline | Name::TradingFee | Name::IndexWeights
         );
     let expected = match last_opened {
-        Some(last) if goes_by_trade_date && from <= last => format!("one after {last}"),
+        Some(last) if goes_by_trade_date && from <= last => format!("a day after {last}"),
         _ if !goes_by_trade_date && from.days() < today => "today or later".to_owned(),
         _ => return Ok(()),
     };
-    Err(Violation::new(format!("first day of {name}"), expected, from))
+    Err(Violation::new(format!("effective date of {name}"), expected, from))
 }

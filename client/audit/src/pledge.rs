@@ -17,7 +17,7 @@ use super::journal::trade::TradeLine;
 use super::state::stored_books::{kept, kept_variants};
 
 const DAY_MS: i64 = 86_400_000;
-/// Number of days for which a settled close remains valid for a contract.
+/// Maximum age in days of a closing price that is used to value collateral.
 const PRICE_LIFE_DAYS: i64 = 10;
 
 /// The state of a pledge.
@@ -56,7 +56,7 @@ pub(crate) struct Pledge {
     pub(crate) filing_reference: String,
     pub(crate) activated_log_index: u64,
     pub(crate) cure_deadline_ms: Option<i64>,
-    /// Number of court freezes that stay the pledge.
+    /// Number of court freezes that block the pledge.
     pub(crate) stays: u64,
     pub(crate) claim_fen: i64,
     pub(crate) proceeds_fen: i64,
@@ -75,7 +75,8 @@ pub(crate) struct Pledges {
     pub(crate) all: Vec<Pledge>,
     /// The numbers of each pledgor's pledges.
     pub(crate) by_pledgor: BTreeMap<u64, Vec<u64>>,
-    /// Tonnes held by pledges, offers and the reserve's securities, by account and instrument.
+    /// The pledged quantity by account and instrument. It includes offered collateral and security
+    /// for debts to the reserve.
     held: BTreeMap<(u64, Instrument), i64>,
     pub(crate) usable_until: BTreeMap<Instrument, Date>,
 }
@@ -118,7 +119,8 @@ impl Pledge {
         covers(&self.terms, tonnes, price_fen)
     }
 
-    /// Returns the time from which a default can be declared without a margin call.
+    /// Returns the time from which the pledgee can declare a default because the loan is overdue:
+    /// the end of the maturity date plus the cure period.
     pub(crate) fn matured_ms(&self) -> i64 {
         self.terms.maturity.midnight_ms() + DAY_MS + self.terms.cure_period_ms
     }
@@ -154,6 +156,8 @@ pub(crate) fn moved(
     vec![line(from, -tonnes), line(to, tonnes)]
 }
 
+/// Checks a rule. `what` states it as "whether ...", because a finding continues with "expected
+/// true, found false".
 fn holds(what: &str, holds: bool) -> CheckResult {
     same(what, true, holds)
 }
@@ -171,7 +175,7 @@ pub(crate) fn must_post(event: &Event, expected: &[Posting]) -> CheckResult {
 impl Pledges {
     pub(crate) fn get(&self, pledge: u64) -> CheckResult<&Pledge> {
         let place = pledge.checked_sub(1).and_then(|place| usize::try_from(place).ok());
-        let known = || Violation::new("pledge", "one that was proposed", pledge);
+        let known = || Violation::new("pledge", "an existing pledge", pledge);
         place.and_then(|place| self.all.get(place)).ok_or_else(known)
     }
 
@@ -224,7 +228,7 @@ impl Pledges {
             return Ok(());
         };
         let maturity = self.get(parties.pledge)?.terms.maturity;
-        holds("a loan not overdue", maturity.days() >= beijing_days(event.ledger_time_ms))
+        holds("whether the pledge is accepted or activated by the loan's maturity date", maturity.days() >= beijing_days(event.ledger_time_ms))
     }
 
     fn change(
@@ -247,7 +251,7 @@ impl Pledges {
             EventKind::PledgeAccepted { parties } => {
                 by("bank", parties.pledgee)?;
                 let pledge = self.in_stage(parties, &[Stage::Proposed])?;
-                holds("acceptance in time", now_ms < pledge.expires_at_ms)?;
+                holds("whether the offer is accepted before it expires", now_ms < pledge.expires_at_ms)?;
                 unfrozen(books, parties.pledgor)?;
                 pledge.stage = Stage::Accepted;
                 must_post(event, &[])?;
@@ -256,7 +260,7 @@ impl Pledges {
                 let expired = matches!(event.what, EventKind::PledgeExpired { .. });
                 let stages = [Stage::Proposed, Stage::Accepted];
                 let pledge = self.in_stage(parties, &stages[..2 - usize::from(expired)])?;
-                holds("time of the offer over", !expired || now_ms >= pledge.expires_at_ms)?;
+                holds("whether the offer has reached its expiry time", !expired || now_ms >= pledge.expires_at_ms)?;
                 let tonnes = std::mem::take(&mut pledge.tonnes);
                 let back = pledge.moved(PositionPart::Pledged, pledge.from.into(), tonnes);
                 pledge.stage = if expired { Stage::Expired } else { Stage::Declined };
@@ -269,7 +273,7 @@ impl Pledges {
             }
             EventKind::PledgeActivated { parties, filing_reference } => {
                 let pledge = self.in_stage(parties, &[Stage::Accepted])?;
-                holds("a filing reference", !filing_reference.trim().is_empty())?;
+                holds("whether the pledge has a filing reference", !filing_reference.trim().is_empty())?;
                 unfrozen(books, parties.pledgor)?;
                 pledge.stage = Stage::Active;
                 pledge.filing_reference.clone_from(filing_reference);
@@ -281,7 +285,7 @@ impl Pledges {
                 by("firm", parties.pledgor)?;
                 let pledge = self.in_stage(parties, &RUNNING)?;
                 unfrozen(books, parties.pledgor)?;
-                holds("tonnes added", *tonnes > 0)?;
+                holds("whether the added quantity is positive", *tonnes > 0)?;
                 pledge.tonnes = pledge.tonnes.saturating_add(*tonnes);
                 let parts = [PositionPart::Registered, PositionPart::Trading];
                 let ways = parts.map(|from| pledge.moved(from, PositionPart::Pledged, *tonnes));
@@ -300,25 +304,25 @@ impl Pledges {
             EventKind::MarginCalled { parties, price_fen, date, cure_deadline_ms } => {
                 let pledge = self.in_stage(parties, &[Stage::Active])?;
                 at_watched_price(books, pledge.instrument, *price_fen, *date)?;
-                holds("collateral below the warning line", pledge.needs_more(*price_fen))?;
+                holds("whether the collateral's value is below the warning line", pledge.needs_more(*price_fen))?;
                 let ends = now_ms.saturating_add(pledge.terms.cure_period_ms);
-                same("end of the time to cure, ms", ends, *cure_deadline_ms)?;
+                same("deadline to cure the margin call, in ms", ends, *cure_deadline_ms)?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::MarginCall, Some(ends));
                 must_post(event, &[])?;
             }
             EventKind::MarginCured { parties, price_fen, date } => {
                 let pledge = self.in_stage(parties, &[Stage::MarginCall])?;
                 at_watched_price(books, pledge.instrument, *price_fen, *date)?;
-                holds("collateral back at the warning line", !pledge.needs_more(*price_fen))?;
+                holds("whether the collateral's value is back at or above the warning line", !pledge.needs_more(*price_fen))?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Active, None);
                 must_post(event, &[])?;
             }
             EventKind::PledgeDefaulted { parties, claim_fen, .. } => {
                 by("bank", parties.pledgee)?;
                 let pledge = self.in_stage(parties, &RUNNING)?;
-                holds("time to cure over", now_ms >= pledge.cure_ends_ms())?;
-                holds("no substitute collateral on offer", pledge.other.is_none())?;
-                holds("a claim", *claim_fen > 0)?;
+                holds("whether the cure period has ended before the default is declared", now_ms >= pledge.cure_ends_ms())?;
+                holds("whether the pledge has no open offer of substitute collateral", pledge.other.is_none())?;
+                holds("whether the declared claim is positive", *claim_fen > 0)?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Defaulted, None);
                 pledge.claim_fen = *claim_fen;
                 must_post(event, &[])?;
@@ -332,9 +336,9 @@ impl Pledges {
             EventKind::PledgedSold { parties, trade, tonnes, left, .. } => {
                 let pledge = self.in_stage(parties, &[Stage::Enforcing])?;
                 check_not_stayed(pledge)?;
-                holds("tonnes sold", *tonnes > 0)?;
-                same("tonnes left", pledge.tonnes.saturating_sub(*tonnes), *left)?;
-                holds("no more sold than pledged", *left >= 0)?;
+                holds("whether the quantity sold is positive", *tonnes > 0)?;
+                same("quantity that remains pledged", pledge.tonnes.saturating_sub(*tonnes), *left)?;
+                holds("whether the quantity sold is at most the pledged quantity", *left >= 0)?;
                 pledge.tonnes = *left;
                 let way = pledge.moved(PositionPart::Pledged, PositionPart::Trading, *tonnes);
                 let instrument = pledge.instrument;
@@ -370,7 +374,7 @@ impl Pledges {
             }
             EventKind::SubstitutionEnded { parties } => {
                 let pledge = self.in_stage(parties, &RUNNING)?;
-                let none = || Violation::new("substitute collateral on offer", "some", "none");
+                let none = || Violation::new("open offer of substitute collateral", "at least one", "none");
                 let other = pledge.other.take().ok_or_else(none)?;
                 let way = (PositionPart::Pledged, other.from.into());
                 must_post(event, &moved(parties.pledgor, other.instrument, way, other.tonnes))?;
@@ -380,7 +384,7 @@ impl Pledges {
                 }
             }
             EventKind::UsableUntilSet { instrument, usable_until } => {
-                holds("an instrument", books.instruments.contains_key(instrument))?;
+                holds("whether the instrument is registered", books.instruments.contains_key(instrument))?;
                 self.usable_until.remove(instrument);
                 self.usable_until.extend(usable_until.map(|date| (*instrument, date)));
                 must_post(event, &[])?;
@@ -406,14 +410,14 @@ impl Pledges {
         };
         same("number of a new pledge", self.all.len() as u64 + 1, *id)?;
         same("acting party", &*format!("firm/{pledgor}"), principal)?;
-        holds("a settlement bank as pledgee", books.banks.contains_key(pledgee))?;
+        holds("whether the pledgee is an admitted settlement bank", books.banks.contains_key(pledgee))?;
         unfrozen(books, *pledgor)?;
-        holds("tonnes pledged", *tonnes > 0)?;
-        holds("a principal", terms.principal_fen > 0)?;
-        holds("loan to value of 1 to 10,000", (1..=10_000).contains(&terms.loan_to_value_bp))?;
-        holds("a time to cure", (1..=90 * DAY_MS).contains(&terms.cure_period_ms))?;
+        holds("whether the pledged quantity is positive", *tonnes > 0)?;
+        holds("whether the loan's principal is positive", terms.principal_fen > 0)?;
+        holds("whether the loan-to-value ratio is from 1 to 10,000 basis points", (1..=10_000).contains(&terms.loan_to_value_bp))?;
+        holds("whether the cure period is positive and at most 90 days", (1..=90 * DAY_MS).contains(&terms.cure_period_ms))?;
         let today = beijing_days(event.ledger_time_ms);
-        holds("maturity after today", terms.maturity.days() > today)?;
+        holds("whether the loan's maturity date is after today", terms.maturity.days() > today)?;
         let lines = Lines {
             reference_fen: terms.reference_price_fen,
             date: terms.reference_date,
@@ -423,7 +427,7 @@ impl Pledges {
         check_lines(event, books, *instrument, &lines)?;
         self.check_usable(event, *instrument, terms.maturity)?;
         let covered = covers(terms, *tonnes, terms.reference_price_fen);
-        holds("a loan within its share of the value", covered)?;
+        holds("whether the loan is within the agreed loan-to-value ratio", covered)?;
         check_offer_lifetime(event, *expires_at_ms)?;
         let way = (PositionPart::from(*from), PositionPart::Pledged);
         must_post(event, &moved(*pledgor, *instrument, way, *tonnes))?;
@@ -463,14 +467,14 @@ impl Pledges {
             if rules_version >= ACCOUNT_LIFECYCLE { &stages[..] } else { &stages[..3] };
         let pledge = self.in_stage(parties, releasable)?;
         check_not_stayed(pledge)?;
-        holds("tonnes released", tonnes > 0)?;
-        same("tonnes left", pledge.tonnes.saturating_sub(tonnes), left)?;
-        holds("no more released than pledged", left >= 0)?;
+        holds("whether the released quantity is positive", tonnes > 0)?;
+        same("quantity that remains pledged", pledge.tonnes.saturating_sub(tonnes), left)?;
+        holds("whether the released quantity is at most the pledged quantity", left >= 0)?;
         if left > 0 {
             let close_fen = fresh_close(event, books, pledge.instrument)?;
-            holds("a loan that is still covered", pledge.covered_by(left, close_fen))?;
+            holds("whether the collateral still covers the loan after the change", pledge.covered_by(left, close_fen))?;
         } else {
-            holds("no substitute collateral on offer", pledge.other.is_none())?;
+            holds("whether the pledge has no open offer of substitute collateral", pledge.other.is_none())?;
             (pledge.stage, pledge.cure_deadline_ms) = (Stage::Released, None);
         }
         pledge.tonnes = left;
@@ -494,8 +498,8 @@ impl Pledges {
         let pledge = self.in_stage(parties, &[Stage::Active, Stage::MarginCall])?;
         check_not_stayed(pledge)?;
         unfrozen(books, parties.pledgor)?;
-        holds("no substitute collateral on offer", pledge.other.is_none())?;
-        holds("tonnes of substitute collateral", other.tonnes > 0)?;
+        holds("whether the pledge has no open offer of substitute collateral", pledge.other.is_none())?;
+        holds("whether the quantity of substitute collateral is positive", other.tonnes > 0)?;
         let lines = Lines {
             reference_fen: other.reference_price_fen,
             date: other.reference_date,
@@ -504,7 +508,7 @@ impl Pledges {
         };
         check_lines(event, books, other.instrument, &lines)?;
         let covered = pledge.covered_by(other.tonnes, other.reference_price_fen);
-        holds("a loan that is still covered", covered)?;
+        holds("whether the collateral still covers the loan after the change", covered)?;
         check_offer_lifetime(event, other.expires_at_ms)?;
         pledge.other = Some(*other);
         let way = (other.from.into(), PositionPart::Pledged);
@@ -523,13 +527,13 @@ impl Pledges {
         let pledge = self.in_stage(parties, &[Stage::Active, Stage::MarginCall])?;
         check_not_stayed(pledge)?;
         unfrozen(books, parties.pledgor)?;
-        let none = || Violation::new("substitute collateral on offer", "some", "none");
+        let none = || Violation::new("open offer of substitute collateral", "at least one", "none");
         let other = pledge.other.take().ok_or_else(none)?;
-        holds("acceptance in time", event.ledger_time_ms < other.expires_at_ms)?;
+        holds("whether the offer is accepted before it expires", event.ledger_time_ms < other.expires_at_ms)?;
         let close_fen = fresh_close(event, books, other.instrument)?;
-        holds("a loan that is still covered", pledge.covered_by(other.tonnes, close_fen))?;
-        same("instrument that goes back", pledge.instrument, instrument)?;
-        same("tonnes that go back", pledge.tonnes, tonnes)?;
+        holds("whether the collateral still covers the loan after the change", pledge.covered_by(other.tonnes, close_fen))?;
+        same("instrument that is returned to the pledgor", pledge.instrument, instrument)?;
+        same("quantity that is returned to the pledgor", pledge.tonnes, tonnes)?;
         let way = pledge.moved(PositionPart::Pledged, PositionPart::Registered, tonnes);
         (pledge.instrument, pledge.tonnes) = (other.instrument, other.tonnes);
         pledge.agreed_tonnes = other.tonnes;
@@ -551,14 +555,14 @@ impl Pledges {
         trade: &TradeLine,
     ) -> CheckResult<Awaited> {
         let pledge = self.get(parties.pledge)?;
-        same("seller of pledged tonnes", parties.pledgor, trade.seller)?;
-        same("bank that the sale is paid at", parties.pledgee, trade.seller_bank.into())?;
-        same("instrument of the sale", pledge.instrument, trade.instrument)?;
-        same("tonnes of the sale", tonnes, trade.tonnes)?;
+        same("seller of the pledged allowances", parties.pledgor, trade.seller)?;
+        same("bank that receives the proceeds of the sale", parties.pledgee, trade.seller_bank.into())?;
+        same("instrument of the enforcement sale", pledge.instrument, trade.instrument)?;
+        same("quantity of the enforcement sale", tonnes, trade.tonnes)?;
         let due = pledge.due_fen();
         let one_less = i128::from(trade.tonnes - 1) * i128::from(trade.price_fen);
         let needed = trade.tonnes == 1 || one_less < i128::from(due);
-        holds("no more sold than the claim needs", needed)?;
+        holds("whether the sale is no larger than needed to pay the claim", needed)?;
         let fen = trade.amount_fen().unwrap_or(i64::MAX).min(due);
         let disposed = fen == due || pledge.tonnes == 0;
         Ok(Awaited::Proceeds { pledge: parties.pledge, fen, disposed })
@@ -586,7 +590,7 @@ impl Pledges {
             Posting::Goods { account, instrument, part: PositionPart::Pledged, .. } => {
                 let held = self.held.get(&(account, instrument)).copied().unwrap_or_default();
                 let is = books.tonnes(account, instrument, PositionPart::Pledged);
-                same(format!("tonnes of {instrument} pledged by account {account}"), held, is)
+                same(format!("quantity of {instrument} pledged by account {account}"), held, is)
             }
             _ => Ok(()),
         })
@@ -597,7 +601,7 @@ impl Pledges {
     fn check_usable(&self, event: &Event, instrument: Instrument, maturity: Date) -> CheckResult {
         let needed = maturity.days().max(beijing_days(event.ledger_time_ms));
         let until = self.usable_until.get(&instrument);
-        holds("usable until maturity", until.is_none_or(|until| until.days() >= needed))
+        holds("whether the collateral remains usable until the loan matures", until.is_none_or(|until| until.days() >= needed))
     }
 }
 
@@ -670,17 +674,17 @@ fn is_party(principal: &str, parties: &PledgeParties) -> bool {
 }
 
 fn unfrozen(books: &Books, account: u64) -> CheckResult {
-    same(format!("account {account} frozen"), false, books.is_frozen(account))
+    same(format!("whether account {account} is frozen"), false, books.is_frozen(account))
 }
 
 fn check_not_stayed(pledge: &Pledge) -> CheckResult {
-    same(format!("court stays of pledge {}", pledge.parties.pledge), 0, pledge.stays)
+    same(format!("number of court freezes that block pledge {}", pledge.parties.pledge), 0, pledge.stays)
 }
 
 /// Checks that a price and its date are those of the last settled close.
 fn at_close(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -> CheckResult {
     let known = books.instruments.get(&instrument).copied().unwrap_or_default();
-    same(format!("last close of {instrument}, fen"), known.last_close_fen, price_fen)?;
+    same(format!("last close of {instrument}, in fen"), known.last_close_fen, price_fen)?;
     let expected = known.last_close_date.map_or("none".to_owned(), |date| date.to_string());
     same(format!("day of the last close of {instrument}"), expected, date.to_string())
 }
@@ -690,7 +694,7 @@ fn fresh_close(event: &Event, books: &Books, instrument: Instrument) -> CheckRes
     let known = books.instruments.get(&instrument).copied().unwrap_or_default();
     let today = beijing_days(event.ledger_time_ms);
     let fresh = known.last_close_date.is_some_and(|date| today - date.days() <= PRICE_LIFE_DAYS);
-    holds("a settled close of the last ten days", fresh)?;
+    holds("whether the instrument has a closing price from the last ten days", fresh)?;
     Ok(known.last_close_fen)
 }
 
@@ -700,11 +704,11 @@ fn check_lines(event: &Event, books: &Books, instrument: Instrument, lines: &Lin
     let in_order = 0 < lines.disposal_fen
         && lines.disposal_fen <= lines.warning_fen
         && lines.warning_fen <= lines.reference_fen;
-    holds("disposal, warning and reference price in order", in_order)
+    holds("whether the disposal, warning and reference prices are positive and in ascending order", in_order)
 }
 
 /// Checks that an offer is valid for between 1 ms and 30 days.
 fn check_offer_lifetime(event: &Event, expires_at_ms: i64) -> CheckResult {
     let life = expires_at_ms.saturating_sub(event.ledger_time_ms);
-    holds("an offer of 30 days at most", (1..=30 * DAY_MS).contains(&life))
+    holds("whether the offer expires in the future and within 30 days", (1..=30 * DAY_MS).contains(&life))
 }

@@ -16,7 +16,7 @@ pub(crate) fn check(event: &Event) -> CheckResult {
         true => Ok(()),
         false => Err(Violation::new(
             "postings",
-            format!("those of a {}", event.what.name()),
+            format!("the postings that a {} event requires", event.what.name()),
             format!("{:?}", event.postings),
         )),
     }
@@ -67,12 +67,12 @@ fn sums_are_zero(postings: &[Posting]) -> CheckResult {
         }
     }
     for (instrument, sum) in goods {
-        same(format!("sum of the postings of {instrument}, tonnes"), 0, sum)?;
+        same(format!("sum of the postings of {instrument}, in tonnes"), 0, sum)?;
     }
     for (bank, sum) in money {
-        same(format!("sum of the postings at bank {bank}, fen"), 0, sum)?;
+        same(format!("sum of the postings at bank {bank}, in fen"), 0, sum)?;
     }
-    same("sum of the interbank postings over all banks, fen", 0, interbank)
+    same("sum of the interbank postings over all banks, in fen", 0, interbank)
 }
 
 /// Returns whether the postings have the form that this kind of event requires.
@@ -193,7 +193,7 @@ fn fits(event: &Event) -> bool {
         | EventKind::ProceedsUnlocked { .. }
         | EventKind::LockedProceedsTaken { .. }
         | EventKind::CarryOverDeclined { .. } => true,
-        // `pledges.rs` and `freezes.rs` check the exact postings.
+        // `pledge.rs` and `freeze.rs` check the exact postings.
         EventKind::PledgeProposed { .. }
         | EventKind::PledgeAccepted { .. }
         | EventKind::PledgeDeclined { .. }
@@ -221,7 +221,7 @@ fn fits(event: &Event) -> bool {
         EventKind::ProceedsTaken {} => {
             moves(postings, Place::Pot(CashPot::Proceeds), Place::Pot(CashPot::Withdrawn))
         }
-        // Both legs are compared with the contract.
+        // `repo.rs` compares the exact postings with the repo's terms.
         EventKind::RepoOpened { .. } | EventKind::RepoReturned { .. } => {
             matches!(postings.len(), 4 | 6)
         }

@@ -1,4 +1,5 @@
-//! Audits policies, proof certificates and participants' signatures.
+//! Audits the signing policies for log checkpoints, proof certificates and participants'
+//! signatures.
 
 mod certificates;
 mod signatures;
@@ -23,7 +24,7 @@ pub(crate) struct Policies {
 kept!(Policies: texts);
 
 fn policy(text: &str) -> CheckResult<Policy> {
-    text.parse().map_err(|why| Violation::new("text", "a policy", why))
+    text.parse().map_err(|why| Violation::new("text of the signing policy", "a valid policy", why))
 }
 
 impl Policies {
@@ -45,14 +46,14 @@ impl Policies {
     fn check_handover(&self, policy_event: u64, checkpoint: &str, now: u64) -> CheckResult {
         let before = self.texts.range(..policy_event).next_back();
         let Some((_, before)) = before.filter(|_| self.texts.contains_key(&policy_event)) else {
-            return Err(Violation::new("event", "a policy that follows another", policy_event));
+            return Err(Violation::new("event that the policy handover refers to", "an event that replaces an earlier signing policy", policy_event));
         };
         let unsigned =
-            |why: String| Violation::new("checkpoint", "signed under the policy before", why);
+            |why: String| Violation::new("log checkpoint of the policy handover", "the signatures that the previous policy requires", why);
         let signed =
             checkpoint.parse::<SignedCheckpoint>().map_err(|why| unsigned(why.to_string()))?;
         policy(before)?.check(&signed).map_err(|why| unsigned(why.to_string()))?;
         let has_it = (policy_event..now).contains(&signed.checkpoint.size);
-        same("whether the checkpoint has the policy's event", true, has_it)
+        same("whether the log checkpoint includes the event that set the new policy", true, has_it)
     }
 }

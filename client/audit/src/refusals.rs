@@ -10,7 +10,7 @@ use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
 use crate::settlement::day::{Day, State};
 
-/// The first vintage. Its allowances are part of the instrument of the following vintage.
+/// The first vintage. It has no instrument of its own: allowances of 2019 are booked as `CEA-2020`.
 pub(crate) const FIRST_VINTAGE: u64 = 2019;
 
 impl Auditor {
@@ -21,7 +21,7 @@ impl Auditor {
             EventKind::InstrumentRegistered { instrument, .. }
                 if instrument.vintage() == Some(FIRST_VINTAGE) =>
             {
-                Err(Violation::new("instrument", "CEA-2020, of which 2019 is part", instrument))
+                Err(Violation::new("instrument", "CEA-2020, which includes the 2019 vintage", instrument))
             }
             EventKind::Issued { .. } | EventKind::AccountsLoaded { .. }
                 if self.parameters.has_bridge(today) =>
@@ -29,7 +29,7 @@ impl Auditor {
                 let issues = event.postings.iter().any(|posting| {
                     matches!(posting, Posting::Goods { instrument, .. } if instrument.vintage().is_none())
                 });
-                same("whether reductions are issued beside the bridge", false, issues)
+                same("whether this registry issues CCER while the CCER bridge is switched on", false, issues)
             }
             EventKind::ParameterSet { name: ParameterName::ReserveAccount, value, .. } => {
                 match value.parse() {
@@ -75,7 +75,8 @@ impl Auditor {
         }
     }
 
-    /// Checks, after an event is booked, that it left enough for the account's undelivered trades.
+    /// Checks, after an event is booked, that each debited account still has enough allowances and
+    /// money for its undelivered trades.
     pub(crate) fn check_deliverable(&self, event: &Event) -> CheckResult {
         let is_bound = matches!(
             event.what,
@@ -109,7 +110,7 @@ impl Auditor {
             };
             let needed = needed_for_trades(day, posting);
             if needed > left.into() {
-                let what = format!("what account {account} keeps for trades that wait");
+                let what = format!("balance that account {account} has left for its undelivered trades");
                 return Err(Violation::new(what, format!("{needed} or more"), left));
             }
         }

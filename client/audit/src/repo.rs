@@ -137,7 +137,7 @@ impl Repos {
                 same("number of a new repo", self.0.len() as u64 + 1, *repo)?;
                 check_terms(terms, now)?;
                 by_firm(principal, &[terms.seller])?;
-                same("whether the offer is good for some time", true, *expires_at_ms > now)?;
+                same("whether the offer expires after it is made", true, *expires_at_ms > now)?;
                 self.0.push(RepoBooks {
                     terms: *terms,
                     mark: RepoState::Proposed,
@@ -152,9 +152,9 @@ impl Repos {
             EventKind::RepoOpened { repo, seller, buyer } => {
                 let books = self.in_state(*repo, RepoState::Proposed, (*seller, *buyer))?;
                 by_firm(principal, &[*buyer])?;
-                same(format!("repo {repo} accepted in time"), true, now < books.expires_at_ms)?;
+                same(format!("whether repo {repo} is accepted before the offer expires"), true, now < books.expires_at_ms)?;
                 let in_time = now < books.terms.deadline_ms();
-                same(format!("repo {repo} accepted before its return"), true, in_time)?;
+                same(format!("whether repo {repo} is accepted before the deadline for its return"), true, in_time)?;
                 let due_at_ms = books.terms.due_at_ms();
                 let fell_due = books.proposed_at_ms < due_at_ms && due_at_ms <= now;
                 let too_late = return_ahead && fell_due;
@@ -173,13 +173,13 @@ impl Repos {
             }
             EventKind::RepoExpired { repo, seller, buyer } => {
                 let books = self.in_state(*repo, RepoState::Proposed, (*seller, *buyer))?;
-                same(format!("time of repo {repo} over"), true, now >= books.expires_at_ms)?;
+                same(format!("whether the offer of repo {repo} has reached its expiry time"), true, now >= books.expires_at_ms)?;
                 books.close(RepoState::Expired, now);
                 Ok(())
             }
             EventKind::RepoReturned { repo, seller, buyer } => {
                 let books = self.in_state(*repo, RepoState::Open, (*seller, *buyer))?;
-                same(format!("return of repo {repo} due"), true, now >= books.terms.due_at_ms())?;
+                same(format!("whether the return of repo {repo} is due"), true, now >= books.terms.due_at_ms())?;
                 let leg = books.terms.leg(false);
                 same_postings(*repo, &leg, event)?;
                 must_be_covered(*repo, short_of(&leg))?;
@@ -188,8 +188,8 @@ impl Repos {
             }
             EventKind::RepoReturnMissed { repo, seller, buyer, reason } => {
                 let books = self.in_state(*repo, RepoState::Open, (*seller, *buyer))?;
-                same(format!("return of repo {repo} due"), true, now >= books.terms.due_at_ms())?;
-                same(format!("repo {repo} missed before"), false, books.shortage.is_some())?;
+                same(format!("whether the return of repo {repo} is due"), true, now >= books.terms.due_at_ms())?;
+                same(format!("whether a missed return of repo {repo} was already recorded"), false, books.shortage.is_some())?;
                 must_be_short(*repo, *reason, short_of(&books.terms.leg(false)))?;
                 books.shortage = Some(*reason);
                 Ok(())
@@ -197,7 +197,7 @@ impl Repos {
             EventKind::RepoFailed { repo, seller, buyer, reason } => {
                 let books = self.in_state(*repo, RepoState::Open, (*seller, *buyer))?;
                 let over = now >= books.terms.deadline_ms();
-                same(format!("grace of repo {repo} over"), true, over)?;
+                same(format!("whether the grace period of repo {repo} has ended"), true, over)?;
                 must_be_short(*repo, *reason, short_of(&books.terms.leg(false)))?;
                 books.shortage = Some(*reason);
                 books.close(RepoState::Failed, now);
@@ -247,7 +247,7 @@ impl Repos {
     ) -> CheckResult<&mut RepoBooks> {
         let place = repo.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let books = place.and_then(|place| self.0.get_mut(place));
-        let books = books.ok_or_else(|| Violation::new("repo", "one that was proposed", repo))?;
+        let books = books.ok_or_else(|| Violation::new("repo", "an existing repo", repo))?;
         same(format!("state of repo {repo}"), mark, books.mark)?;
         let of = (books.terms.seller, books.terms.buyer);
         same(format!("parties of repo {repo}"), format!("{of:?}"), format!("{parties:?}"))?;
@@ -263,7 +263,7 @@ impl Repos {
             same("next repo on the node", id, repo.repo_id)?;
             let place = usize::try_from(id - 1).unwrap_or(usize::MAX);
             let Some(books) = self.0.get(place) else {
-                return Err(Violation::new("repos on the node", self.0.len(), id));
+                return Err(Violation::new("number of repos on the node", self.0.len(), id));
             };
             let (expected, found) = (format!("{:?}", books.listed(id)), format!("{repo:?}"));
             same(format!("repo {id}"), expected, found)?;
@@ -273,7 +273,7 @@ impl Repos {
 
     /// Checks, after the last page, that no repo is missing.
     pub(crate) fn all(&self, compared: u64) -> CheckResult {
-        same("repos on the node", self.0.len() as u64, compared)
+        same("number of repos on the node", self.0.len() as u64, compared)
     }
 }
 
@@ -317,8 +317,8 @@ fn check_terms(terms: &RepoTerms, now: i64) -> CheckResult {
     let positive = terms.tonnes > 0
         && terms.opening_fen().is_some_and(|fen| fen > 0)
         && terms.return_fen().is_some_and(|fen| fen > 0);
-    same("whether tonnes and amounts are positive and fit", true, positive)?;
-    same("whether the return is to come", true, now < terms.deadline_ms())
+    same("whether the repo's quantity and amounts are positive and fit in 64 bits", true, positive)?;
+    same("whether the deadline for the repo's return is in the future", true, now < terms.deadline_ms())
 }
 
 fn by_firm(principal: &str, firms: &[u64]) -> CheckResult {
@@ -338,12 +338,12 @@ fn must_be_covered(repo: u64, short_of: Option<Shortage>) -> CheckResult {
     match short_of {
         None => Ok(()),
         Some(short) => {
-            Err(Violation::new(format!("leg of repo {repo}"), "one that can move", short))
+            Err(Violation::new(format!("delivery of repo {repo}"), "enough allowances and money for delivery", short))
         }
     }
 }
 
 fn must_be_short(repo: u64, said: Shortage, is: Option<Shortage>) -> CheckResult {
     let is = is.map_or("nothing".to_owned(), |short| short.to_string());
-    same(format!("what repo {repo} is short of"), is, said.to_string())
+    same(format!("reason why repo {repo} cannot be returned"), is, said.to_string())
 }

@@ -34,14 +34,15 @@ pub enum StateError {
     File(#[from] io::Error),
     /// The file is not an audit state, is damaged, or is from an incompatible release.
     #[error(
-        "audit state: {0}; move the file away and audit again: that reads all events once and writes a new one"
+        "audit state: {0}; move the file away and audit again, which reads all events and \
+         writes a new state file"
     )]
     Unfit(String),
     /// The journal that was audited is not consistent with the checkpoint.
     #[error(
-        "audit state: it belongs to a journal whose first {} events have the root {}, which \
-         does not match checkpoint {given}; compare the checkpoint with its source digit by \
-         digit",
+        "audit state: the file belongs to a journal whose first {} events have the root {}, \
+         which does not match checkpoint {given}; compare the checkpoint with its source digit \
+         by digit",
         found.event_count,
         hex(&found.root_sha256)
     )]
@@ -51,11 +52,12 @@ pub enum StateError {
         /// The checkpoint of the audited journal at the same event count.
         found: Checkpoint,
     },
-    /// The state is already past the checkpoint and did not record the root at that point.
+    /// The saved state covers more events than the checkpoint, and did not record the root at the
+    /// checkpoint's event count.
     #[error(
-        "audit state: it resumes after event {events} and was never compared with checkpoint \
-         {given}; give a checkpoint that it was compared with or a later one, or audit all \
-         events once without the state"
+        "audit state: the file already covers {events} events and was never compared with \
+         checkpoint {given}; give a later checkpoint or a checkpoint that an earlier audit \
+         checked, or audit all events without the state file"
     )]
     Behind {
         /// The checkpoint that the caller gave.
@@ -93,14 +95,14 @@ impl AuditState {
         let content =
             bytes.strip_prefix(MAGIC).ok_or_else(|| unfit("the file is not an audit state"))?;
         let Some((content, sha256)) = content.split_last_chunk::<HASH_BYTES>() else {
-            return Err(unfit("it was cut off"));
+            return Err(unfit("the file was cut off"));
         };
         let hashed = &bytes[..bytes.len() - HASH_BYTES];
         if Sha256::digest(hashed)[..] != sha256[..] {
-            return Err(unfit("it was cut off or changed"));
+            return Err(unfit("the file was cut off or changed"));
         }
         Self::read_content(content).map_err(|error| {
-            StateError::Unfit(format!("another version of this program wrote it ({error})"))
+            StateError::Unfit(format!("another version of this program wrote the file ({error})"))
         })
     }
 
@@ -108,7 +110,7 @@ impl AuditState {
         let mut from = Reader::new(content);
         let format: u8 = from.read()?;
         if format != FORMAT {
-            return from.bad(format!("format {format}, only {FORMAT} is known"));
+            return from.bad(format!("state format {format} is not supported, only {FORMAT} is"));
         }
         let state = Self { auditor: from.read()?, passed: from.read()? };
         from.finish()?;

@@ -32,7 +32,7 @@ pub enum Refusal {
     #[error(transparent)]
     Unmet(#[from] Unmet),
     /// The event, index and inclusion proof do not lead to the signed root.
-    #[error("its event is not in the tree that was signed: the text was changed")]
+    #[error("the certificate's event is not in the tree that was signed: the text was changed")]
     NotInTree,
 }
 
@@ -74,16 +74,17 @@ impl FromStr for Certificate {
         let mut lines = head.split('\n');
         if lines.next() != Some(FIRST_LINE) {
             return Err(Malformed(
-                "it is not a proof certificate, which begins with c2sp.org/tlog-proof@v1",
+                "the text is not a proof certificate, which must begin with \
+                 c2sp.org/tlog-proof@v1",
             ));
         }
         let mut named = |name| lines.next()?.strip_prefix(name);
         let event = named("extra ").and_then(from_base64);
-        let event = event.ok_or(Malformed("its second line, the event, is damaged"))?;
+        let event = event.ok_or(Malformed("the second line of the proof certificate, the event, is damaged"))?;
         let index = named("index ").and_then(number);
-        let index = index.ok_or(Malformed("its third line, the index, is damaged"))?;
+        let index = index.ok_or(Malformed("the third line of the proof certificate, the index, is damaged"))?;
         let path = lines.map(hash_from_base64).collect::<Option<_>>();
-        let path = path.ok_or(Malformed("one of its hash lines is damaged"))?;
+        let path = path.ok_or(Malformed("a hash line of the proof certificate is damaged"))?;
         Ok(Self { event, index, path, signed: note.parse()? })
     }
 }

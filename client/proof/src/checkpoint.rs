@@ -48,7 +48,7 @@ impl FromStr for Checkpoint {
             is_origin.then(|| Self { origin: origin.to_owned(), size, root })
         };
         read().ok_or(Malformed(
-            "its checkpoint does not consist of three lines: origin, size and root",
+            "the log checkpoint must consist of three lines: origin, size and root",
         ))
     }
 }
@@ -65,9 +65,9 @@ impl FromStr for SignedCheckpoint {
 
     fn from_str(note: &str) -> Result<Self, Malformed> {
         let parts = note.strip_suffix('\n').and_then(|note| note.split_once("\n\n"));
-        let (text, lines) = parts.ok_or(Malformed("its checkpoint has no signatures"))?;
+        let (text, lines) = parts.ok_or(Malformed("the log checkpoint has no signatures"))?;
         if lines.split('\n').nth(SIGNATURES_LIMIT).is_some() {
-            return Err(Malformed("its checkpoint has more than 100 signatures"));
+            return Err(Malformed("the log checkpoint has more than 100 signatures"));
         }
         Ok(Self {
             checkpoint: format!("{text}\n").parse()?,

@@ -18,7 +18,7 @@ const PKCS8_HEAD: [u8; 16] =
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// The file is not an unencrypted Ed25519 private key in PEM.
-    #[error("it is not an unencrypted Ed25519 private key in PEM format")]
+    #[error("the file is not an unencrypted Ed25519 private key in PEM format")]
     NotSecret,
     /// The text is not a public key of 64 hexadecimal digits.
     #[error("a public key must be 64 hexadecimal digits")]

@@ -41,8 +41,8 @@ fn from_base64(text: &str) -> Option<Vec<u8>> {
     from_joined_base64(text).filter(|bytes| base64(bytes) == text)
 }
 
-/// Decodes base64, including several padded texts in a row. A policy that is already in a log may
-/// contain a key in that form.
+/// Decodes base64, and also accepts several padded base64 texts joined together. A policy that is
+/// already in a Raft log may contain a key in that form.
 fn from_joined_base64(text: &str) -> Option<Vec<u8>> {
     data_encoding::BASE64.decode(text.as_bytes()).ok()
 }

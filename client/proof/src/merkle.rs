@@ -55,8 +55,11 @@ pub fn extends(earlier: (u64, Hash), later: (u64, Hash), proof: &[Hash]) -> bool
         && both_roots(earlier.0, later.0, Some(earlier.1), proof) == Some((earlier.1, later.1))
 }
 
-/// Computes the roots of the first `old` leaves and of all leaves. A proof omits the earlier root,
-/// which is passed as `known` while this subtree starts at the first leaf.
+/// Computes two roots from a consistency proof: that of the first `old` leaves, and that of all
+/// `size` leaves.
+///
+/// A proof does not contain the earlier tree's root. It is passed as `known` for as long as the
+/// subtree starts at the first leaf.
 fn both_roots(old: u64, size: u64, known: Option<Hash>, proof: &[Hash]) -> Option<(Hash, Hash)> {
     if old == size {
         return match (known, proof) {

@@ -162,6 +162,6 @@ impl FromStr for NoteSignature {
             let signature = Self { name: name.to_owned(), key_id: *key_id, bytes: bytes.to_vec() };
             (is_name(name) && !bytes.is_empty()).then_some(signature)
         };
-        read().ok_or(Malformed("one of its signature lines is damaged"))
+        read().ok_or(Malformed("a signature line of the log checkpoint is damaged"))
     }
 }

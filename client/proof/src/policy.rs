@@ -58,13 +58,13 @@ pub enum PolicyError {
 pub enum Unmet {
     /// The checkpoint belongs to another log. Contains the checkpoint's origin and the policy's
     /// origin.
-    #[error("it belongs to the log {0}, but the policy is for the log {1}")]
+    #[error("the log checkpoint belongs to the log {0}, but the policy is for the log {1}")]
     OtherLog(String, String),
     /// A signature line names a key of the policy, but the signature is invalid.
     #[error("the signature of {0} does not match: the text was changed")]
     Forged(String),
     /// None of the log's keys signed the checkpoint.
-    #[error("the log's key in this policy did not sign it")]
+    #[error("the log checkpoint is not signed with any log key that the policy lists")]
     NotByLog,
     /// Too few witnesses signed. Describes the first required group that is short of signatures.
     #[error("too few signatures: {group} has {has} of the {needs} signatures needed")]
@@ -237,7 +237,7 @@ impl Policy {
                 let key = self.new_key(key, KeyKind::Log)?;
                 if !self.logs.is_empty() && key.name() != self.origin() {
                     return Err(Malformed(
-                        "a policy covers one log, and this key belongs to another",
+                        "a policy covers only one log, and this key belongs to a different log",
                     ));
                 }
                 self.logs.push(key);
@@ -257,7 +257,7 @@ impl Policy {
                      above it",
                 ));
             }
-            _ => return Err(Malformed("it is not a valid log, witness, group or quorum line")),
+            _ => return Err(Malformed("this is not a valid log, witness, group or quorum line")),
         }
         Ok(())
     }
@@ -269,7 +269,7 @@ impl FromStr for Policy {
 
     fn from_str(text: &str) -> Result<Self, PolicyError> {
         if text.len() > POLICY_BYTES_LIMIT {
-            return Err(PolicyError::Whole(Malformed("it is longer than 16 KiB")));
+            return Err(PolicyError::Whole(Malformed("the policy is longer than 16 KiB")));
         }
         let (logs, witnesses, groups, quorum) = Default::default();
         let mut policy = Self { logs, witnesses, groups, quorum };
@@ -278,7 +278,7 @@ impl FromStr for Policy {
             policy.add(&words).map_err(|why| PolicyError::Line(number, why))?;
         }
         match policy.logs.is_empty() || policy.quorum.is_empty() {
-            true => Err(PolicyError::Whole(Malformed("it has no log line or no quorum line"))),
+            true => Err(PolicyError::Whole(Malformed("the policy needs a log line and a quorum line"))),
             false => Ok(policy),
         }
     }

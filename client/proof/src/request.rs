@@ -12,9 +12,10 @@ pub const HEADER: &str = "signature-bin";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Operation {
-    /// A chunk of the day's trades. Only the chunk's bytes are signed as the request.
+    /// The exchange submits a chunk of the day's trades. The signature covers only the chunk's
+    /// bytes.
     SubmitTrades = 19,
-    /// The day's manifest.
+    /// The exchange submits the day's manifest: the totals and the hash of its trades.
     SubmitManifest = 20,
     /// A checker approves a proposal.
     Approve = 41,

@@ -11,8 +11,8 @@ pub const TILE_WIDTH: u16 = 256;
 /// Number of tree levels that one level of tiles spans.
 const HEIGHT: u32 = TILE_WIDTH.ilog2();
 
-/// A run of adjacent hashes. At level 0 they are leaf hashes. At higher levels they are the roots
-/// of the full tiles one level below.
+/// A tile: up to 256 adjacent hashes of a Merkle tree, stored as one file. Level 0 holds leaf
+/// hashes. A higher level holds the roots of the full tiles one level below.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Tile {
     /// The tile's level, 0 to 7.
@@ -86,7 +86,8 @@ pub trait Tiles {
     fn hashes(&self, tile: Tile) -> Result<Vec<Hash>, Self::Error>;
 }
 
-/// A cache of the tiles fetched so far. The error is the tile to fetch next.
+/// Uses a map as a cache of fetched tiles. If a tile is missing, the error names it, so that the
+/// caller can fetch it and retry.
 impl Tiles for BTreeMap<Tile, Vec<Hash>> {
     type Error = Tile;
 

@@ -1,4 +1,5 @@
-//! Tracks withdrawals that await their bank, and accounts' debts to the reserve.
+//! Tracks the withdrawals that a bank has not yet confirmed or rejected, and accounts' debts to the
+//! settlement risk reserve.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -55,11 +56,11 @@ impl Dues {
             EventKind::WithdrawalConfirmed { withdrawal }
             | EventKind::WithdrawalRejected { withdrawal, .. } => {
                 let not_open =
-                    || Violation::new("withdrawal", "one that awaits its bank", withdrawal);
+                    || Violation::new("withdrawal", "a withdrawal that awaits the bank's decision", withdrawal);
                 let asked = self.withdrawals.remove(withdrawal).ok_or_else(not_open)?;
                 let (account, bank, fen) = asked.money;
                 let ended = money(event, CashPart::PendingOut)?;
-                let what = format!("account, bank and fen of withdrawal {withdrawal}");
+                let what = format!("account, bank and amount in fen of withdrawal {withdrawal}");
                 same(what, format!("{:?}", (account, bank, -fen)), format!("{ended:?}"))
             }
             EventKind::ReserveRepaid { claim_fen } => {
@@ -76,7 +77,7 @@ impl Dues {
         let (account, bank, fen) = money(event, CashPart::Available)?;
         same("account that the reserve pays for", trade.buyer, account)?;
         same("bank whose reserve pays", u64::from(trade.buyer_bank), bank)?;
-        same("fen that the buyer lacks", shortfall, fen)?;
+        same("buyer's shortfall that the reserve pays, in fen", shortfall, fen)?;
         self.owe((account, bank), fen, *claim_fen)
     }
 
@@ -125,7 +126,7 @@ impl Dues {
     pub(crate) fn owe(&mut self, who: (u64, u64), more_fen: i64, claim_fen: i64) -> CheckResult {
         let before = self.claims.remove(&who).unwrap_or_default();
         let owed = before.saturating_add(more_fen);
-        let what = format!("fen that account {} owes the reserve of bank {}", who.0, who.1);
+        let what = format!("debt of account {} to the reserve of bank {}, in fen", who.0, who.1);
         same(what.clone(), owed, claim_fen)?;
         if owed > 0 {
             self.claims.insert(who, owed);
@@ -175,7 +176,7 @@ impl Dues {
                 repay_by_date: security.map(|it| it.repay_by.to_string()).unwrap_or_default(),
             }
         });
-        same_page("claims of the reserve on the node", expected, found, is_last)
+        same_page("debts to the reserve that the node lists", expected, found, is_last)
     }
 }
 
@@ -184,5 +185,5 @@ fn money(event: &Event, wanted: CashPart) -> CheckResult<Money> {
         Posting::Cash { account, bank, part, fen } if part == wanted => Some((account, bank, fen)),
         _ => None,
     });
-    in_part.ok_or_else(|| Violation::new("postings", format!("money {wanted}"), "none"))
+    in_part.ok_or_else(|| Violation::new("postings", format!("a posting to the {wanted} money of an account"), "none"))
 }

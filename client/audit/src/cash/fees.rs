@@ -16,8 +16,10 @@ pub(crate) struct Fees {
     due_fen: BTreeMap<(u64, Date), i128>,
     /// The last day that each account has paid for.
     charged: BTreeMap<u64, Date>,
-    /// The turnover on which each entry of `due_fen` is based, excluding reversed trades. For the
-    /// day that is not yet final, this is only the negative sum of its reversed trades.
+    /// The turnover from which each entry of `due_fen` is computed, without reversed trades.
+    ///
+    /// The trades of a day are added when it becomes final. Until then, its entry holds only the
+    /// reversed trades, as a negative sum.
     turnover_fen: BTreeMap<(u64, Date), i128>,
     /// The allowed rounding error per account and day. Books saved by an older release have no
     /// turnover, so each reversal can leave the day's fee off by one fen.
@@ -32,8 +34,8 @@ fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
 }
 
 impl Fees {
-    /// Computes the fees of a day that has become final. Its rate cannot change, because no
-    /// parameter row can take effect on a day that was opened.
+    /// Computes each account's fee for a day that has become final. The rate is fixed by then,
+    /// because a parameter change cannot apply to a day that was already opened.
     pub(crate) fn finish(&mut self, day: &Day, fee_bp: i64) {
         if fee_bp == 0 {
             return;
@@ -86,7 +88,7 @@ impl Fees {
         };
         let what = format!("trading fees of account {account}");
         if let Some(paid) = self.charged.insert(account, through).filter(|paid| *paid >= through) {
-            return Err(Violation::new(what, format!("of days after {paid}"), through));
+            return Err(Violation::new(what, format!("fees for days after {paid}"), through));
         }
         let days = self.due_fen.range(..=(account, through)).rev();
         let days: Vec<_> = days.map(|(key, _)| *key).take_while(|(of, _)| *of == account).collect();
@@ -96,12 +98,12 @@ impl Fees {
             self.turnover_fen.remove(key);
         }
         if (due - i128::from(fen)).abs() > tolerance {
-            return Err(Violation::new(format!("{what}, fen"), due, fen));
+            return Err(Violation::new(format!("{what}, in fen"), due, fen));
         }
         event.postings.iter().try_for_each(|posting| match *posting {
             Posting::Cash { account: payer, .. } => same("payer of trading fees", account, payer),
             Posting::CashPot { pot: CashPot::Fees, fen: posted, .. } => {
-                same("fees posted, fen", fen, posted)
+                same("amount posted to the fees account, in fen", fen, posted)
             }
             _ => Ok(()),
         })

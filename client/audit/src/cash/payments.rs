@@ -1,5 +1,5 @@
-//! Audits payments by their banks' references: each is booked once, and no more leaves the suspense
-//! account than the payment brought in.
+//! Audits payments by their bank references. Each payment is booked only once, and no more of it
+//! may leave the suspense account than was booked there.
 
 use std::collections::BTreeMap;
 
@@ -42,10 +42,10 @@ struct Last {
 pub(crate) struct Payments {
     /// The amount of each payment that remains in suspense, by bank and reference.
     waiting_fen: BTreeMap<(u64, String), i64>,
-    /// By bank, the number of reversed deposits whose references are missing from books saved by an
-    /// older release. Each allows one reference to be booked again.
+    /// By bank, the number of reversed deposits whose reference is unknown, because an older
+    /// release saved the audit state. Each such reversal allows one reference to be booked again.
     unknown_freed: BTreeMap<u64, u64>,
-    /// The last event, if a reference may follow it.
+    /// The payment in the previous event. The next event may give its bank reference.
     last: Option<Last>,
 }
 
@@ -78,8 +78,8 @@ impl Payments {
         let Some(last) = self.last.take() else {
             return Err(Violation::new(
                 what,
-                "directly after the event that booked it",
-                "after another event",
+                "its reference directly after the event that booked it",
+                "its reference after another event",
             ));
         };
         same("log index of a payment's reference", last.log_index, event.log_index)?;
@@ -108,7 +108,7 @@ impl Payments {
             (Done::Left { fen }, waiting) => {
                 let waiting = waiting.copied().unwrap_or_default();
                 Err(Violation::new(
-                    format!("fen of {what} in suspense"),
+                    format!("amount of {what} that is in suspense, in fen"),
                     format!("{fen} or more"),
                     waiting,
                 ))

@@ -49,7 +49,7 @@ impl Compliance {
         kind: AllocationKind,
     ) -> CheckResult {
         let of = self.province_of(account)?;
-        same(format!("province of account {account} in a {kind}"), province, of)
+        same(format!("province of account {account} in the {kind}"), province, of)
     }
 
     /// Checks that the allocating account belongs to a province. The kind of an imported account is
@@ -88,7 +88,7 @@ impl Compliance {
         if sum <= limit {
             return Ok(());
         }
-        let what = format!("tonnes of {instrument} pre-allocated to account {account}");
+        let what = format!("quantity of {instrument} pre-allocated to account {account}");
         Err(Violation::new(what, format!("at most {limit}"), sum))
     }
 

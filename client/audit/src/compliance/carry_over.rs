@@ -47,7 +47,7 @@ impl Pending {
     /// Returns the target vintage, which must be later than the source vintage.
     fn vintage(&self) -> CheckResult<u64> {
         let later = self.from.vintage().zip(self.to.vintage()).filter(|(old, new)| old < new);
-        let none = || Violation::new("vintage", format!("one later than {}", self.from), self.to);
+        let none = || Violation::new("vintage", format!("a vintage later than {}", self.from), self.to);
         Ok(later.ok_or_else(none)?.1)
     }
 
@@ -78,11 +78,12 @@ impl Auditor {
         let vintage =
             instrument.vintage().filter(|_| self.books.instruments.contains_key(&instrument));
         let vintage = vintage
-            .ok_or_else(|| Violation::new("vintage", "one that was registered", instrument))?;
+            .ok_or_else(|| Violation::new("vintage", "a registered instrument", instrument))?;
         let are_its_days =
             self.parameters.carry_over_days(vintage, today) == (sold_from.days(), cut_off.days());
         same(
-            format!("whether {sold_from} to {cut_off} count for {instrument}"),
+            format!("whether {sold_from} to {cut_off} is the sales period for carry-over into \
+                 {instrument}"),
             true,
             are_its_days,
         )?;
@@ -94,14 +95,15 @@ impl Auditor {
         self.compliance.check_may_carry(account, vintage, &self.books, in_force)?;
 
         let (held, sold) = (i128::from(limit.held_tonnes), i128::from(limit.net_sold_tonnes));
-        let what = format!("tonnes that account {account} held");
+        let what = format!("holding of account {account} at the carry-over cut-off, in tonnes");
         between(what.clone(), (0, i64::MAX), limit.held_tonnes)?;
         if limit.taken_over {
             let began_later = self.past_days.first.is_none_or(|first| first > sold_from);
-            same(format!("whether the registry began after {sold_from}"), true, began_later)?;
+            same(format!("whether the registry's first day is after {sold_from}, as imported figures \
+                 require"), true, began_later)?;
         } else {
             let own = self.books.net_sold(account, vintage, sold_from, cut_off);
-            same(format!("tonnes that account {account} sold net"), own, sold)?;
+            same(format!("net sales of account {account}, in tonnes"), own, sold)?;
             // Releases before version 13 of the rules ignored trades that were delivered after the
             // cut-off.
             let may_ignore_them = in_force.rules_version < DELAYS_ARE_EXCUSED;
@@ -115,7 +117,7 @@ impl Auditor {
         let most =
             self.compliance.carry_over_limit((account, limit.sector), vintage, sales, in_force);
         same(
-            format!("limit of account {account}, tonnes"),
+            format!("carry-over limit of account {account}, in tonnes"),
             most.min(held),
             limit.limit_tonnes.into(),
         )?;
@@ -142,7 +144,7 @@ impl Compliance {
             EventKind::CarryOverApplied { application, account, from, to, tonnes } => {
                 by_officer_or(principal, &[account])?;
                 next("application", &mut self.to_carry.made, application)?;
-                between("tonnes to carry over", (1, i64::MAX), tonnes)?;
+                between("quantity to carry over, in tonnes", (1, i64::MAX), tonnes)?;
                 books.must_not_be_frozen(account)?;
                 let new = Pending { account, from, to, tonnes };
                 check_net_postings(
@@ -162,7 +164,7 @@ impl Compliance {
                 next("carry-over", &mut self.carry_overs, carry_over)?;
                 must_post(event, &asked.processed())?;
                 if let Some(Awaited::Conversion { .. }) = awaited {
-                    return same("document of a conversion", CONVERTED, document).map(|()| None);
+                    return same("document number of the conversion of 2019 allowances", CONVERTED, document).map(|()| None);
                 }
                 books.must_not_be_frozen(asked.account)?;
                 self.check_may_carry(asked.account, asked.vintage()?, books, in_force)?;
@@ -205,7 +207,7 @@ impl Compliance {
         match years.find(has_missed) {
             None => Ok(()),
             Some(year) => Err(Violation::new(
-                format!("deadlines that account {account} missed"),
+                format!("years whose surrender deadlines account {account} missed"),
                 "none",
                 year,
             )),
@@ -224,7 +226,7 @@ impl Compliance {
         let Some((limit, _)) = self.to_carry.limits.get(&of) else { return Ok(()) };
         let all = self.carried.get(&of).copied().unwrap_or_default() + more;
         between(
-            format!("tonnes that account {} carries into {}", of.0, of.1),
+            format!("quantity that account {} carries over into {}", of.0, of.1),
             (0, (*limit).into()),
             all,
         )
@@ -239,17 +241,17 @@ impl Compliance {
         let (of, vintage) = ((new.account, new.to), new.vintage()?);
         self.check_may_carry(new.account, vintage, books, in_force)?;
         let none = || {
-            Violation::new(format!("limit of account {}", new.account), "one that is fixed", "none")
+            Violation::new(format!("carry-over limit of account {}", new.account), "a limit that has been set", "none")
         };
         let (_, own_deadline) = self.to_carry.limits.get(&of).ok_or_else(none)?;
         let deadline = in_force.parameters.carry_over_deadline(vintage, in_force.today);
         let deadline = own_deadline.map_or(deadline, |own| deadline.max(own.days()));
-        same("whether the application is in time", true, in_force.today <= deadline)?;
+        same("whether the carry-over application is made by its deadline", true, in_force.today <= deadline)?;
         self.check_within_limit(of, new.tonnes)
     }
 
     fn end_application(&mut self, number: u64) -> CheckResult<Pending> {
-        let none = || Violation::new("application", "one that waits", number);
+        let none = || Violation::new("application", "a pending carry-over application", number);
         self.to_carry.pending.remove(&number).ok_or_else(none)
     }
 }

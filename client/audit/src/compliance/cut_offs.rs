@@ -1,7 +1,8 @@
-//! Records emitters' holdings at the end of each day that can be the cut-off of a carry-over.
+//! Records emitters' holdings at the end of each day that can be a carry-over cut-off, the day on
+//! which holdings are measured for the limit.
 //!
-//! No holdings are recorded for a cut-off that was set after it had passed, or that was passed
-//! while an older release was auditing.
+//! No holdings are recorded if the cut-off was set retroactively, or if an older release audited
+//! that day.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -16,20 +17,20 @@ type Held = BTreeMap<(u64, u64), i128>;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CutOffs {
-    /// Snapshots of holdings. Each applies to the ends of the days from its first day up to, but
-    /// excluding, its second.
+    /// Snapshots of holdings, as `(first_day, end_day, holdings)`. A snapshot is valid for the end
+    /// of each day in `first_day..end_day`.
     passed: Vec<(i64, i64, Held)>,
-    /// For each entry of `passed`, keyed by its first day: the net purchases that were delivered
-    /// after it, by trade date. Entries made by an older release are missing here.
+    /// The net purchases that were delivered after a snapshot in `passed` was taken, by the
+    /// snapshot's first day and the trade date. Snapshots made by an older release have no entry.
     delivered_later: BTreeMap<i64, BTreeMap<i64, Held>>,
 }
 
 kept!(CutOffs: passed; added delivered_later);
 
-/// An account's tonnes at a cut-off.
+/// An account's holding at a carry-over cut-off, in tonnes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Holding {
-    /// The tonnes that were in the account.
+    /// The allowances that were booked to the account at the cut-off.
     pub(crate) booked: i128,
     /// The holding if all trades made by the cut-off count as delivered.
     pub(crate) with_late_trades: i128,
@@ -58,8 +59,8 @@ impl CutOffs {
         self.delivered_later.insert(days.start, BTreeMap::new());
     }
 
-    /// Drains the trades that the last event delivered, and records those whose trade date is on or
-    /// before a passed cut-off.
+    /// Empties `books.just_delivered`, and records the trades that were made by a carry-over
+    /// cut-off but delivered after it.
     pub(crate) fn note_deliveries(&mut self, books: &mut Books) {
         let trades = std::mem::take(&mut books.just_delivered);
         let Some(date) = books.trading_day.filter(|_| !trades.is_empty()) else { return };

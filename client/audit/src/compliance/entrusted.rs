@@ -40,12 +40,12 @@ impl Compliance {
         let owed = self.owed_for(&new)?;
         let open = i128::from(owed.tonnes) - owed.asked().iter().sum::<i128>();
         let withheld = -i128::from(less);
-        let what = format!("tonnes that are surrendered for account {account}");
+        let what = format!("quantity that the province surrenders for account {account}");
         same(what, withheld.min(open.max(0)), tonnes.into())?;
         owed.surrendered[0] += i128::from(tonnes);
         match withheld > tonnes.into() {
             true => next("allocation", &mut self.allocations, allocation),
-            false => same("number of a true-up without tonnes", 0, allocation),
+            false => same("allocation number, although no allowances remain for the firm", 0, allocation),
         }
     }
 }

@@ -22,9 +22,9 @@ impl Compliance {
         let place = usize::try_from(number.wrapping_sub(1)).unwrap_or(usize::MAX);
         let found =
             self.surrenders.get(place).filter(|it| is_returnable && it.stage == Stage::Decided);
-        let none = || Violation::new("surrender", "an approved one of units kept here", number);
+        let none = || Violation::new("surrender", "an approved surrender of units held in this registry", number);
         let approved = *found.ok_or_else(none)?;
-        same(format!("who owes surrender {number}"), approved.account, firm)?;
+        same(format!("firm whose obligation surrender {number} covers"), approved.account, firm)?;
 
         let (receiver, _, tonnes) = goods_of(&event.postings)?;
         let account = match self.entrusted_from.get(&number) {
@@ -39,7 +39,7 @@ impl Compliance {
         let (instrument, part) = (approved.instrument, PositionPart::Registered);
         let owed = self.owed_for(&approved)?;
         let most = owed.excess().min(approved.tonnes.into());
-        between(format!("tonnes returned of surrender {number}"), (1, most), tonnes.into())?;
+        between(format!("quantity returned from surrender {number}"), (1, most), tonnes.into())?;
         must_post(
             event,
             &[
@@ -59,7 +59,7 @@ impl Compliance {
     pub(crate) fn compare_excess(&self, year: u64, found: &[Obligation]) -> CheckResult {
         found.iter().try_for_each(|line| {
             let excess = self.owed.get(&(year, line.account_id)).map_or(0, Owed::excess);
-            let what = format!("excess of account {} in {year}, tonnes", line.account_id);
+            let what = format!("excess surrender of account {} for {year}, in tonnes", line.account_id);
             same(what, excess, line.excess_tco2e.into())
         })
     }

@@ -4,7 +4,7 @@ use crate::journal::code::{AllocationKind, GoodsPot, Instrument, PositionPart};
 use crate::journal::event::EventKind;
 use crate::journal::posting::Posting;
 
-/// A location of allowances: a part of a holding, or a control account.
+/// A location of allowances: a position in an account, or a control account.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Place {
     Account(PositionPart),
@@ -93,8 +93,8 @@ fn line(posting: &Posting) -> Option<Line> {
     }
 }
 
-/// Returns whether `lines` move one instrument from `from` to `to`, either within one account or
-/// between two, as `within_one` says.
+/// Returns whether `lines` move one instrument from `from` to `to`. If both are positions in
+/// accounts, `within_one` says whether they must be in the same account or in different accounts.
 fn moves(lines: &[Line], from: Place, to: Place, within_one: bool) -> bool {
     let [one, other] = lines else { return false };
     let (gives, takes) = if one.tonnes < 0 { (one, other) } else { (other, one) };

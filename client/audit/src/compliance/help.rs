@@ -10,7 +10,7 @@ use crate::finding::{CheckResult, Violation, same};
 use crate::journal::code::HolderKind;
 use crate::journal::event::{Event, EventKind};
 
-/// Maximum number of one firm's requests that may await helpers.
+/// Maximum number of a firm's open requests that other holders surrender allowances on its behalf.
 const MAX_WAITING: u64 = 16;
 
 impl Compliance {
@@ -33,7 +33,7 @@ impl Compliance {
             } => {
                 by_officer_or(principal, &[account])?;
                 self.check_helper(helper, account, books)?;
-                same("whether any tonnes are asked for", true, tonnes > 0)?;
+                same("whether the requested quantity is positive", true, tonnes > 0)?;
                 let (helper, stage) = (Some(helper), Stage::Asked);
                 let new =
                     Application { account, helper, province, year, instrument, tonnes, stage };
@@ -62,7 +62,7 @@ impl Compliance {
                 let was_given = !event.postings.is_empty();
                 let stage = if was_given { Stage::Pending } else { Stage::Asked };
                 let asked = self.advance(surrender, stage, Stage::Decided)?;
-                let what = format!("helper of surrender {surrender}");
+                let what = format!("account that provides the allowances for surrender {surrender}");
                 same(what, helper_of(&asked, surrender, account)?, helper)?;
                 if !was_given {
                     self.end_waiting(account);
@@ -96,7 +96,7 @@ impl Compliance {
         if *waiting <= MAX_WAITING {
             return Ok(());
         }
-        let what = format!("requests of account {firm} that wait for helpers");
+        let what = format!("number of unanswered requests by account {firm} for help with a surrender");
         Err(Violation::new(what, format!("at most {MAX_WAITING}"), waiting))
     }
 
@@ -107,8 +107,8 @@ impl Compliance {
 
 /// Returns the helper of a surrender, after checking that the surrender is for `firm`.
 fn helper_of(asked: &Application, number: u64, firm: u64) -> CheckResult<u64> {
-    same(format!("who owes surrender {number}"), asked.account, firm)?;
-    asked.helper.ok_or_else(|| Violation::new("surrender", "one that has a helper", number))
+    same(format!("firm whose obligation surrender {number} covers"), asked.account, firm)?;
+    asked.helper.ok_or_else(|| Violation::new("surrender", "a surrender for which another holder provides the allowances", number))
 }
 
 pub(super) fn by_its_province(event: &Event, asked: &Application) -> CheckResult {

@@ -16,8 +16,8 @@ use crate::settlement::day::Day;
 /// carry-overs.
 const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
 
-/// The rules, parameters and last usable days in force on one day, with the records and repos up to
-/// that day.
+/// Everything that a compliance check needs from outside the compliance books: the rules and
+/// parameters in force on the event's day, and the audit's other books.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct InForce<'a> {
     pub(crate) rules_version: u32,
@@ -57,7 +57,7 @@ impl InForce<'_> {
         let binds = self.rules_version >= LAST_DAY_BINDS_EVERY_USE;
         match self.usable_until.get(&instrument) {
             Some(until) if binds && until.days() < self.today => {
-                Err(Violation::new(format!("last usable day of {instrument}"), "not over", until))
+                Err(Violation::new(format!("last usable day of {instrument}"), "a day that has not passed", until))
             }
             _ => Ok(()),
         }
@@ -68,7 +68,7 @@ impl InForce<'_> {
         let Some(vintage) = instrument.vintage() else { return self.check_usable(instrument) };
         if self.rules_version < DATED_PARAMETERS {
             self.check_usable(instrument)?;
-            let what = format!("whether {instrument} is of the era of {year}");
+            let what = format!("whether {instrument} can be surrendered for {year}");
             return same(what, true, (vintage >= 2025) == (year >= 2025));
         }
         let in_arrears = self.parameters.is_in_arrears(year, self.today);
@@ -86,7 +86,7 @@ impl InForce<'_> {
         match instrument.vintage() {
             Some(_) => self.check_serves(instrument, year),
             None => Err(Violation::new(
-                "instrument that is given for a firm",
+                "instrument that is surrendered on a firm's behalf",
                 "an allowance",
                 instrument,
             )),

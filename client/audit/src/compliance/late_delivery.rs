@@ -1,7 +1,8 @@
-//! A firm cannot surrender a purchase before it is delivered, so a late delivery gives it time.
+//! Extends a firm's time to surrender when its purchase is delivered late, because it cannot
+//! surrender allowances before they arrive.
 //!
 //! For example, a purchase of 100 t on 31 December is delivered on 4 January. With 30 days of
-//! grace, these 100 t count as applied for until they are due on 3 February.
+//! grace, the firm has until 3 February to surrender these 100 t.
 
 use std::ops::Range;
 
@@ -12,16 +13,18 @@ use crate::journal::code::beijing_days;
 use crate::journal::event::{Event, EventKind};
 use crate::settlement::day::State;
 
-/// A firm's net purchase on a day that was delivered after one of the firm's due days.
+/// A firm's net purchase on one settlement day, which was delivered only after a surrender of the
+/// firm was due.
 pub(super) struct LatePurchase {
     pub(super) tonnes: i128,
-    /// The days on which the purchase counts as applied for. The range ends at its own due day.
+    /// The days on which the firm is treated as having applied to surrender the purchase. The range
+    /// ends when the grace period after the delivery ends.
     pub(super) excused_days: Range<i64>,
 }
 
 impl Auditor {
-    /// Records a late delivery: a day whose last trades were attempted, or whose held trade was
-    /// settled, after its date but within `grace-days`.
+    /// Records the day of a late delivery. A delivery is late if it happens after the settlement
+    /// day's date, but within `grace-days` of it.
     pub(crate) fn note_delivery(&mut self, event: &Event) {
         let date = match &event.what {
             EventKind::TradesDelivered { date, .. } | EventKind::ReserveUsed { date, .. } => *date,

@@ -1,5 +1,7 @@
-//! Audits offsets: each tonne of an item is used or released only once, and counts as surrendered
-//! only after the CCER registry has cancelled it.
+//! Audits offsets: lots of reductions (items) that the CCER registry has frozen for a firm.
+//!
+//! Each tonne is used or released only once. It counts as surrendered only after the CCER registry
+//! has cancelled it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +23,7 @@ pub(super) struct Offsets {
     items: BTreeMap<u64, Offset>,
     /// The CCER registry's references of all items.
     references: BTreeSet<String>,
-    /// The offset used by each surrender that uses one.
+    /// The number of the offset that a surrender uses, by surrender number.
     surrenders: BTreeMap<u64, u64>,
     instructed: u64,
     /// Instructions that await a response, each with its account and the surrender that it would
@@ -33,7 +35,8 @@ kept!(Offsets: items, references, surrenders, instructed, open);
 
 #[derive(Clone, Debug)]
 struct Offset {
-    /// The account that the item is bound to, or `None` if it is not bound.
+    /// The emitter's account for which the reductions are frozen, or `None` if no such account
+    /// matched.
     account: Option<u64>,
     owner_uscc: String,
     registered_on: Date,
@@ -45,7 +48,7 @@ kept!(Offset: account, owner_uscc, registered_on, left_tonnes, parts);
 
 impl Offset {
     fn take(&mut self, number: u64, tonnes: i64) -> CheckResult {
-        between(format!("tonnes taken of offset {number}"), (1, self.left_tonnes), tonnes)?;
+        between(format!("quantity taken from offset {number}"), (1, self.left_tonnes), tonnes)?;
         self.left_tonnes -= tonnes;
         Ok(())
     }
@@ -58,12 +61,12 @@ impl Offsets {
 
     fn get(&mut self, number: u64, account: Option<u64>) -> CheckResult<&mut Offset> {
         let found = self.items.get_mut(&number).filter(|offset| offset.account == account);
-        found.ok_or_else(|| Violation::new("offset", "one of this account", number))
+        found.ok_or_else(|| Violation::new("offset", "an offset of this account", number))
     }
 }
 
-/// Identifies emitters as far as events allow. For an imported account, the events carry only a
-/// hash.
+/// Finds emitters' accounts by credit code. The result can be unknown, because the events do not
+/// state the holder of an imported account.
 #[derive(Clone, Copy)]
 struct Emitters<'a> {
     books: &'a Books,
@@ -101,7 +104,7 @@ impl Emitters<'_> {
         let is_bound =
             account.map_or(Some(false), |books| self.is((item.account, books), &item.uscc));
         let said = refusal != Some(OffsetRefusal::NotBound);
-        same("whether the item is bound to an emitter", is_bound.unwrap_or(said), said)?;
+        same("whether the offset's account number and credit code match an emitter", is_bound.unwrap_or(said), said)?;
         if said { self.check_owner(&item.owner_uscc, refusal.is_some()) } else { Ok(()) }
     }
 
@@ -137,7 +140,7 @@ impl Compliance {
                 by_role(event, "bridge")?;
                 let open = self.offsets.open.remove(instruction).filter(|(of, _)| of == account);
                 let none =
-                    || Violation::new("instruction", "an open one of this account", instruction);
+                    || Violation::new("instruction", "an unanswered instruction of this account", instruction);
                 if let (_, Some(surrender)) = open.ok_or_else(none)? {
                     self.confirm(surrender, *refused)?;
                 }
@@ -158,10 +161,10 @@ impl Compliance {
         refusal: Option<OffsetRefusal>,
     ) -> CheckResult {
         same("number of a new offset", self.offsets.items.len() as u64 + 1, number)?;
-        between("tonnes of an item", (1, i64::MAX), item.tonnes)?;
+        between("quantity of the frozen reductions, in tonnes", (1, i64::MAX), item.tonnes)?;
         if !self.offsets.references.insert(item.reference.clone()) {
             return Err(Violation::new(
-                format!("item {}", item.reference),
+                format!("frozen reductions with reference {}", item.reference),
                 "received once",
                 "again",
             ));
@@ -193,7 +196,7 @@ impl Compliance {
         let item = self.offsets.get(offset, Some(account))?;
         item.take(offset, tonnes)?;
         let serves = in_force.parameters.takes_reductions(year, item.registered_on, in_force.today);
-        same(format!("whether {year} takes reductions of {}", item.registered_on), true, serves)?;
+        same(format!("whether reductions registered on {} can be used for {year}", item.registered_on), true, serves)?;
         emitters.check_owner(&item.owner_uscc, false)?;
 
         let (helper, stage, instrument) = (None, Stage::Pending, Instrument::REDUCTIONS);
@@ -222,23 +225,23 @@ impl Compliance {
         let cancels = kind == InstructionKind::Cancel;
         self.offsets.open.insert(instruction, (account, surrender.filter(|_| cancels)));
         let item = self.offsets.get(offset, account)?;
-        next("part", &mut item.parts, part)?;
+        next("part of the offset", &mut item.parts, part)?;
         let Some(surrender) = surrender else {
-            same("instruction without a surrender", InstructionKind::Release, kind)?;
+            same("kind of an instruction that belongs to no surrender", InstructionKind::Release, kind)?;
             item.take(offset, tonnes)?;
             return match is_refused {
-                true => same("tonnes left of an item that is refused", 0, item.left_tonnes),
+                true => same("quantity left of a refused offset after its release", 0, item.left_tonnes),
                 false => {
                     by_officer_or(principal(event, in_force.rules_version), account.as_slice())
                 }
             };
         };
         let is_its = self.offsets.surrenders.get(&surrender) == Some(&offset);
-        same(format!("whether surrender {surrender} is of offset {offset}"), true, is_its)?;
+        same(format!("whether surrender {surrender} uses offset {offset}"), true, is_its)?;
         let stage = if cancels { Stage::Confirming } else { Stage::Decided };
         let asked = self.advance(surrender, Stage::Pending, stage)?;
         by_its_province(event, &asked)?;
-        same(format!("tonnes of surrender {surrender}"), asked.tonnes, tonnes)?;
+        same(format!("quantity of surrender {surrender}"), asked.tonnes, tonnes)?;
         if !cancels {
             self.declined.insert(surrender);
             return self.count_decided(&asked, false, in_force);
@@ -266,5 +269,5 @@ impl Compliance {
 }
 
 fn check_switched_on(in_force: InForce<'_>) -> CheckResult {
-    same("whether the bridge is switched on", true, in_force.parameters.has_bridge(in_force.today))
+    same("whether the bridge to the CCER registry is switched on", true, in_force.parameters.has_bridge(in_force.today))
 }

@@ -1,5 +1,5 @@
-//! Audits pending recalls. A pending recall is a claim on a firm that blocks outflows of the firm's
-//! allowances until recalls have collected it.
+//! Audits pending recalls: allowances that a firm must return but that could not be recalled yet.
+//! The firm's allowances cannot leave its account until they have been recalled.
 
 use super::Compliance;
 use crate::books::Books;
@@ -17,9 +17,9 @@ impl Compliance {
     ) -> CheckResult {
         self.province_of(account)?;
         if !books.instruments.contains_key(&instrument) {
-            return Err(Violation::new("instrument", "one that was registered", instrument));
+            return Err(Violation::new("instrument", "a registered instrument", instrument));
         }
-        between("tonnes that are still to be recalled", (0, i64::MAX), tonnes)?;
+        between("quantity that is still to be recalled, in tonnes", (0, i64::MAX), tonnes)?;
         self.store_pending_recall(claim, tonnes);
         Ok(())
     }

@@ -17,8 +17,8 @@ struct Span {
 }
 
 impl Compliance {
-    /// Returns whether a firm fell short on any due day before today. Returns `None` if the books
-    /// were saved by an older release and are missing some of the firm's records.
+    /// Returns whether the firm had applied to surrender less than it owed on any past due day.
+    /// Returns `None` if an older release saved the audit state without some of the firm's records.
     pub(crate) fn was_late(&self, account: u64, year: u64, in_force: InForce<'_>) -> Option<bool> {
         let InForce { parameters, lists, today, .. } = in_force;
         let deadline = parameters.surrender_deadline(year, today).filter(|last| *last < today);
@@ -68,7 +68,8 @@ impl Compliance {
                 span.applied_ms <= last_ms && span.declined_ms.is_none_or(|at| day < grace_ends(at))
             };
             let mut applied = spans.iter().filter(counts).map(|span| span.tonnes).sum::<i128>();
-            // An application and its replacement must not both count towards the first demand.
+            // A declined application and the application that replaces it must not both count
+            // towards the first due day.
             if demands.iter().all(|(due, _)| day <= *due) {
                 let before_declines =
                     declines().filter(|at| *at <= last_ms).map(|at| tonnes_applied(&spans, at, at));
@@ -83,8 +84,10 @@ impl Compliance {
 }
 
 impl Span {
-    /// Converts a surrender to a span, if it counts. A helper's surrender counts only while the
-    /// allowances are set aside or surrendered, unless the province's refusal `is_excused`.
+    /// Returns the interval during which a surrender counts, or `None` if it never counts.
+    ///
+    /// A surrender by another holder does not count before that holder agrees. Once declined, it
+    /// does not count at all, unless `is_excused` is set.
     fn of(row: &Surrender, is_excused: bool) -> Option<Self> {
         let is_declined = row.state() == SurrenderState::Declined;
         let is_void = row.state() == SurrenderState::Asked

@@ -1,5 +1,5 @@
-//! Audits mergers, divisions and successions. Each must be published, with the approving province
-//! and the account that is liable for the transferor's outstanding obligations.
+//! Audits mergers, divisions and successions. Each must be published. The publication names the
+//! approving province, and the account that is liable for the sender's open obligations.
 
 use super::{Compliance, next};
 use crate::books::Books;
@@ -41,7 +41,7 @@ impl Compliance {
             return Ok(());
         };
         let Some(Awaited::Publication { cause, .. }) = awaited else {
-            return Err(Violation::new("reorganisation", "after a transfer", "without one"));
+            return Err(Violation::new("publication of a reorganisation", "a transfer directly before this event", "no such event"));
         };
         next("reorganisation", &mut self.reorganisations, reorganisation)?;
 
@@ -54,7 +54,7 @@ impl Compliance {
             self.allocators.insert(giver);
         } else {
             same(
-                format!("province of account {giver} in a {cause}"),
+                format!("province of account {giver} in the {cause}"),
                 or_none(decides),
                 or_none(province),
             )?;
@@ -67,7 +67,7 @@ impl Compliance {
         match is_answered_for {
             true => Ok(()),
             false => Err(Violation::new(
-                "liable account",
+                "account that is liable for the open obligations",
                 format!("{giver} or {receiver}"),
                 or_none(liable),
             )),

@@ -1,4 +1,5 @@
-//! A firm's sectors determine its pre-allocation share and its carry-over base.
+//! Tracks each firm's industry sectors. They determine its maximum pre-allocation and the base
+//! quantity that it may carry over.
 
 use registry_proto::registry::Account;
 
@@ -9,7 +10,7 @@ use crate::journal::code::{Date, Sector};
 impl Compliance {
     pub(crate) fn set_sectors(&mut self, account: u64, sectors: &[Sector]) -> CheckResult {
         let is_list = !sectors.is_empty() && sectors.is_sorted_by(|one, next| one < next);
-        same("whether there are sectors, each once and in order", true, is_list)?;
+        same("whether the list of sectors is non-empty, sorted and free of duplicates", true, is_list)?;
         self.sectors.insert(account, sectors.to_vec());
         Ok(())
     }

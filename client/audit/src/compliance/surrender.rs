@@ -15,7 +15,8 @@ use crate::state::stored_books::{kept, kept_variants};
 /// The stage of a surrender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// Awaiting the helper. Nothing counts towards the obligation yet.
+    /// The firm has asked another holder to provide the allowances, and awaits its response.
+    /// Nothing counts towards the obligation yet.
     Asked,
     /// Awaiting the province's decision.
     Pending,
@@ -46,7 +47,7 @@ impl Application {
     /// them (`sign` -1).
     pub(super) fn check_set_aside(&self, event: &Event, number: u64, sign: i64) -> CheckResult {
         let (of, code, tonnes) = set_aside(event)?;
-        let what = format!("account, instrument and tonnes of surrender {number}");
+        let what = format!("account, instrument and quantity of surrender {number}");
         let giver = self.helper.unwrap_or(self.account);
         let expected = format!("{giver} {} {}", self.instrument, self.tonnes);
         same(what, expected, format!("{of} {code} {}", tonnes.saturating_mul(sign)))
@@ -66,14 +67,14 @@ impl Application {
         let share_bp = in_force.parameters.ccer_share_bp(self.year, in_force.today);
         let limit = share_rounded_down(owed, share_bp);
         if self.instrument.vintage().is_none() && reductions > limit {
-            let what = format!("reductions that account {account} gives, tonnes");
-            return Err(Violation::new(what, format!("at most {limit} of {owed}"), reductions));
+            let what = format!("CCER that account {account} uses as an offset, in tonnes");
+            return Err(Violation::new(what, format!("at most {limit} for an obligation of {owed}"), reductions));
         }
         let all = allowances + reductions;
         if all <= owed {
             return Ok(());
         }
-        let what = format!("tonnes that account {account} surrenders");
+        let what = format!("total quantity that account {account} surrenders");
         Err(Violation::new(what, format!("at most {owed}"), all))
     }
 
@@ -120,9 +121,9 @@ impl Compliance {
         in_force: InForce<'_>,
     ) -> CheckResult {
         let asked = self.advance(number, Stage::Pending, Stage::Decided)?;
-        same(format!("whether surrender {number} has a helper"), false, asked.helper.is_some())?;
+        same(format!("whether another holder provides the allowances for surrender {number}"), false, asked.helper.is_some())?;
         same(
-            format!("whether surrender {number} is of an offset"),
+            format!("whether surrender {number} uses an offset"),
             false,
             self.offsets.has_surrender(number),
         )?;
@@ -151,8 +152,8 @@ impl Compliance {
         let found = place.and_then(|place| self.surrenders.get_mut(place));
         let Some(asked) = found.filter(|asked| asked.stage == from) else {
             let expected = match from {
-                Stage::Asked => "one that waits for its helper",
-                Stage::Pending | Stage::Confirming | Stage::Decided => "one that is open",
+                Stage::Asked => "a surrender that awaits the other holder's response",
+                Stage::Pending | Stage::Confirming | Stage::Decided => "a surrender that awaits this decision",
             };
             return Err(Violation::new("surrender", expected, number));
         };
@@ -204,8 +205,9 @@ impl Compliance {
 }
 
 impl Auditor {
-    /// Checks a surrender that uses today's purchases. It may do so only while no day accepts
-    /// trades, and only after using all of the registered position.
+    /// Checks a surrender of allowances that were bought today. This is allowed only while no
+    /// settlement day accepts trades, and only if the firm also surrenders its whole `registered`
+    /// position.
     pub(crate) fn check_surrendered_purchase(&self, event: &Event) -> CheckResult {
         let purchase = event.postings.iter().find_map(|posting| match *posting {
             Posting::Goods { part: PositionPart::PendingIn, tonnes, .. } => Some(tonnes),
@@ -231,5 +233,5 @@ pub(crate) fn set_aside(event: &Event) -> CheckResult<(u64, Instrument, i64)> {
         }
         _ => None,
     });
-    waits.ok_or_else(|| Violation::new("postings", "tonnes pending out", "none"))
+    waits.ok_or_else(|| Violation::new("postings", "a posting to the pending-out position", "none"))
 }

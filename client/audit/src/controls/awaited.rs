@@ -19,20 +19,22 @@ pub(crate) enum Awaited {
     Sale { trade: u64 },
     /// The payment of an enforcement sale's proceeds to the pledgee.
     Proceeds { pledge: u64, fen: i64, disposed: bool },
-    /// The event that caused an offer to end: a freeze or a release in the same log entry.
+    /// The freeze or the release that explains why an offer of collateral ended.
     Reason,
-    /// A checker's approval. If `province` is set, that province may be the maker, as it may for
-    /// its own allocations and entrusted surrenders. `by_operators` is set for cluster changes,
-    /// which operators decide.
+    /// A checker's approval.
+    ///
+    /// If `province` is set, that province may be the maker instead of an officer. If
+    /// `by_operators` is set, the maker and the checker must be operators.
     Approval { province: Option<u8>, by_operators: bool },
     /// An officer's approval of a proposal made by the exchange or by another officer.
     ApprovalForExchange,
     /// An officer's approval of a proposal made by this province itself, not on its behalf.
     ApprovalForProvince { province: u8 },
-    /// The approval of a limit-controlled operation that exceeds the limits for one person.
+    /// A second person's approval of an operation that exceeds the account's daily limits for one
+    /// person.
     SecondPerson(LimitedOperation),
-    /// An optional approval of a limit-controlled operation that is within the limits for one
-    /// person and has been counted against them.
+    /// An optional approval of an operation that is within the account's daily limits for one
+    /// person. The operation has already been added to the day's total.
     MaybeOrder(LimitedOperation),
     /// The release of all collateral of a pledge whose claim has been paid.
     Release { pledge: u64 },
@@ -41,11 +43,11 @@ pub(crate) enum Awaited {
     /// Another event of this kind under the same maker-checker proposal, or the proposal's
     /// approval.
     RestOfOrder { kind: &'static str },
-    /// The delivery attempt for a trade whose missing allowances were covered.
+    /// The delivery attempt for a held trade, after the seller's missing allowances were provided.
     Covered { trade: u64 },
     /// The reserve's payment for a trade in default. The reserve may first be topped up from fees.
     Lending { trade: u64, topped_up: bool },
-    /// The instruction that returns a refused offset item in full.
+    /// The instruction to the CCER registry to release all reductions of a refused offset.
     Refusal { offset: u64 },
     /// The immediate conversion of 2019 allowances into 2020 allowances.
     Conversion { application: u64 },
@@ -56,13 +58,13 @@ pub(crate) enum Awaited {
     Reference { is_required: bool },
     /// The maximum secured amount that an offer states. `strict` requires it.
     Ceiling { pledge: u64, is_required: bool },
-    /// The allowances of a trade that the reserve paid for are locked.
+    /// The locking of a trade's allowances as security, after the reserve paid for the trade.
     Security { trade: u64 },
-    /// The security for a repaid debt is unlocked.
+    /// The release of the security for a debt that has been repaid.
     SecurityRelease { account: u64, bank: u64 },
     /// The prices for margin calls of a day that has become final.
     MarginPrices { date: Date, prices: Vec<(Instrument, i64)> },
-    /// An event whose whole content follows from an earlier one, with the tonnes or fen that it
+    /// An event that is fully determined by an earlier event. `amount` is the tonnes or fen that it
     /// must move.
     Consequence { what: Box<EventKind>, amount: i64 },
     /// The expiry date that a freeze order may state.
@@ -78,7 +80,7 @@ pub(crate) enum Awaited {
 pub(crate) fn amount_of_consequence(awaited: Option<&Awaited>) -> CheckResult<i64> {
     match awaited {
         Some(Awaited::Consequence { amount, .. }) => Ok(*amount),
-        _ => Err(Violation::new("cause of the event", "an earlier event of its log entry", "none")),
+        _ => Err(Violation::new("cause of the event", "an earlier event in the same log entry", "none")),
     }
 }
 
@@ -202,11 +204,11 @@ impl RequiredEvents {
             return self.take(event, trades);
         }
         if !comes {
-            let found = format!("{} of event {}", event.what.name(), event.number);
-            return Err(Violation::new("what follows", format!("{next:?}"), found));
+            let found = format!("{} in event {}", event.what.name(), event.number);
+            return Err(Violation::new("required follow-up event", format!("{next:?}"), found));
         }
-        same("log index of what follows", self.log_index, event.log_index)?;
-        same("actor of what follows", &self.actor, &event.actor)?;
+        same("log index of the required follow-up event", self.log_index, event.log_index)?;
+        same("actor of the required follow-up event", &self.actor, &event.actor)?;
         Ok(Some(next))
     }
 
@@ -214,7 +216,7 @@ impl RequiredEvents {
     pub(crate) fn nothing(&self) -> CheckResult {
         match self.queue.iter().find(|next| !next.is_optional()) {
             None => Ok(()),
-            Some(next) => Err(Violation::new("what follows", format!("{next:?}"), "nothing")),
+            Some(next) => Err(Violation::new("required follow-up event", format!("{next:?}"), "nothing")),
         }
     }
 }
@@ -310,11 +312,11 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::ProceedsUnlocked { .. }
         | EventKind::SecurityReleased { .. }
         | EventKind::MarginPricesSet { .. } => false,
-        // The maker depends on which party imposed the restriction, so `holders` requires these
-        // approvals. It also requires those of limit-controlled operations.
+        // The required maker depends on whether the registry or the exchange imposed the
+        // restriction, so `Holders::restrict` requires this approval.
         EventKind::AccountRestricted { .. } | EventKind::RestrictionLifted { .. } => false,
-        // Several of these events share one approval, or the approval depends on the account, so
-        // their own modules require it.
+        // The modules that audit these events require the approval themselves, because several
+        // events can share one approval, or the approval depends on the account.
         EventKind::AuctionAnnounced { .. }
         | EventKind::CarryOverLimitFixed { .. }
         | EventKind::CarryOverProcessed { .. } => false,

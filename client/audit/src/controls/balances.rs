@@ -48,14 +48,15 @@ impl DatedBalances {
 }
 
 impl Auditor {
-    /// Compares a bank's reporter, and the balance against which the node checks the bank's report.
-    /// Skipped under older rules, because the node's release may return neither.
+    /// Compares two values that the node lists for a bank's last balance report: its sender, and
+    /// the book balance on its date. Skipped before version 12 of the rules, because older releases
+    /// list neither.
     pub(crate) fn compare_dated_report(&self, bank: u64, found: &Reconciliation) -> CheckResult {
         let is_dated = self.cluster.rules_version() >= FINANCIAL_CONTROLS;
         let Some(books) = self.books.banks.get(&bank).filter(|_| is_dated) else { return Ok(()) };
         let DatedBalances { ends_of_days, reporters } = &self.controls.balances;
         let reporter = reporters.get(&bank).map_or("", String::as_str);
-        same(format!("who reported for bank {bank}"), reporter, &found.reported_by)?;
+        same(format!("sender of the last balance report of bank {bank}"), reporter, &found.reported_by)?;
         let [expected, difference] =
             books.reported.map_or_else(Default::default, |(date, fen, _)| {
                 let is_over = date.days() < beijing_days(self.ledger_time_ms);
@@ -69,7 +70,7 @@ impl Auditor {
         let what = format!("balance of bank {bank} on the date of its report");
         same(what, &expected, &found.expected_as_reported_yuan)?;
         same(
-            format!("difference of the report of bank {bank}"),
+            format!("difference between the reported and the booked balance of bank {bank}"),
             &difference,
             &found.difference_yuan,
         )

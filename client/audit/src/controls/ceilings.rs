@@ -30,7 +30,7 @@ impl Auditor {
                 found,
             ));
         }
-        let what = format!("maximum secured amount of pledge {number}, fen");
+        let what = format!("maximum secured amount of pledge {number}, in fen");
         between(&what, (pledge.terms.principal_fen, i64::MAX), *ceiling_fen)?;
         match self.controls.ceilings.insert(number, *ceiling_fen) {
             None => Ok(()),
@@ -38,13 +38,13 @@ impl Auditor {
         }
     }
 
-    /// Checks a claim against the maximum secured amount. If none is set, `strict` allows twice the
-    /// principal.
+    /// Checks that a claim does not exceed the pledge's maximum secured amount. If no such amount
+    /// is set, strict controls limit the claim to twice the principal.
     pub(super) fn check_claim(&self, event: &Event, pledge: u64, claim_fen: i64) -> CheckResult {
         let principal_fen = self.pledges.get(pledge)?.terms.principal_fen;
         let otherwise =
             if self.is_strict(event) { principal_fen.saturating_mul(2) } else { i64::MAX };
         let most = self.controls.ceilings.get(&pledge).copied().unwrap_or(otherwise);
-        between(format!("claim on pledge {pledge}, fen"), (1, most), claim_fen)
+        between(format!("claim on pledge {pledge}, in fen"), (1, most), claim_fen)
     }
 }

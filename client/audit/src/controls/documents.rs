@@ -20,8 +20,8 @@ type Key = [u8; 16];
 pub(super) struct Documents {
     /// The latest event that used each document.
     used_by: BTreeMap<Key, u64>,
-    /// For each event that reused a document under version 13 of the rules or later, the previous
-    /// event that used it.
+    /// Maps each event that reused a document to the previous event that used it. Recorded from
+    /// version 13 of the rules on.
     previous_user: BTreeMap<u64, u64>,
 }
 

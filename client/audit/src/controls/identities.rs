@@ -10,9 +10,10 @@ const MAX_IDENTITIES: usize = 20;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Identities {
-    /// The holder of each identity.
+    /// The person who holds each identity (the name in a TLS certificate).
     holders: BTreeMap<String, String>,
-    /// A registration whose approval is the next event.
+    /// A person and the identities to be registered for that person. They take effect with the
+    /// approval, which is the next event.
     announced: Option<(String, Vec<String>)>,
 }
 
@@ -20,7 +21,7 @@ kept!(Identities: holders; without announced);
 
 impl Identities {
     pub(super) fn announce(&mut self, person: &str, identities: &[String]) -> CheckResult {
-        between(format!("identities of {person}"), (0, MAX_IDENTITIES), identities.len())?;
+        between(format!("number of identities of {person}"), (0, MAX_IDENTITIES), identities.len())?;
         for identity in identities {
             if let Some(holder) = self.holders.get(identity).filter(|holder| *holder != person) {
                 return Err(Violation::new(format!("person who holds {identity}"), holder, person));
@@ -44,7 +45,7 @@ impl Identities {
         match self.holders.get(maker).filter(|person| self.holders.get(checker) == Some(person)) {
             None => Ok(()),
             Some(person) => Err(Violation::new(
-                "second person",
+                "checker of the operation",
                 format!("someone other than {person}"),
                 checker,
             )),

@@ -1,5 +1,5 @@
-//! Under `strict`, an immediate trade must leave the assets that undelivered trades need, and an
-//! enforcement sale has a minimum price.
+//! Checks trades that settle immediately under strict controls. They must not use assets that
+//! undelivered trades need, and an enforcement sale must not be below the minimum price.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ impl Auditor {
             if is_enforced {
                 let close_fen = day.last_closes_fen.get(&instrument).copied().unwrap_or_default();
                 let band = self.parameters.block_band_fen(instrument, close_fen, day.date.days());
-                between("price of an enforced sale, fen", (band.0, i64::MAX), price_fen)?;
+                between("price of an enforcement sale, in fen", (band.0, i64::MAX), price_fen)?;
             } else {
                 let tonnes = self.books.tonnes(seller, instrument, PositionPart::Trading);
                 check_spared(seller, needed_tonnes.get(&(seller, instrument)), tonnes)?;
@@ -46,6 +46,6 @@ impl Auditor {
 
 fn check_spared(account: u64, needed: Option<&i128>, left: i64) -> CheckResult {
     let Some(needed) = needed.filter(|needed| **needed > left.into()) else { return Ok(()) };
-    let what = format!("what account {account} keeps for trades that wait");
+    let what = format!("balance that account {account} has left for its undelivered trades");
     Err(Violation::new(what, format!("{needed} or more"), left))
 }

@@ -1,4 +1,5 @@
-//! Under `strict`, the proceeds of allowances that the reserve lent secure the seller's debt.
+//! Audits locked proceeds. Under strict controls, when the reserve lends allowances to a seller,
+//! the money from their sale is locked as security for that debt.
 
 use crate::auditor::Auditor;
 use crate::controls::awaited::{Awaited, amount_of_consequence};
@@ -19,8 +20,8 @@ pub(super) struct LockedProceeds {
 kept!(LockedProceeds: repay_by, fen);
 
 impl Auditor {
-    /// Returns the lock that must follow the delivery of a trade for which the reserve lent
-    /// allowances.
+    /// Returns the event that must lock the seller's proceeds, after the reserve lent allowances to
+    /// deliver its trade.
     pub(crate) fn lock_after_cover(
         &self,
         cover: &Event,
@@ -33,13 +34,13 @@ impl Auditor {
         }
         let (account, instrument, bank) =
             (trade.seller, trade.instrument, trade.seller_bank.into());
-        // A further lock does not extend the time to repay.
+        // Locking more proceeds does not extend the time to repay.
         let earlier = self.controls.locked_proceeds.get(&(account, instrument, bank));
         let today = beijing_days(cover.ledger_time_ms);
         let last_day = today + self.parameters.repayment_days(today);
         let repay_by = earlier.map(|it| it.repay_by).or(Date::from_days(last_day));
         let repay_by = repay_by
-            .ok_or_else(|| Violation::new("last day to repay the reserve", "one", "none"))?;
+            .ok_or_else(|| Violation::new("last day to repay the reserve", "a valid date", "none"))?;
         let fen = lent_tonnes.saturating_mul(trade.price_fen);
         let trade = trade.number;
         let what = EventKind::ProceedsLocked { date, trade, account, bank, instrument, repay_by };
@@ -60,7 +61,8 @@ impl Auditor {
         unlocks
     }
 
-    /// Checks an event of kinds 188 to 190, and returns the events that must follow it.
+    /// Checks an event that locks, unlocks or takes a seller's proceeds, and returns the events
+    /// that must follow it.
     pub(super) fn take_proceeds_event(
         &mut self,
         event: &Event,
@@ -89,8 +91,8 @@ impl Auditor {
         Ok(Vec::new())
     }
 
-    /// Checks the payment of a debt from locked proceeds. The money pays for as many whole owed
-    /// tonnes as it buys at the last close, and the rest is unlocked.
+    /// Checks that locked proceeds pay off a debt of allowances. The debt falls by as many whole
+    /// tonnes as the money buys at the last close, and the remaining money is unlocked.
     fn pay_debt_from_proceeds(
         &mut self,
         event: &Event,
@@ -99,7 +101,7 @@ impl Auditor {
     ) -> CheckResult {
         let what = format!("locked proceeds of account {account} at bank {bank}");
         let locked = self.controls.locked_proceeds.remove(&key);
-        let locked = locked.ok_or_else(|| Violation::new(what, "some", "none"))?;
+        let locked = locked.ok_or_else(|| Violation::new(what, "at least one", "none"))?;
         let is_overdue = beijing_days(event.ledger_time_ms) > locked.repay_by.days();
         same("whether the time to repay the reserve is over", true, is_overdue)?;
         self.books.must_not_be_frozen(account)?;
@@ -107,7 +109,7 @@ impl Auditor {
         let close_fen = self.books.last_close_fen(instrument);
         let debt = self.dues.tonnes_owed(account, instrument);
         let paid_tonnes = locked.fen.checked_div(close_fen).unwrap_or(0).min(debt);
-        let what = format!("{instrument} that account {account} still owes");
+        let what = format!("quantity of {instrument} that account {account} still owes the reserve");
         same(what, debt - paid_tonnes, owed)?;
         let taken_fen = paid_tonnes * close_fen;
         let mut postings = money_paid_into(CashPot::Reserve, account, bank, taken_fen);

@@ -1,5 +1,5 @@
-//! Checks that no claim on an account blocked an outflow, for the claims that version 12 of the
-//! rules added to the table in `docs/market/outflows.md`.
+//! Checks that an outflow was not blocked by a restriction or another claim on the account. Covers
+//! the claims that version 12 of the rules added to `docs/market/outflows.md`.
 
 use crate::auditor::Auditor;
 use crate::books::Books;
@@ -73,7 +73,8 @@ pub(crate) fn leg_shortage(books: &Books, day: Option<&Day>, leg: &[Posting]) ->
     books.short_of(&leg.iter().map(with_trades).collect::<Vec<_>>())
 }
 
-/// Returns the amount that the day's undelivered trades need of the balance that a posting reduces.
+/// If a posting reduces a balance, returns how much of that balance the day's undelivered trades
+/// need. Returns 0 for any other posting.
 pub(crate) fn needed_for_trades(day: &Day, posting: &Posting) -> i128 {
     match *posting {
         Posting::Goods { account, instrument, part: PositionPart::Trading, tonnes: ..0 } => {

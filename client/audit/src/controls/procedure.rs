@@ -20,8 +20,8 @@ impl Auditor {
         if is_strict {
             self.check_under_strict(event)?;
         }
-        // These commands may go through maker-checker in both modes. Under `strict`, an officer
-        // must use it.
+        // These commands may always go through maker-checker. Under strict controls, an officer
+        // must use maker-checker for them.
         let order = |is_risky: bool| match is_strict && is_risky && is_officer(&event.actor) {
             true => Awaited::Approval { province: None, by_operators: false },
             false => Awaited::MaybeApproval,
@@ -106,7 +106,7 @@ impl Auditor {
             EventKind::BalanceReported { bank, .. } => by_bank(*bank),
             EventKind::AccountsLoaded { .. } if self.has_further_controls(event) => {
                 let has_money = event.postings.iter().any(|posting| posting.bank().is_some());
-                same("whether the import brings money", false, has_money)
+                same("whether the imported accounts include cash balances", false, has_money)
             }
             EventKind::Issued { .. } | EventKind::Allocated { .. } => {
                 self.controls.documents.check_unused(event)
@@ -122,7 +122,7 @@ impl Auditor {
             }
             EventKind::PledgeProposed { pledgor, terms, .. } => {
                 self.check_no_debt(*pledgor)?;
-                between("cure period, ms", (DAY_MS, 90 * DAY_MS), terms.cure_period_ms)
+                between("cure period of the pledge, in ms", (DAY_MS, 90 * DAY_MS), terms.cure_period_ms)
             }
             EventKind::Transferred { cause: TransferCause::Court, .. } => Ok(()),
             EventKind::Transferred { .. }
@@ -144,8 +144,8 @@ impl Auditor {
     fn check_repo_prices(&self, terms: &RepoTerms, today: i64) -> CheckResult {
         let close_fen = self.books.last_close_fen(terms.instrument);
         let band = self.parameters.block_band_fen(terms.instrument, close_fen, today);
-        between("opening price of a repo, fen", band, terms.opening_price_fen)?;
-        between("return price of a repo, fen", band, terms.return_price_fen)
+        between("opening price of a repo, in fen", band, terms.opening_price_fen)?;
+        between("return price of a repo, in fen", band, terms.return_price_fen)
     }
 
     /// Checks that an account's fees have been charged and its emissions recorded before it is
@@ -153,7 +153,7 @@ impl Auditor {
     fn check_all_is_booked(&self, account: u64, today: i64) -> CheckResult {
         let rate_bp = self.day.as_ref().map_or(0, |day| self.parameters.trading_fee_bp(day.date));
         let unpaid = self.fees.unpaid_fen(account, self.day.as_ref(), rate_bp);
-        same(format!("unpaid trading fees of account {account}, fen"), 0, unpaid)?;
+        same(format!("unpaid trading fees of account {account}, in fen"), 0, unpaid)?;
         if self.compliance.province_of(account).is_err() {
             return Ok(());
         }

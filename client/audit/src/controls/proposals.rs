@@ -30,33 +30,33 @@ impl Proposals {
         match *awaited {
             Awaited::Approval { province, by_operators } => {
                 let decides = if by_operators { an_operator } else { an_officer };
-                decides("second person", checker)?;
+                decides("checker of the operation", checker)?;
                 if province.is_some_and(is_province) {
                     Ok(())
                 } else {
-                    decides("first person", maker)
+                    decides("maker of the operation", maker)
                 }
             }
             Awaited::RestOfOrder { .. } | Awaited::MaybeApproval | Awaited::ApprovalOrFreeze => {
-                an_officer("second person", checker)?;
-                an_officer("first person", maker)
+                an_officer("checker of the operation", checker)?;
+                an_officer("maker of the operation", maker)
             }
             Awaited::ApprovalForExchange => {
-                an_officer("second person", checker)?;
+                an_officer("checker of the operation", checker)?;
                 if maker.starts_with("exchange/") {
                     Ok(())
                 } else {
-                    an_officer("first person", maker)
+                    an_officer("maker of the operation", maker)
                 }
             }
             Awaited::ApprovalForProvince { province } => {
-                an_officer("second person", checker)?;
-                same("first person", &format!("province/{province}"), maker)
+                an_officer("checker of the operation", checker)?;
+                same("maker of the operation", &format!("province/{province}"), maker)
             }
             Awaited::SecondPerson(deed) | Awaited::MaybeOrder(deed) => {
                 deed.check_pair(maker, checker)
             }
-            // An approval never matches one of these requirements.
+            // `RequiredEvents::take` never matches an approval with any of these requirements.
             Awaited::Margin { .. }
             | Awaited::Sale { .. }
             | Awaited::Proceeds { .. }
@@ -82,14 +82,14 @@ impl Proposals {
         self.contents.get(&proposal).copied()
     }
 
-    /// Checks that a firm declines only proposals for its own account, which the firm or an officer
-    /// must have made.
+    /// Checks that a firm declines only proposals that were made by the firm itself or by an
+    /// officer.
     pub(crate) fn check_decliner(&self, proposal: u64, decliner: &str) -> CheckResult {
         match (self.open.get(&proposal), firm_of(decliner)) {
             (Some((maker, _)), Some(firm))
                 if !is_officer(maker) && firm_of(maker) != Some(firm) =>
             {
-                Err(Violation::new("first person", format!("{firm} or an officer"), maker))
+                Err(Violation::new("maker of the operation", format!("{firm} or an officer"), maker))
             }
             _ => Ok(()),
         }
@@ -102,7 +102,7 @@ impl Proposals {
         match &event.what {
             EventKind::Approved { maker, .. } if of_operators(maker) => self.take(event),
             _ => {
-                let expected = "the event of what was approved";
+                let expected = "the event of the approved operation";
                 Err(Violation::new("event before an approval", expected, "nothing"))
             }
         }
@@ -130,20 +130,20 @@ impl Proposals {
             }
             EventKind::ProposalWithdrawn { proposal } => {
                 let (made_by, expires_at_ms) = self.end(*proposal)?;
-                same(format!("who withdraws proposal {proposal}"), &made_by, &event.actor)?;
+                same(format!("identity that withdraws proposal {proposal}"), &made_by, &event.actor)?;
                 in_time(expires_at_ms, event)
             }
             EventKind::ProposalExpired { proposal } => {
                 let (_, expires_at_ms) = self.end(*proposal)?;
                 let over = event.ledger_time_ms >= expires_at_ms;
-                same(format!("time of proposal {proposal} over"), true, over)
+                same(format!("whether proposal {proposal} has reached its expiry time"), true, over)
             }
             _ => Ok(()),
         }
     }
 
     fn end(&mut self, proposal: u64) -> CheckResult<(String, i64)> {
-        let not_open = || Violation::new("proposal", "one that is open", proposal);
+        let not_open = || Violation::new("proposal", "an open proposal", proposal);
         self.contents.remove(&proposal);
         self.open.remove(&proposal).ok_or_else(not_open)
     }
@@ -152,7 +152,7 @@ impl Proposals {
 fn other_person(maker: &str, event: &Event) -> CheckResult {
     match maker == event.actor {
         false => Ok(()),
-        true => Err(Violation::new("second person", format!("someone other than {maker}"), maker)),
+        true => Err(Violation::new("checker of the operation", format!("someone other than {maker}"), maker)),
     }
 }
 
@@ -178,6 +178,6 @@ fn in_time(expires_at_ms: i64, event: &Event) -> CheckResult {
     let expected = format!("before {expires_at_ms}");
     match event.ledger_time_ms < expires_at_ms {
         true => Ok(()),
-        false => Err(Violation::new("ledger time, ms", expected, event.ledger_time_ms)),
+        false => Err(Violation::new("time of the decision on the proposal, in ms", expected, event.ledger_time_ms)),
     }
 }

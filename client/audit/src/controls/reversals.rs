@@ -13,8 +13,8 @@ use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reversals {
-    /// The first event that these books have recorded. Books saved by an older release have no
-    /// originals before it, so only the form of their reversals is checked.
+    /// The first event that was recorded here. An audit state from an older release does not list
+    /// earlier events, so for a reversal of such an event only the form of the postings is checked.
     known_from: Option<u64>,
     /// The reversible events, in order.
     originals: Vec<Original>,
@@ -28,18 +28,19 @@ kept!(Reversals: known_from, originals, reversed);
 struct Original {
     event: u64,
     line: Line,
-    /// The tag of a deposit's bank reference.
+    /// The short hash of a deposit's bank reference, from `reference_tag`.
     reference: [u8; 8],
 }
 
 wire_struct!(Original: event, line, reference);
 
-/// The account's side of a deposit, a fee or an issuance. The other side follows from it.
+/// The posting to the holder's account in a deposit, a fee or an issuance. It determines the
+/// opposite posting to the control account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Line {
     account: u64,
-    /// The instrument of an issuance, or the bank's number otherwise. The two cannot be confused,
-    /// because no instrument begins with a zero byte.
+    /// The instrument of an issuance, or the bank number of a deposit or a fee. A bank number
+    /// begins with a zero byte, and an instrument code never does.
     asset: [u8; 8],
     /// The change in tonnes or fen. It is negative for a fee.
     change: i64,
@@ -48,7 +49,8 @@ struct Line {
 wire_struct!(Line: account, asset, change);
 
 impl Line {
-    /// Returns the line of an event's postings, or with `sign` -1 the line that they would reverse.
+    /// Extracts the posting to the holder's account. With `sign` -1, the amount is negated, which
+    /// gives the original of a reversal.
     fn of(postings: &[Posting], sign: i64) -> Option<Self> {
         let (account, asset, change) = postings.iter().find_map(|posting| match *posting {
             Posting::Goods { account, instrument, tonnes, .. } => {
@@ -136,10 +138,10 @@ impl Auditor {
         let stated =
             Line::of(&event.postings, -1).filter(|it| it.change > 0 || it.instrument().is_none());
         let none =
-            || Violation::new("postings", "those of a Reversed", format!("{:?}", event.postings));
+            || Violation::new("postings", "the postings of a reversal", format!("{:?}", event.postings));
         let line = original.map(|original| original.line).or(stated).ok_or_else(none)?;
         let (expected, found) = (format!("{:?}", line.opposite()), format!("{:?}", event.postings));
-        same(format!("opposite of event {reversed}"), expected, found)?;
+        same(format!("postings that reverse event {reversed}"), expected, found)?;
 
         // The refund of a fee takes nothing from the account.
         if line.change < 0 {

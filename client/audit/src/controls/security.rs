@@ -30,7 +30,8 @@ pub(crate) struct CreditTerms {
     limit_fen: i128,
     /// Each debtor's total debt, with allowances valued at their last close.
     debts_fen: BTreeMap<u64, i128>,
-    /// Each instrument's previous close, and the block band around it.
+    /// Each instrument's previous close, with the lowest and the highest price allowed for a block
+    /// trade.
     prices_fen: BTreeMap<Instrument, (i64, (i64, i64))>,
 }
 
@@ -63,7 +64,8 @@ impl Auditor {
         })
     }
 
-    /// Checks the money that the reserve is about to pay. Under `strict`, security must follow.
+    /// Checks that the reserve's payment for a buyer is within the credit limits. Under strict
+    /// controls, returns the event that must then lock the security.
     pub(crate) fn check_credit(
         &self,
         event: &Event,
@@ -72,7 +74,7 @@ impl Auditor {
         let Some(terms) = self.credit_terms(beijing_days(event.ledger_time_ms)) else {
             return Ok(None);
         };
-        let what = format!("whether the cover of trade {} is within its bounds", trade.number);
+        let what = format!("whether the reserve's payment for trade {} is within the credit and price limits", trade.number);
         same(what, true, terms.allow(trade, 0, self.books.shortfall(trade)))?;
         Ok(Some(Awaited::Security { trade: trade.number }))
     }
@@ -82,7 +84,7 @@ impl Auditor {
             return Ok(());
         };
         if awaited.is_none() {
-            return Err(Violation::new("security", "after a cover", "without one"));
+            return Err(Violation::new("security for a debt to the reserve", "a payment by the reserve directly before this event", "no such event"));
         }
         let TradeLine { buyer, buyer_bank, instrument, tonnes, .. } =
             self.day(date)?.trade(trade)?;
@@ -91,7 +93,7 @@ impl Auditor {
         let (from, to) = ((buyer, PositionPart::PendingIn), (buyer, PositionPart::Pledged));
         check_net_postings(event, &passed(instrument, from, to, tonnes))?;
 
-        // A further cover does not extend the time to repay.
+        // A further payment by the reserve does not extend the time to repay.
         let today = beijing_days(event.ledger_time_ms);
         let earlier = self.controls.securities.get(&(account, bank)).map(|it| it.repay_by);
         let due = earlier.or(Date::from_days(today + self.parameters.repayment_days(today)));
@@ -117,7 +119,7 @@ impl Auditor {
         awaited: Option<&Awaited>,
     ) -> CheckResult {
         if awaited.is_none() {
-            return Err(Violation::new("release of security", "after a repayment", "without one"));
+            return Err(Violation::new("release of security", "a repayment directly before this event", "no such event"));
         }
         let locked = self.end_security(debt)?.tonnes.into_iter();
         let lines: Vec<_> = locked.flat_map(|(of, tonnes)| unlocked(debt.0, of, tonnes)).collect();
@@ -137,7 +139,7 @@ impl Auditor {
         same("whether the time to repay the reserve is over", true, today > repay_by.days())?;
         self.books.must_not_be_frozen(account)?;
         let keeper = self.parameters.reserve_account(today);
-        let keeper = keeper.ok_or_else(|| Violation::new("reserve account", "one", "none"))?;
+        let keeper = keeper.ok_or_else(|| Violation::new("account that holds the reserve's allowances", "a configured account", "none"))?;
         let owed_fen = self.dues.fen_owed(debt);
         let (mut left_fen, mut lines) = (owed_fen, Vec::new());
         for (of, locked) in tonnes {
@@ -154,7 +156,7 @@ impl Auditor {
 
     fn end_security(&mut self, (account, bank): Debt) -> CheckResult<Security> {
         let none = || {
-            Violation::new(format!("security of account {account} at bank {bank}"), "some", "none")
+            Violation::new(format!("security of account {account} at bank {bank}"), "at least one", "none")
         };
         let security = self.controls.securities.remove(&(account, bank)).ok_or_else(none)?;
         security.tonnes.iter().for_each(|(of, tonnes)| self.pledges.hold(account, *of, -tonnes));

@@ -24,12 +24,13 @@ type Fingerprint = [u8; 8];
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TradeReversals {
-    /// The first day whose opening these books have recorded. Books saved by an older release
-    /// contain neither the trades nor the objections of earlier days.
+    /// The first settlement day that was recorded here. An audit state from an older release has
+    /// neither the trades nor the objections of earlier days.
     known_from: Option<Date>,
     /// The accounts that have objected, by day.
     objectors: BTreeMap<Date, BTreeSet<u64>>,
-    /// The settled trades of each final day that has an objection or can still receive one.
+    /// The short hashes of the settled trades, for each final day that has an objection or can
+    /// still receive an objection.
     settled: BTreeMap<Date, Vec<Fingerprint>>,
     /// The reversed trades, by day and trade number.
     reversed: BTreeSet<(Date, u64)>,
@@ -68,7 +69,7 @@ impl TradeReversals {
         }
         let objectors = self.objectors.get(&date).into_iter().flatten();
         let has_objected = objectors.copied().any(|it| it == trade.buyer || it == trade.seller);
-        same(format!("whether a party of trade {number} has objected"), true, has_objected)?;
+        same(format!("whether a party to trade {number} has raised an objection"), true, has_objected)?;
         let stated = trade.fingerprint(number);
         let is_settled = match open {
             Some(day) => {
@@ -119,7 +120,7 @@ impl ReversedTrade {
 
     pub(crate) fn stated_by(event: &Event) -> CheckResult<Self> {
         Self::of(&event.postings).ok_or_else(|| {
-            let expected = format!("those of a {}", event.what.name());
+            let expected = format!("the postings that a {} event requires", event.what.name());
             Violation::new("postings", expected, format!("{:?}", event.postings))
         })
     }

@@ -4,8 +4,8 @@ use super::kind::Kind;
 use super::line::Exception;
 use crate::journal::event::{Event, EventKind as E};
 
-/// Returns the line for an event that no other rule lists. It is used only if no approval follows
-/// the event.
+/// Returns the report line for an operation that one person performed. The caller uses it only if
+/// no other rule lists the event and no approval follows.
 ///
 /// The exchange, platforms, the bridge and the nodes are systems, so their events get no line.
 pub(super) fn line(event: &Event) -> Option<Exception> {

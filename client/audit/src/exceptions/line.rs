@@ -1,4 +1,4 @@
-//! One line of the report, and the columns that follow from its event.
+//! One line of the exceptions report, and how its columns are filled from an event.
 
 use super::kind::Kind;
 use crate::finding::kind_name;

@@ -52,7 +52,7 @@ pub async fn read_report(
         for bytes in page {
             let number = reporter.state.event_count() + 1;
             let event = Event::from_bytes(&bytes).map_err(|error| {
-                Violation::new("canonical bytes", "an event", error).at(number, "")
+                Violation::new("encoding of the event", "a valid event", error).at(number, "")
             })?;
             let ranges = reporter.take(&bytes, &event);
             for mut range in ranges.map_err(|wrong| wrong.at(number, event.what.name()))? {

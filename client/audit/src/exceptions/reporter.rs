@@ -29,7 +29,8 @@ pub(super) struct Reporter {
     report: Report,
 }
 
-/// The lines of the command in progress. Its approval, if it has one, is its last event.
+/// The report lines of the command whose events are being read. If the command has an approval,
+/// that approval is its last event.
 #[derive(Default)]
 struct Command {
     log_index: u64,

@@ -17,7 +17,7 @@ impl Freezes {
             return Ok(());
         };
         if document.is_empty() && awaited.is_none() {
-            return Err(Violation::new("document of a renewal", "one", "none"));
+            return Err(Violation::new("court document that renews the freeze", "a document number", "none"));
         }
         let days_left = expires_on.days() - beijing_days(event.ledger_time_ms);
         between("days until the last day of the freeze", (0, MAX_TERM_DAYS), days_left)?;
@@ -32,6 +32,6 @@ impl Freezes {
         let dated = self.standing.iter().filter_map(|(id, it)| Some((it.expires_on?, *id)));
         let next = dated.min().filter(|(last_day, _)| last_day.days() < today);
         let expected = next.map_or("none".to_owned(), |(_, id)| id.to_string());
-        same("next freeze whose last day is over", expected, freeze.to_string())
+        same("next freeze to expire", expected, freeze.to_string())
     }
 }

@@ -25,7 +25,7 @@ impl Freeze {
             Some(Posting::CashPot { fen, .. }) => *fen,
             _ => 0,
         };
-        between("frozen money that is paid, fen", (1, self.fen), fen)?;
+        between("frozen money that is paid out, in fen", (1, self.fen), fen)?;
         must_post(event, &money_paid_into(CashPot::Withdrawn, account, bank, fen))?;
         self.fen -= fen;
         Ok(())

@@ -1,4 +1,5 @@
-//! A freeze can queue for the assets that other freezes hold, and takes them when they are released.
+//! Audits queued freezes. A freeze can wait for assets that other freezes hold, and takes those
+//! assets when they are released.
 
 use super::{Freeze, Freezes};
 use crate::books::Books;

@@ -25,11 +25,11 @@ impl Auditor {
             self.books.account(successor)?;
             self.holders.check_open(successor)?;
             if successor == *account {
-                return Err(Violation::new("successor", "another one", successor));
+                return Err(Violation::new("successor", "an account other than the closed account", successor));
             }
         }
         if let Some(obstacle) = self.obstacle(*account)? {
-            let what = format!("what account {account} has when it is closed");
+            let what = format!("obstacle to closing account {account}");
             return Err(Violation::new(what, "nothing", obstacle));
         }
         let (successor, document) = (*successor, document.clone());
@@ -38,23 +38,23 @@ impl Auditor {
         Ok(())
     }
 
-    /// Returns the first obstacle to closing the account. Pledges and open withdrawals show up as
-    /// its tonnes and money.
+    /// Returns the first obstacle to closing the account. Pledges and open withdrawals need no
+    /// check of their own, because their allowances and money are still in the account.
     fn obstacle(&self, account: u64) -> CheckResult<Option<&'static str>> {
         let books = self.books.account(account)?;
         let obstacles = [
-            ("tonnes", books.holdings.values().flatten().any(|tonnes| *tonnes != 0)),
+            ("allowances", books.holdings.values().flatten().any(|tonnes| *tonnes != 0)),
             ("money", books.cash.values().flatten().any(|fen| *fen != 0)),
             ("a debt to the reserve", self.dues.owes_reserve(account)),
             ("a pending recall", self.compliance.has_pending_recall(account)),
             ("offsets", self.compliance.has_offsets_left(account)),
-            ("tonnes locked for it", self.locks.has_for(account)),
+            ("allowances locked in its favour", self.locks.has_for(account)),
             ("a freeze", self.freezes.active_after(0).any(|(_, one)| one.account == account)),
             ("a restriction", self.holders.restrictions.contains_key(&account)),
-            ("a surrender", self.compliance.has_surrender_waiting(account)),
-            ("an obligation", self.compliance.has_unmet_obligation(account)),
-            ("a repo", self.repos.has_running(account)),
-            ("a trade", self.day.as_ref().is_some_and(|day| day.has_trade_waiting(account))),
+            ("an undecided surrender", self.compliance.has_surrender_waiting(account)),
+            ("an unmet surrender obligation", self.compliance.has_unmet_obligation(account)),
+            ("an unfinished repo", self.repos.has_running(account)),
+            ("an undelivered trade", self.day.as_ref().is_some_and(|day| day.has_trade_waiting(account))),
             (
                 "its use as a province's own account",
                 self.compliance.is_provincial_account(account, &self.books),
@@ -101,7 +101,7 @@ impl Holders {
     pub(super) fn check_open(&self, account: u64) -> CheckResult {
         match self.is_closed(account) {
             false => Ok(()),
-            true => Err(Violation::new("account", "one that is open", account)),
+            true => Err(Violation::new("account", "an account that is not closed", account)),
         }
     }
 }

@@ -19,8 +19,9 @@ impl Holders {
         let standing: Vec<_> = standing.map(listed).collect();
         alike(|| restrictions::of_account(account), &standing, &found.restrictions)?;
 
-        // Under `second-person`, an account without limits is shown with limits of 0 and 0. That
-        // depends on the node's current day, which may be later than the day of its last event.
+        // While the parameter `second-person` is on, the node shows limits of zero for an account
+        // without limits. Zero limits are ignored here, because the node's current day may be later
+        // than the day of its last event.
         let own = self.limited.get(&account).map(|limited| listed_limits(limited.limits));
         let zero = || listed_limits(DailyLimits { tonnes: 0, fen: 0 });
         let shown = found.limits.as_ref().filter(|shown| own.is_some() || **shown != zero());

@@ -1,4 +1,5 @@
-//! Audits a firm's consent to a bank. Only the firm can give it, and only for a limited time.
+//! Audits a firm's consent that lets a bank see its obligations. Only the firm can give it, and
+//! only for a limited time.
 
 use crate::books::Books;
 use crate::controls::actors::by_firm;
@@ -14,5 +15,5 @@ pub(crate) fn check_consent(event: &Event, books: &Books) -> CheckResult {
     by_firm(event, account)?;
     same(format!("whether bank {bank} was admitted"), true, books.banks.contains_key(&bank))?;
     let ahead = until.map_or(0, |until| until.days() - beijing_days(event.ledger_time_ms));
-    between("days that a consent runs after today", (0, MAX_DAYS_AHEAD), ahead)
+    between("number of days until the consent expires", (0, MAX_DAYS_AHEAD), ahead)
 }

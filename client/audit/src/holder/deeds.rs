@@ -1,8 +1,8 @@
-//! Audits limit-controlled operations. One person may perform them within the account's daily
-//! limits, and beyond the limits they need maker-checker.
+//! Audits limit-controlled operations, such as withdrawals and pledge offers. One person may
+//! perform them within the account's daily limits. Larger amounts need a checker.
 //!
-//! Only a following approval shows that an operation went through maker-checker. An operation
-//! within the limits is therefore counted immediately, and is removed from the count if an approval
+//! Only a following approval shows that an operation had a checker. An operation within the limits
+//! is therefore added to the day's totals immediately, and is subtracted again if an approval
 //! follows.
 
 use super::Holders;
@@ -17,7 +17,8 @@ use crate::journal::terms::DailyLimits;
 use crate::parameters::Parameters;
 use crate::state::stored_books::kept;
 
-/// A limit-controlled operation: the tonnes and money of an account that an event commits.
+/// An operation that counts towards an account's daily limits for one person, with the allowances
+/// and the money that it commits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LimitedOperation {
     account: u64,
@@ -39,8 +40,8 @@ pub(super) struct Limited {
 kept!(Limited: limits, day, tonnes, fen);
 
 impl LimitedOperation {
-    /// Returns the limit-controlled operation of an event, if it is one. The form of its postings
-    /// has already been checked.
+    /// Returns the event's operation if it counts towards the account's daily limits. The form of
+    /// the event's postings has already been checked.
     fn of(event: &Event) -> Option<Self> {
         let open_to_officers = match &event.what {
             // A surrender can draw on two positions, so use the total set aside.
@@ -72,7 +73,7 @@ impl LimitedOperation {
             }
             _ => return None,
         };
-        // The seller of a repo committed its tonnes when it offered them.
+        // A repo seller's allowances were already counted when it offered the repo.
         let tonnes_count = !matches!(event.what, EventKind::RepoOpened { .. });
         event.postings.iter().find_map(|posting| match *posting {
             Posting::Goods { account, tonnes, .. } if tonnes < 0 && tonnes_count => {
@@ -89,7 +90,7 @@ impl LimitedOperation {
     /// one of each.
     pub(crate) fn check_pair(&self, maker: &str, checker: &str) -> CheckResult {
         let by_officers = self.open_to_officers && is_officer(maker);
-        for (what, person) in [("first person", maker), ("second person", checker)] {
+        for (what, person) in [("maker of the operation", maker), ("checker of the operation", checker)] {
             if by_officers && !is_officer(person) {
                 return Err(Violation::new(what, "an officer of the registry", person));
             }
@@ -102,9 +103,10 @@ impl LimitedOperation {
 }
 
 impl Limited {
-    /// Adds the operation to the day's totals and returns true, if it fits within the limits. Only
-    /// the assets that it commits are checked, so an exceeded limit on tonnes does not block money,
-    /// and vice versa.
+    /// Adds the operation to the day's totals and returns true, if it fits within the limits.
+    ///
+    /// The limit on allowances is checked only if the operation commits allowances, and the limit
+    /// on money only if it commits money.
     fn count(&mut self, deed: &LimitedOperation, today: i64) -> bool {
         if self.day != today {
             (self.day, self.tonnes, self.fen) = (today, 0, 0);
@@ -137,8 +139,8 @@ impl Holders {
         Ok(())
     }
 
-    /// Counts a limit-controlled operation, and returns the approval that must or may follow it.
-    /// Returns `None` for other events.
+    /// Counts an event towards the account's daily limits, and returns the approval that must or
+    /// may follow it. Returns `None` if the limits do not apply to this kind of event.
     pub(crate) fn commit(&mut self, event: &Event, parameters: &Parameters) -> Option<Awaited> {
         let deed = LimitedOperation::of(event)?;
         let cancels = matches!(event.what, EventKind::UnitsCancelled { .. });
@@ -171,5 +173,5 @@ impl Holders {
 }
 
 pub(super) fn of_account(account: u64) -> String {
-    format!("limits of account {account}")
+    format!("daily limits of account {account}")
 }

@@ -1,5 +1,5 @@
-//! Audits restrictions: the authority that imposes and lifts them, and that no forbidden operation
-//! happens.
+//! Audits restrictions on accounts. Checks that the right body imposes and lifts them, and that no
+//! operation happens that they forbid.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +56,7 @@ impl Holders {
                 let mut standing = self.restrictions.remove(account).unwrap_or_default();
                 let place = standing.iter().position(|one| one.number == *restriction);
                 let none =
-                    || Violation::new(of_account(*account), "one that is in force", restriction);
+                    || Violation::new(of_account(*account), "a restriction that is in force", restriction);
                 let lifted = standing.remove(place.ok_or_else(none)?);
                 if !standing.is_empty() {
                     self.restrictions.insert(*account, standing);
@@ -151,7 +151,7 @@ impl Holders {
             None => Ok(()),
             Some(one) => {
                 let found = format!("{} ({})", one.number, one.scope);
-                Err(Violation::new(of_account(account), "none that forbids this", found))
+                Err(Violation::new(of_account(account), "no restriction that forbids this operation", found))
             }
         }
     }

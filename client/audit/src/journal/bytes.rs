@@ -111,17 +111,17 @@ impl Wire for u64 {
             let byte: u8 = from.read()?;
             let bits = Self::from(byte & 0x7f);
             if shift == 63 && bits > 1 {
-                return from.bad("a number of more than 64 bits");
+                return from.bad("the number has more than 64 bits");
             }
             value |= bits << shift;
             if byte & 0x80 == 0 {
                 return match byte == 0 && shift > 0 {
-                    true => from.bad("a number that is not in its shortest form"),
+                    true => from.bad("the number is not encoded in its shortest form"),
                     false => Ok(value),
                 };
             }
         }
-        from.bad("a number of more than 64 bits")
+        from.bad("the number has more than 64 bits")
     }
     fn put(&self, to: &mut Vec<u8>) {
         let mut left = *self;

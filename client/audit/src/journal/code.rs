@@ -22,7 +22,7 @@ macro_rules! codes {
                 fn read(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
                     match from.read::<u8>()? {
                         $($byte => Ok(Self::$variant),)+
-                        other => from.bad(format!(concat!("{} is no ", stringify!($name)), other)),
+                        other => from.bad(format!(concat!("{} is not a valid ", stringify!($name)), other)),
                     }
                 }
                 fn put(&self, to: &mut Vec<u8>) {
@@ -68,7 +68,8 @@ codes! {
         /// Firms.
         Firm = 4 "firm";
     }
-    /// A part of an account's holding.
+    /// A position: one of the six parts into which an account's holding of an instrument is
+    /// divided.
     PositionPart {
         /// In the registry account and available (登记可用).
         Registered = 1 "registered";
@@ -294,8 +295,8 @@ codes! {
         CarryOverShare = 13 "carry-over-share";
         /// Whether new repos are allowed.
         Repos = 14 "repos";
-        /// Whether an account without limits needs a second person for every limit-controlled
-        /// operation.
+        /// Whether an account without daily limits needs a checker for every operation that such
+        /// limits cover, such as a withdrawal or a pledge offer.
         SecondPerson = 15 "second-person";
         /// Whether natural persons may open accounts.
         Persons = 16 "persons";
@@ -304,9 +305,9 @@ codes! {
         CcerBridge = 17 "ccer-bridge";
         /// Earliest registration date of the CCER that can be used for a year.
         CcerRegisteredFrom = 18 "ccer-registered-from";
-        /// CCER registered before this date count as old CCER.
+        /// CCER registered before this date can be used only until `old-ccer-until`.
         OldCcerBefore = 19 "old-ccer-before";
-        /// Last day on which old CCER can be used.
+        /// Last day on which CCER registered before `old-ccer-before` can be used.
         OldCcerUntil = 20 "old-ccer-until";
         /// Time allowed for a buyer to pay.
         BuyerDeadline = 21 "buyer-deadline";
@@ -338,13 +339,14 @@ codes! {
         IndexWeights = 33 "index-weights";
         /// Minimum number of firms in a group whose totals are published.
         MinimumGroup = 34 "minimum-group";
-        /// Whether the stricter procedures apply.
+        /// Whether basic or strict financial controls apply.
         Controls = 35 "controls";
         /// Under `strict`, the maximum debt of one account to the reserve.
         CoverLimit = 36 "cover-limit";
         /// Number of days after which the security for an unpaid debt can be taken.
         RepaymentDays = 37 "repayment-days";
-        /// Under `strict`, the minimum delivered volume that can trigger margin calls.
+        /// Under strict controls, the minimum quantity of listed trades that a day must deliver for
+        /// its price to trigger margin calls.
         MarginVolume = 38 "margin-volume";
         /// Grace period in days after a firm's emissions were raised or its application was
         /// declined.
@@ -368,7 +370,7 @@ codes! {
         /// The applicant buys, and others offer.
         Buys = 2 "buys";
     }
-    /// The reason why an item from the CCER registry is permanently unusable.
+    /// The reason why reductions that the CCER registry has frozen can never be used as an offset.
     OffsetRefusal {
         /// No open emitter account matches the item's account number and credit code.
         NotBound = 1 "not bound";
@@ -569,7 +571,7 @@ impl Wire for Instrument {
         let text = std::str::from_utf8(text).ok().and_then(Self::from_text);
         match text.filter(|_| rest.iter().all(|byte| *byte == 0)) {
             Some(instrument) => Ok(instrument),
-            None => from.bad("no instrument"),
+            None => from.bad("the instrument code is invalid"),
         }
     }
     fn put(&self, to: &mut Vec<u8>) {

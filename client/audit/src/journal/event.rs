@@ -14,7 +14,8 @@ use super::terms::{
 use super::trade::TradeLine;
 use crate::repo::RepoTerms;
 
-/// The event formats. `SALTED` has a salt at the end, and `PLAIN` does not.
+/// The first byte of an event, which gives its format. A `SALTED` event ends with 16 random bytes,
+/// and a `PLAIN` event does not.
 const PLAIN: u8 = 1;
 const SALTED: u8 = 2;
 
@@ -48,7 +49,7 @@ impl Event {
         let mut from = Reader::new(bytes);
         let format: u8 = from.read()?;
         if format != PLAIN && format != SALTED {
-            return from.bad(format!("format {format}, only {PLAIN} and {SALTED} are known"));
+            return from.bad(format!("event format {format} is not supported, only {PLAIN} and {SALTED} are"));
         }
         let event = Self {
             number: from.read()?,
@@ -131,7 +132,7 @@ kinds! {
     5 Deposited {}
     /// An instrument was registered.
     6 InstrumentRegistered { instrument: Instrument, reference_price_fen: i64, }
-    /// Units were issued.
+    /// Allowances or CCER were issued to an account.
     7 Issued { document: String, }
     /// The list of holidays was replaced.
     8 HolidaysSet { dates: Vec<Date>, }
@@ -139,7 +140,8 @@ kinds! {
     9 DayOpened { date: Date, topup_window_ms: i64, }
     /// A chunk of the trade stream was accepted.
     10 TradesAccepted { date: Date, chunk: u64, first: u64, count: u64, trades_sha256: [u8; 32], }
-    /// The exchange's manifest closed the trade stream.
+    /// The exchange submitted the day's manifest (its totals and hash), so the day accepts no more
+    /// trades.
     11 DayClosed {
         date: Date, trades: u64, tonnes: i64, fen: i64, trades_sha256: [u8; 32],
         closes: Vec<(Instrument, i64)>,
@@ -203,7 +205,7 @@ kinds! {
     35 LimitsSet { account: u64, limits: Option<DailyLimits>, document: String, }
     /// An account was closed.
     36 AccountClosed { account: u64, successor: Option<u64>, document: String, }
-    /// The transfer in the previous event was published.
+    /// The merger, division or succession in the previous event was entered in the public register.
     37 Reorganised {
         reorganisation: u64, giver: u64, receiver: u64, province: Option<u8>, liable: Option<u64>,
     }
@@ -279,9 +281,11 @@ kinds! {
     71 PaymentReferenced { bank: u64, reference: String, }
     /// The pledgor made a payment on the pledgee's claim.
     72 ClaimPaid { parties: PledgeParties, fen: i64, left_fen: i64, }
-    /// Fees were moved into the reserve, for use by the next event.
+    /// Fee income was moved into the reserve, so that the reserve can pay for a trade in the next
+    /// event.
     73 ReserveToppedUp { date: Date, trade: u64, }
-    /// A seller's shortfall was moved into its trading position. The next event retries the trade.
+    /// The allowances that a seller was short of were moved into its trading position. The next
+    /// event retries the trade.
     74 TonnesCovered { date: Date, trade: u64, seller: u64, instrument: Instrument, owed: i64, }
     /// A seller returned allowances that the reserve had delivered for it.
     75 TonnesReturned { account: u64, instrument: Instrument, owed: i64, }
@@ -340,7 +344,8 @@ kinds! {
         surrender: u64, account: u64, helper: u64, province: u8, year: u64,
         instrument: Instrument, tonnes: i64,
     }
-    /// The helper agreed, and its allowances were set aside for the surrender.
+    /// The holder that was asked (the helper) agreed, and its allowances were set aside for the
+    /// firm's surrender.
     102 HelpGiven { surrender: u64, account: u64, }
     /// The helper's allowances were surrendered for the firm.
     103 HelpApproved { surrender: u64, account: u64, }
@@ -351,7 +356,8 @@ kinds! {
         surrender: u64, account: u64, province: u8, year: u64, instrument: Instrument,
         tonnes: i64, allocation: u64, document: String,
     }
-    /// The CCER registry reported that it has frozen an item for use as an offset.
+    /// The CCER registry reported that it has frozen reductions, which a firm can then use as an
+    /// offset.
     106 OffsetReceived { offset: u64, item: OffsetItem, refusal: Option<OffsetRefusal>, }
     /// A firm applied to surrender tonnes of an offset.
     107 OffsetApplied {
@@ -376,9 +382,9 @@ kinds! {
     113 CarryOverDeclined { application: u64, reason: String, }
     /// A platform was granted additional quota for inclusive credits.
     120 InclusiveQuotaGranted { platform: u64, name: String, grams: i64, document: String, }
-    /// Inclusive accounts were opened for persons.
+    /// Personal accounts for inclusive credits were opened.
     121 InclusiveAccountsOpened { platform: u64, first: u64, count: u64, owners_sha256: [u8; 32], }
-    /// Persons received inclusive credits.
+    /// A platform credited a batch of emission reductions to personal accounts.
     122 InclusiveCredited {
         platform: u64, batch: u64, count: u64, grams: i64, lines_sha256: [u8; 32],
     }
@@ -422,7 +428,8 @@ kinds! {
         tonnes: i64, stays: u64, filing_reference: String, activated_log_index: u64,
         pledgor_uscc: String, pledgor_name: String, pledgee_name: String,
     }
-    /// A new policy's event was signed under the previous policy.
+    /// A log checkpoint that includes a new signing policy was signed with the keys of the previous
+    /// policy, so verifiers can trust the new policy.
     152 PolicyHandedOver { policy_event: u64, checkpoint: String, }
     /// A proof certificate was issued that a firm has met a year's obligation.
     153 ComplianceCertified {
@@ -491,7 +498,8 @@ kinds! {
     186 WithdrawalResumed { withdrawal: u64, account: u64, bank: u64, }
     /// A settled trade was reversed, and its allowances and money were returned.
     187 TradeReversed { date: Date, trade: u64, document: String, }
-    /// The proceeds of allowances that the reserve lent were locked as security.
+    /// The reserve lent allowances to a seller, and the money from their sale was locked as
+    /// security.
     188 ProceedsLocked {
         date: Date, trade: u64, account: u64, bank: u64, instrument: Instrument, repay_by: Date,
     }

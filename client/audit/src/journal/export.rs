@@ -1,8 +1,9 @@
 //! Exports the journal and the trades that it refers to as one file, in the format of
 //! `docs/formats.md`.
 //!
-//! Records are framed by hand. The format is released, so a library would need every field spelled
-//! out anyway, and `binrw` 0.15 would add four crates to replace five lines.
+//! The records are encoded without a library. The format is released and fixed, so a library would
+//! still need every field spelled out, and `binrw` 0.15 would add four crates to replace five
+//! lines.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -58,7 +59,7 @@ pub async fn export(
         while let Some(FetchedEvent { wire, event, trades }) = feed.next_through(log_index).await? {
             file.event(&wire.canonical)?;
             let event = event.map_err(|error| {
-                Violation::new("canonical bytes", "an event", error).at(wire.event, "")
+                Violation::new("encoding of the event", "a valid event", error).at(wire.event, "")
             })?;
             if let Some(range) = event.trades_named() {
                 let trades = trades?;
@@ -82,7 +83,7 @@ fn statement(journal: &GetJournalReply) -> Result<Statement, ClientError> {
     let stamp = journal.stamp.unwrap_or_default();
     let root = <[u8; 32]>::try_from(&journal.root_sha256[..]);
     let root_sha256 =
-        root.map_err(|_| ClientError::Protocol("the root is not 32 bytes long".to_owned()))?;
+        root.map_err(|_| ClientError::Protocol("the Merkle root that the node returned is not 32 bytes long".to_owned()))?;
     Ok(Statement {
         event_count: journal.event_count,
         root_sha256,

@@ -123,8 +123,8 @@ pub fn audit_file(
 }
 
 fn compare(auditor: &Auditor, statement: &Statement) -> CheckResult {
-    same("events that the node had", statement.event_count, auditor.event_count())?;
-    same_hash("root that the node had", &statement.root_sha256, &auditor.root())?;
+    same("number of events, compared with the node's count at the export", statement.event_count, auditor.event_count())?;
+    same_hash("Merkle root, compared with the node's root at the export", &statement.root_sha256, &auditor.root())?;
     auditor.check_complete()
 }
 
@@ -155,7 +155,7 @@ fn trades<R: Read>(
 }
 
 fn damaged(error: DecodeError) -> AuditError {
-    AuditError::Damaged(format!("a record does not match its tag: {error}"))
+    AuditError::Damaged(format!("a record cannot be decoded as the type that its tag states: {error}"))
 }
 
 /// Reads the whole file to verify its hash and to collect the originals of amended trades.
@@ -172,10 +172,10 @@ fn whole(file: &mut impl Read) -> Result<(Originals, [u8; 32]), AuditError> {
         if tag == SHA256 {
             let sha256: [u8; 32] = before.finalize().into();
             if content != sha256 {
-                return Err(AuditError::Damaged("its SHA-256 does not match".to_owned()));
+                return Err(AuditError::Damaged("the file's SHA-256 does not match its content".to_owned()));
             }
             if records.file.read(&mut [0])? != 0 {
-                return Err(AuditError::Damaged("bytes follow its end".to_owned()));
+                return Err(AuditError::Damaged("extra bytes follow the last record".to_owned()));
             }
             return Ok((originals, sha256));
         }
@@ -195,7 +195,7 @@ impl<R: Read> Records<R> {
         match head.strip_prefix(MAGIC) {
             Some([FORMAT]) => Ok(records),
             Some([format, ..]) => Err(AuditError::Damaged(format!("format {format} is unknown"))),
-            _ => Err(AuditError::Damaged("it is not an exported journal".to_owned())),
+            _ => Err(AuditError::Damaged("the file is not an exported journal".to_owned())),
         }
     }
 
@@ -211,7 +211,7 @@ impl<R: Read> Records<R> {
     fn bytes(&mut self, count: usize) -> Result<Vec<u8>, AuditError> {
         let mut bytes = vec![0; count];
         self.file.read_exact(&mut bytes).map_err(|error| match error.kind() {
-            io::ErrorKind::UnexpectedEof => AuditError::Damaged("it ends too early".to_owned()),
+            io::ErrorKind::UnexpectedEof => AuditError::Damaged("the file ends too early".to_owned()),
             _ => AuditError::File(error),
         })?;
         self.sha256.update(&bytes);

@@ -34,13 +34,13 @@ macro_rules! postings {
 }
 
 postings! {
-    /// Allowances in an account.
+    /// A change to the allowances in a holder's account.
     1 Goods { account: u64, instrument: Instrument, part: PositionPart, tonnes: i64, }
-    /// Allowances in a control account.
+    /// A change to the allowances in a control account.
     2 GoodsPot { instrument: Instrument, pot: GoodsPot, tonnes: i64, }
-    /// Money in an account.
+    /// A change to the money in a holder's account.
     3 Cash { account: u64, bank: u64, part: CashPart, fen: i64, }
-    /// Money in a control account.
+    /// A change to the money in a control account.
     4 CashPot { bank: u64, pot: CashPot, fen: i64, }
 }
 

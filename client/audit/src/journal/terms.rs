@@ -61,7 +61,8 @@ fields! {
         own_deadline: Option<Date>, instrument: Instrument, sold_from: Date, cut_off: Date,
         limit_tonnes: i64, document: String,
     }
-    /// The tonnes and fen of each kind of trade before the registry's first day.
+    /// The total quantity and amount in fen of listed, block and auction trades before the
+    /// registry's first day.
     EarlierTotals {
         instrument: Instrument, through: Date, listed: (i64, i64), block: (i64, i64),
         auction: (i64, i64), document: String,

@@ -51,10 +51,10 @@ impl TradeLine {
                 TradeKind::Listed => TradeWay::Listed,
                 TradeKind::Block => TradeWay::Block,
                 TradeKind::Auction => TradeWay::Auction,
-                TradeKind::Unspecified => return Err(bad("neither listed nor block nor auction")),
+                TradeKind::Unspecified => return Err(bad("the kind of trade must be listed, block or auction")),
             },
             instrument: Instrument::from_text(&trade.instrument)
-                .ok_or_else(|| bad("no instrument"))?,
+                .ok_or_else(|| bad("the instrument code is invalid"))?,
             buyer: trade.buyer_account,
             seller: trade.seller_account,
             buyer_bank: trade.buyer_bank,

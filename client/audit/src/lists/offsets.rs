@@ -46,8 +46,8 @@ impl Lists {
         else {
             return;
         };
-        // If the offset is unknown, drop its surrender too, because the response to this
-        // instruction could not be tracked.
+        // The offset is missing if an older release saved the audit state. The response to this
+        // instruction then cannot be tracked, so drop the surrender's row too.
         let Some(item) = self.offsets.get(offset).and_then(|row| row.item.as_ref()) else {
             self.surrenders.0.remove(&surrender.unwrap_or(0));
             return;

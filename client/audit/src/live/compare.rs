@@ -47,7 +47,7 @@ impl Comparison {
         let code = <[u8; 18]>::try_from(found.uscc.as_bytes()).ok();
         if code.is_none_or(|code| !self.codes.insert(code)) {
             let what = format!("credit code of account {id}");
-            return Err(Violation::new(what, "one that no other account has", &found.uscc));
+            return Err(Violation::new(what, "a code that no other account has", &found.uscc));
         }
         self.hash_loaded(auditor, found)?;
         auditor.holders.compare(found)?;
@@ -59,12 +59,12 @@ impl Comparison {
         for holding in &found.holdings {
             let what = format!("{} of account {id}", holding.instrument);
             let code = Instrument::from_text(&holding.instrument);
-            let code = code.ok_or_else(|| Violation::new(&what, "an instrument", "none"))?;
+            let code = code.ok_or_else(|| Violation::new(&what, "a valid instrument code", "none"))?;
             let parts = audited.holdings.get(&code).copied().unwrap_or_default();
             let (expected, found) = (format!("{parts:?}"), format!("{:?}", parts_of(holding)));
-            same(format!("tonnes in each part, {what}"), expected, found)?;
+            same(format!("quantity in each position for {what}"), expected, found)?;
             let total = parts.iter().map(|tonnes| i128::from(*tonnes)).sum::<i128>();
-            same(format!("total tonnes, {what}"), total, holding.total_tco2e.into())?;
+            same(format!("total quantity for {what}"), total, holding.total_tco2e.into())?;
             self.holdings += 1;
         }
         for (code, parts) in &audited.holdings {
@@ -76,10 +76,10 @@ impl Comparison {
             }
         }
         for balance in &found.cash {
-            let what = format!("fen of account {id} at bank {}", balance.bank_id);
+            let what = format!("money of account {id} at bank {}, in fen", balance.bank_id);
             let parts = audited.cash.get(&balance.bank_id.into()).copied().unwrap_or_default();
             same(format!("available {what}"), parts[0], fen(&what, &balance.available_yuan)?)?;
-            same(format!("pending out {what}"), parts[1], fen(&what, &balance.pending_out_yuan)?)?;
+            same(format!("pending-out {what}"), parts[1], fen(&what, &balance.pending_out_yuan)?)?;
             self.cash_balances += 1;
         }
         for (bank, parts) in &audited.cash {
@@ -87,7 +87,7 @@ impl Comparison {
             if listed > 1 || (listed == 0 && *parts != [0; 2]) {
                 let (expected, found) = (format!("{parts:?}"), format!("listed {listed} times"));
                 return Err(Violation::new(
-                    format!("fen of account {id} at {bank}"),
+                    format!("money of account {id} at bank {bank}, in fen"),
                     expected,
                     found,
                 ));
@@ -98,7 +98,7 @@ impl Comparison {
 
     /// Checks, after the last page, that no account is missing.
     pub(crate) fn finish(&self, auditor: &Auditor) -> CheckResult {
-        same("accounts on the node", auditor.books.account_count(), self.accounts)
+        same("number of accounts on the node", auditor.books.account_count(), self.accounts)
     }
 
     /// Adds an imported account to its batch's hash, and checks the hash at the end of the batch.
@@ -129,7 +129,7 @@ impl Comparison {
 impl Auditor {
     /// Compares the node's complete list of banks with the books.
     pub(crate) fn compare_banks(&self, found: &[Bank]) -> CheckResult {
-        same("settlement banks on the node", self.books.banks.len(), found.len())?;
+        same("number of settlement banks on the node", self.books.banks.len(), found.len())?;
         for ((id, books), bank) in self.books.banks.iter().zip(found) {
             let what = |of: &str| format!("{of} of bank {id}");
             same("settlement bank", *id, bank.bank_id.into())?;
@@ -140,27 +140,27 @@ impl Auditor {
             let withdrawn = fen("withdrawn", &bank.withdrawn_yuan)?;
             let proceeds = fen("proceeds", &bank.proceeds_yuan)?;
             let pot = |pot| books.pot(pot);
-            same(what("fen deposited"), pot(CashPot::Deposited).saturating_neg(), deposited)?;
-            same(what("fen interbank"), pot(CashPot::Interbank).saturating_neg(), interbank)?;
-            same(what("fen withdrawn"), pot(CashPot::Withdrawn), withdrawn)?;
-            same(what("fen of proceeds"), pot(CashPot::Proceeds), proceeds)?;
-            same(what("fen of all accounts and control accounts"), books.balance_fen(), balance)?;
+            same(what("total deposits in fen"), pot(CashPot::Deposited).saturating_neg(), deposited)?;
+            same(what("interbank balance in fen"), pot(CashPot::Interbank).saturating_neg(), interbank)?;
+            same(what("total withdrawals in fen"), pot(CashPot::Withdrawn), withdrawn)?;
+            same(what("enforcement proceeds in fen"), pot(CashPot::Proceeds), proceeds)?;
+            same(what("total balance in fen"), books.balance_fen(), balance)?;
         }
         Ok(())
     }
 
     /// Compares each bank's control accounts and last reported balance with the books.
     pub(crate) fn compare_reconciled(&self, found: &[Reconciliation]) -> CheckResult {
-        same("banks that are reconciled", self.books.banks.len(), found.len())?;
+        same("number of banks in the node's reconciliation", self.books.banks.len(), found.len())?;
         for ((id, books), bank) in self.books.banks.iter().zip(found) {
-            same("bank that is reconciled", *id, bank.bank_id.into())?;
+            same("next bank in the node's reconciliation", *id, bank.bank_id.into())?;
             let pots = [
                 (CashPot::Fees, &bank.fees_yuan),
                 (CashPot::Reserve, &bank.reserve_yuan),
                 (CashPot::Suspense, &bank.suspense_yuan),
             ];
             for (pot, yuan) in pots {
-                let what = format!("fen of {pot} at bank {id}");
+                let what = format!("{pot} control account of bank {id}, in fen");
                 same(what.clone(), books.pot(pot), fen(&what, yuan)?)?;
             }
             let (as_of, yuan, at_ms) =
@@ -169,7 +169,7 @@ impl Auditor {
                 });
             let found = (&bank.reported_as_of_date, &bank.reported_yuan, bank.reported_at_ms);
             let expected = format!("{:?}", (&as_of, &yuan, at_ms));
-            same(format!("what bank {id} reported"), expected, format!("{found:?}"))?;
+            same(format!("last balance report of bank {id}"), expected, format!("{found:?}"))?;
             self.compare_dated_report(*id, bank)?;
         }
         Ok(())
@@ -180,11 +180,11 @@ impl Auditor {
         same("instruments on the node", self.books.instruments.len(), found.len())?;
         for (code, books) in &self.books.instruments {
             let Some(wire) = found.iter().find(|wire| wire.instrument == code.to_string()) else {
-                return Err(Violation::new("instruments on the node", code, "not among them"));
+                return Err(Violation::new("instruments on the node", code, "no such entry in the node's list"));
             };
             let issued = books.issued_pot_tonnes.saturating_neg();
-            same(format!("tonnes issued of {code}"), issued, wire.issued_tco2e)?;
-            same(format!("tonnes held of {code}"), books.held_tonnes, wire.held_tco2e)?;
+            same(format!("issued quantity of {code}"), issued, wire.issued_tco2e)?;
+            same(format!("quantity of {code} held by all accounts"), books.held_tonnes, wire.held_tco2e)?;
             let gone = [
                 (GoodsPot::Surrendered, wire.surrendered_tco2e),
                 (GoodsPot::Cancelled, wire.cancelled_tco2e),
@@ -192,15 +192,15 @@ impl Auditor {
                 (GoodsPot::Recalled, wire.recalled_tco2e),
             ];
             for (pot, tonnes) in gone {
-                same(format!("tonnes {pot} of {code}"), books.pot(pot), tonnes)?;
+                same(format!("{pot} control account of {code}, in tonnes"), books.pot(pot), tonnes)?;
             }
             let close_fen = fen("last close", &wire.last_close_yuan)?;
-            same(format!("last close of {code}, fen"), books.last_close_fen, close_fen)?;
+            same(format!("last close of {code}, in fen"), books.last_close_fen, close_fen)?;
             let date = books.last_close_date.map(|date| date.to_string()).unwrap_or_default();
             same(format!("date of the last close of {code}"), &date, &wire.last_close_date)?;
             let until = self.pledges.usable_until.get(code).map(|date| date.to_string());
             let until = until.unwrap_or_default();
-            same(format!("{code} usable until"), &until, &wire.usable_until_date)?;
+            same(format!("last usable day of {code}"), &until, &wire.usable_until_date)?;
         }
         Ok(())
     }
@@ -231,5 +231,5 @@ fn parts_of(holding: &Holding) -> [i64; 6] {
 }
 
 fn fen(what: &str, text: &str) -> CheckResult<i64> {
-    parse_signed_fen(text).map_err(|error| Violation::new(what, "an amount", error))
+    parse_signed_fen(text).map_err(|error| Violation::new(what, "a valid amount", error))
 }

@@ -27,7 +27,8 @@ pub(crate) struct Feed {
     source: Source,
     pages: Pages,
     ready: VecDeque<FetchedEvent>,
-    /// The log index up to which every event has been made available to `pages`.
+    /// The log index at which the node last reported its event count. `pages` can fetch all events
+    /// up to that index.
     complete_at: u64,
     originals: Originals,
 }
@@ -53,8 +54,8 @@ impl Feed {
         if log_index < self.complete_at {
             let at = self.complete_at;
             let text = format!(
-                "the node reported its journal at log index {log_index} after reporting it at \
-                 {at}"
+                "the node's journal is at log index {log_index}, but an earlier response was \
+                 already at {at}"
             );
             return Err(ClientError::Protocol(text));
         }
@@ -101,7 +102,8 @@ impl Feed {
         let at = self.journal().await?.stamp.unwrap_or_default().log_index;
         if at < log_index {
             let text = format!(
-                "the node returned events as of log index {at} after a response as of {log_index}"
+                "the node's events are at log index {at}, but an earlier response was already \
+                 at {log_index}"
             );
             return Err(ClientError::Protocol(text));
         }
@@ -145,5 +147,5 @@ impl Feed {
 }
 
 fn unreadable(event: u64, error: crate::DecodeError) -> Finding {
-    Violation::new("canonical bytes", "an event", error).at(event, "")
+    Violation::new("encoding of the event", "a valid event", error).at(event, "")
 }

@@ -54,9 +54,9 @@ paged! {
 }
 
 impl<P: FnMut(u64, u64)> Audit<'_, P> {
-    /// Compares all lists. Each is requested only once the rules version that introduced it is in
-    /// force, because until then the node's release may not have the call. After that, a refused
-    /// call ends the audit.
+    /// Compares all lists. A list is requested only if the rules version that introduced it is in
+    /// force, because a node under older rules may not support the call. A refused call ends the
+    /// audit.
     pub(super) async fn lists(&mut self) -> Result<(), AuditError> {
         self.rows::<Emissions>().await?;
         self.rows::<Surrender>().await?;

@@ -89,8 +89,8 @@ impl Pages {
             let as_of = self.as_of;
             if log_index < as_of {
                 let text = format!(
-                    "the node returned events as of log index {log_index} after a response as \
-                     of {as_of}"
+                    "the node's events are at log index {log_index}, but an earlier response \
+                     was already at {as_of}"
                 );
                 return Err(ClientError::Protocol(text).into());
             }

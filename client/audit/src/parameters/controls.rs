@@ -17,7 +17,8 @@ impl Parameters {
         self.number(Name::RepaymentDays, ALL, today).unwrap_or(5)
     }
 
-    /// Returns the minimum delivered volume that gives an instrument a margin price.
+    /// Returns the minimum quantity of listed trades that a day must deliver for its price to be
+    /// used for margin calls.
     pub(crate) fn margin_tonnes(&self, of: Instrument, today: i64) -> i64 {
         self.number(Name::MarginVolume, (Some(of), None), today).unwrap_or(1_000)
     }
@@ -27,7 +28,8 @@ impl Parameters {
         day + self.number(Name::GraceDays, ALL, day).unwrap_or(30)
     }
 
-    /// Returns the lowest and the highest price of the block band around a close.
+    /// Returns the lowest and the highest price allowed for a block trade, given the previous
+    /// close.
     pub(crate) fn block_band_fen(&self, of: Instrument, close_fen: i64, day: i64) -> (i64, i64) {
         let band_bp = self.band_bp(TradeWay::Block, of, day);
         [WHOLE_BP - band_bp, WHOLE_BP + band_bp].map(|bp| rounded_half_up(close_fen, bp)).into()

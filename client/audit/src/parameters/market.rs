@@ -7,10 +7,10 @@ use crate::journal::code::{Date, ParameterName as Name};
 
 const MINUTE_MS: i64 = 60_000;
 
-/// A source of cover for a default.
+/// A source of the money or the allowances that a defaulting party is short of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// The seller's own registered allowances, or the registry's own money.
+    /// For a seller, its own `registered` allowances. For a buyer, the registry's fee income.
     Own,
     Reserve,
 }
@@ -92,7 +92,8 @@ impl Parameters {
         }
     }
 
-    /// Returns whether any of `days` is the cut-off of some vintage, by default or by a row.
+    /// Returns whether any of `days` is a carry-over cut-off: 31 December by default, or a day that
+    /// officers have set.
     pub(crate) fn has_cut_off_in(&self, days: &Range<i64>) -> bool {
         let year = |day| Date::from_days(day).map(Date::year);
         let mut entered =

@@ -1,4 +1,5 @@
-//! From version 12 of the rules, checks that no row contradicts another parameter or the calendar.
+//! Checks that a parameter change contradicts neither another parameter nor the calendar. Applies
+//! from version 12 of the rules.
 
 use super::value::Value;
 use super::{InclusiveSpan, within};
@@ -11,7 +12,7 @@ use crate::journal::event::{Event, EventKind};
 const LEAP_DAY: i64 = 229;
 
 impl Auditor {
-    /// Checks a row before it is entered.
+    /// Checks a parameter change before it is recorded.
     pub(crate) fn check_plausible(&self, event: &Event) -> CheckResult {
         let EventKind::ParameterSet { name, year, ref value, valid_from, .. } = event.what else {
             return Ok(());
@@ -21,7 +22,7 @@ impl Auditor {
         let is_plausible = match (name, year, Value::read(name, value)) {
             (Name::Controls, _, Some(Value::Number(0))) => {
                 let is_too_early = self.parameters.is_strict(today) && from <= today;
-                return same("whether strict controls end before tomorrow", false, is_too_early);
+                return same("whether strict controls are switched off with effect from today or earlier", false, is_too_early);
             }
             (Name::CarryOverSalesFrom, Some(year), Some(Value::Number(day))) => {
                 day <= sales(year).1
@@ -41,11 +42,11 @@ impl Auditor {
             }
             _ => true,
         };
-        same(format!("whether the value of {name} is plausible"), true, is_plausible)
+        same(format!("whether the value of {name} is consistent with the calendar and other parameters"), true, is_plausible)
     }
 
-    /// Returns whether every listed day exists, and no listed day remains a trading day because the
-    /// row takes effect after it.
+    /// Returns whether a list of closed days can take full effect. Every listed day must exist, and
+    /// no upcoming trading day in the list may lie before the effective date `from`.
     fn closes_all(&self, year: u64, days: &[InclusiveSpan], today: i64, from: i64) -> bool {
         let names_leap_day =
             days.iter().any(|(first, last)| *first == LEAP_DAY || *last == LEAP_DAY);

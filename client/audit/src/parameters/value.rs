@@ -11,13 +11,14 @@ const LEAP_YEAR: u32 = 2000;
 /// The value of a parameter row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Value {
-    /// Basis points, tonnes, yuan, minutes, days, firms, an account, or a day since 1970. A switch
-    /// is 1 for `on` or `strict`, and otherwise 0.
+    /// A number in the parameter's unit, an account number, or a date as days since 1970-01-01. A
+    /// switch is 1 for `on` or `strict`, and otherwise 0.
     Number(i64),
-    /// Ranges of seconds of a day, of days of a year as MMDD, or of vintages.
+    /// A list of ranges: trading hours in seconds of the day, closed days as MMDD, or vintages.
     ///
-    /// For a cover, the entries are its sources in order: 1 for the reserve and 0 for the other
-    /// source. For the index, each entry is a vintage and its weight.
+    /// Two kinds of parameter use the pairs differently. `buyer-cover` and `seller-cover` list
+    /// their sources in order, with 1 for the reserve and 0 for the other source. `index-weights`
+    /// lists each vintage with its weight.
     Stretches(Vec<InclusiveSpan>),
 }
 

@@ -107,7 +107,7 @@ impl Auditor {
     /// events carry only a hash.
     fn check_certified_holder(&self, account: u64, uscc: &str, name: &str) -> CheckResult {
         let Some(holder) = &self.books.account(account)?.holder else { return Ok(()) };
-        equal("certified holder", &holder.called, &(uscc.to_owned(), name.to_owned()))
+        equal("holder stated in the proof certificate", &holder.called, &(uscc.to_owned(), name.to_owned()))
     }
 
     fn check_certified_pledge(&self, what: &EventKind) -> CheckResult {
@@ -129,7 +129,7 @@ impl Auditor {
             pledgor_name: pledgor_name.clone(),
             pledgee_name: bank.map(|bank| bank.name.clone()).unwrap_or_default(),
         };
-        equal("certified pledge", &expected, what)
+        equal("pledge stated in the proof certificate", &expected, what)
     }
 
     fn check_certified_year(&self, event: &Event) -> CheckResult {
@@ -146,7 +146,7 @@ impl Auditor {
         };
         let total: i128 = surrendered.iter().map(|(_, tonnes)| i128::from(*tonnes)).sum();
         let owed = self.compliance.verified_and_surrendered(account, year);
-        equal("certified tonnes verified and surrendered", &owed, &Some((verified, total)))?;
+        equal("verified emissions and surrendered total stated in the proof certificate", &owed, &Some((verified, total)))?;
         same("whether the obligation is met", true, total >= verified.into())?;
         let deadline = self.parameters.surrender_deadline(year, beijing_days(event.ledger_time_ms));
         let (mut by_instrument, mut timely) = (BTreeMap::new(), 0);
@@ -165,7 +165,7 @@ impl Auditor {
             return Ok(());
         }
         let said = surrendered.iter().map(|(of, tonnes)| (of.to_string(), i128::from(*tonnes)));
-        equal("certified surrenders", &by_instrument, &said.collect())?;
+        equal("surrenders stated in the proof certificate", &by_instrument, &said.collect())?;
         if self.cluster.rules_version() >= FINANCIAL_CONTROLS {
             match self.compliance.was_late(account, year, in_force!(self, event)) {
                 Some(true) => {}
@@ -173,7 +173,7 @@ impl Auditor {
                 None => return Ok(()),
             }
         }
-        deadline.map_or(Ok(()), |_| same("certified tonnes in time", timely, in_time.into()))
+        deadline.map_or(Ok(()), |_| same("quantity surrendered on time, as stated in the proof certificate", timely, in_time.into()))
     }
 
     fn check_certified_cancellation(&self, what: &EventKind) -> CheckResult {
@@ -191,10 +191,10 @@ impl Auditor {
             return Ok(());
         };
         let has_been = (1..=self.events_of(&["UnitsCancelled"])).contains(&cancellation);
-        same("whether there is such a cancellation", true, has_been)?;
+        same("whether the cancellation in the proof certificate exists", true, has_been)?;
         let said = Cancelled { account, instrument, tonnes, beneficiary, reason, at_ms };
         let row = self.cancellations.all.get(&cancellation);
-        row.map_or(Ok(()), |row| equal("certified cancellation", row, &said))
+        row.map_or(Ok(()), |row| equal("cancellation stated in the proof certificate", row, &said))
     }
 
     fn check_certified_surrender(&self, what: &EventKind) -> CheckResult {
@@ -210,10 +210,10 @@ impl Auditor {
         else {
             return Ok(());
         };
-        same("whether there is such a surrender", true, self.compliance.has_surrender(surrender))?;
+        same("whether the surrender in the proof certificate exists", true, self.compliance.has_surrender(surrender))?;
         let Some(row) = self.lists.surrender(surrender) else { return Ok(()) };
         equal(
-            "certified surrender",
+            "surrender stated in the proof certificate",
             &(
                 row.state(),
                 row.account_id,
@@ -233,8 +233,8 @@ impl Auditor {
         )
     }
 
-    /// Checks a certified statement. The books have no history, so its closing balances are
-    /// compared with them only if the period ends at the current event.
+    /// Checks the account statement in a proof certificate. The audit keeps no past balances, so
+    /// the closing balances are compared only if the statement ends directly before this event.
     fn check_certified_period(
         &self,
         account: u64,
@@ -243,17 +243,17 @@ impl Auditor {
     ) -> CheckResult {
         let StatementFigures { from, to, after_event, through_event, goods, cash, .. } = figures;
         let is_in_order = from <= to && after_event <= through_event && *through_event < now;
-        same("whether the period is over, and ends after it begins", true, is_in_order)?;
+        same("whether the statement's period is over and does not end before it begins", true, is_in_order)?;
         for sum in goods.iter().map(|(_, sum)| sum).chain(cash.iter().map(|(_, sum)| sum)) {
             let [opening, added, taken] = [sum.opening, sum.added, sum.taken].map(i128::from);
-            same("certified closing balance", opening + added - taken, sum.closing.into())?;
+            same("closing balance stated in the proof certificate", opening + added - taken, sum.closing.into())?;
         }
         if through_event + 1 < now {
             return Ok(());
         }
         let books = self.books.account(account)?;
-        equal("certified tonnes", &totals(&books.holdings), &closings(goods))?;
-        equal("certified money", &totals(&books.cash), &closings(cash))
+        equal("allowances stated in the proof certificate", &totals(&books.holdings), &closings(goods))?;
+        equal("money stated in the proof certificate", &totals(&books.cash), &closings(cash))
     }
 }
 

@@ -1,8 +1,8 @@
 //! Audits participants' signatures.
 //!
 //! A signature must use a key that was valid for its holder at that point in the log, and must
-//! cover exactly the operation performed. A binding operation of a role that must sign needs a
-//! signature.
+//! cover exactly the operation performed. Once signatures are mandatory for a role, each of its
+//! operations that can be signed must have a signature.
 
 use std::collections::BTreeMap;
 
@@ -41,8 +41,7 @@ struct Signed {
     request: Vec<u8>,
 }
 
-/// Returns the operation that produces this event, if the event binds its actor and so can require
-/// a signature.
+/// Returns the operation that produces this event, if it is an operation that can be signed.
 fn operation_of(event: &Event) -> Option<Operation> {
     Some(match event.what {
         EventKind::TradesAccepted { .. } => Operation::SubmitTrades,
@@ -69,12 +68,12 @@ impl Signatures {
         if let Some(signed) = &self.signed {
             let goes_on = (signed.log_index, &signed.actor) == (event.log_index, &event.actor)
                 && !matches!(event.what, EventKind::RequestSigned { .. });
-            same("whether the request signed before was executed", true, goes_on)?;
+            same("whether a signed request is followed by its operation", true, goes_on)?;
         }
         match &event.what {
             EventKind::SigningKeyRegistered { holder, key, .. } => {
                 let is_new = self.keys.insert(*key, Some(holder.clone())).is_none();
-                same("whether the key is new", true, is_new)
+                same("whether the signing key was never registered before", true, is_new)
             }
             EventKind::SigningKeyRevoked { holder, key, .. } => {
                 self.check_holder(key, holder)?;
@@ -108,17 +107,17 @@ impl Signatures {
             return Ok(());
         };
         self.check_holder(key, &event.actor)?;
-        let unknown = || Violation::new("operation", "one that is signed", operation);
+        let unknown = || Violation::new("operation", "an operation that can be signed", operation);
         let operation = Operation::of_number(*operation).ok_or_else(unknown)?;
-        // A chunk's bytes are only in the Raft log. The manifest's signature covers its trades
-        // again.
+        // A chunk of trades is stored only in the Raft log, so its hash cannot be checked here. The
+        // signature of the day's manifest covers the same trades.
         if operation != Operation::SubmitTrades {
             same_hash("hash of the request", &operation.digest(request), request_sha256)?;
         }
         let signature = RequestSignature { key: PublicKey(*key), signature: *signature };
         same("whether the signature is valid", true, signature.fits(cluster_id, request_sha256))?;
         let is_seen = names_current_version(operation, request, pledges);
-        same("whether this is what was signed", true, is_seen)?;
+        same("whether the operation matches the signed request", true, is_seen)?;
         let (log_index, actor, request) = (event.log_index, event.actor.clone(), request.clone());
         self.signed = Some(Signed { log_index, actor, operation, request });
         Ok(())
@@ -134,13 +133,13 @@ impl Signatures {
         if let Some(signed) = self.signed.take() {
             let is_done =
                 signed.operation == operation && request_matches(&signed.request, event, proposals);
-            same("whether this is what was signed", true, is_done)?;
+            same("whether the operation matches the signed request", true, is_done)?;
         } else if demanded != Some((SigningRole::Registry, None)) {
             let role = event.actor.split('/').next().unwrap_or_default();
             let from = self.demands.iter().find(|(of, _)| of.to_string() == role);
             let must =
                 from.is_some_and(|(_, from)| from.days() <= beijing_days(event.ledger_time_ms));
-            same("whether a signature that is demanded is missing", false, must)?;
+            same("whether a required signature is missing", false, must)?;
         }
         match demanded {
             Some((role, Some(from))) => drop(self.demands.insert(role, from)),
@@ -155,8 +154,8 @@ fn says<M: Message + Default>(request: &[u8], holds: impl FnOnce(M) -> bool) -> 
     M::decode(request).is_ok_and(holds)
 }
 
-/// Returns whether a request names its pledge's current version. This is checked at the signature,
-/// because the request's first events may change the version before its main event.
+/// Returns whether a request names the current version of its pledge. Checked at the
+/// `RequestSigned` event, because the request's own events change the version.
 fn names_current_version(operation: Operation, request: &[u8], pledges: &Pledges) -> bool {
     let now = |number| pledges.get(number).ok().map(|pledge| pledge.version);
     match operation {

@@ -40,13 +40,13 @@ kept!(Auction: notice, hours, traded_tonnes);
 
 impl Auction {
     fn of(notice: &AuctionNotice) -> CheckResult<Self> {
-        between("tonnes of a notice", (1, i64::MAX), notice.tonnes)?;
+        between("quantity in the auction notice", (1, i64::MAX), notice.tonnes)?;
         let highest_fen = notice.highest_price_fen.unwrap_or(i64::MAX);
-        between("lowest price of a notice, fen", (1, highest_fen), notice.lowest_price_fen)?;
+        between("lowest price in the auction notice, in fen", (1, highest_fen), notice.lowest_price_fen)?;
         let hours = match notice.hours.as_str() {
             "" => vec![(0, LAST_SECOND)],
             text => read_hours(text)
-                .ok_or_else(|| Violation::new("hours of a notice", "hours in order", text))?,
+                .ok_or_else(|| Violation::new("hours in the auction notice", "valid time ranges in ascending order", text))?,
         };
         Ok(Self { notice: notice.clone(), hours, traded_tonnes: 0 })
     }
@@ -84,12 +84,12 @@ impl Auctions {
         });
         let place = replaced.unwrap_or(all.len());
         same("number of an auction", place as u64 + 1, number)?;
-        between(format!("auctions of {}", notice.date), (1, MAX_AUCTIONS_PER_DAY), number)?;
+        between(format!("number of auctions on {}", notice.date), (1, MAX_AUCTIONS_PER_DAY), number)?;
         if replaced.is_some() {
-            same("tonnes traded by a notice that is replaced", 0, all.remove(place).traded_tonnes)?;
+            same("quantity already traded under the auction notice that is replaced", 0, all.remove(place).traded_tonnes)?;
         }
         if let Some(other) = all.iter().find(|other| other.conflicts_with(&new)) {
-            let what = format!("notices that share trades with auction {number}");
+            let what = format!("notices that overlap with auction {number}");
             return Err(Violation::new(what, "none", &other.notice.reference));
         }
         all.insert(place, new);
@@ -109,7 +109,7 @@ impl Auctions {
             let prices = (notice.lowest_price_fen, notice.highest_price_fen.unwrap_or(i64::MAX));
             between(format!("price of auction trade {}", trade.number), prices, trade.price_fen)?;
             let left = notice.tonnes - *traded_tonnes;
-            between(format!("tonnes of auction trade {}", trade.number), (1, left), trade.tonnes)?;
+            between(format!("quantity of auction trade {}", trade.number), (1, left), trade.tonnes)?;
             *traded_tonnes += trade.tonnes;
         }
         Ok(())
@@ -134,14 +134,14 @@ impl Auctions {
     fn of(&mut self, date: Date, trade: &TradeLine) -> CheckResult<&mut Auction> {
         let found = self.days.get_mut(&date).into_iter().flatten().find(|one| one.has(trade));
         found.ok_or_else(|| {
-            Violation::new(format!("notice of auction trade {}", trade.number), "one", "none")
+            Violation::new(format!("notice of auction trade {}", trade.number), "a matching notice", "none")
         })
     }
 }
 
 impl Auditor {
-    /// Records an auction notice. If the applicant is an authority, returns the approval that must
-    /// follow.
+    /// Records an auction notice. If the applicant is a provincial authority, returns the approval
+    /// that must follow.
     pub(crate) fn announce_auction(&mut self, event: &Event) -> CheckResult<Option<Awaited>> {
         let EventKind::AuctionAnnounced { auction, notice } = &event.what else { return Ok(None) };
         let AuctionNotice { date, instrument, applicant, .. } = *notice;
@@ -155,7 +155,7 @@ impl Auditor {
             Some(day) => matches!(day.state, State::Open | State::Disputed),
             None => self.can_open_one_of(date, date),
         };
-        same(format!("whether {date} still takes trades"), true, takes_trades)?;
+        same(format!("whether {date} still accepts trades"), true, takes_trades)?;
         self.auctions.announce(*auction, notice)?;
 
         let is_authority = self.books.kind(applicant) == Some(HolderKind::Province)
@@ -167,7 +167,7 @@ impl Auditor {
         self.books.must_be_of_kind(applicant, HolderKind::Province)?;
         // The kind of an imported account is compared later with the kind that the node reports.
         self.compliance.allocators.insert(applicant);
-        same("side of an authority in an auction", AuctionSide::Sells, notice.side)?;
+        same("side of a provincial authority in an auction", AuctionSide::Sells, notice.side)?;
         self.books.must_not_be_frozen(applicant)?;
         let (from, to) =
             ((applicant, PositionPart::Registered), (applicant, PositionPart::Trading));

@@ -104,8 +104,8 @@ impl Wire for Day {
         day.objections = from.read()?;
         day.places = day.slots.iter().map(|slot| slot.trade.number).zip(0..).collect();
         if day.state == State::Open {
-            // The hash can be rebuilt: no trade is amended before the stream ends, and none is
-            // added afterwards.
+            // The running hash is not saved, because it can be recomputed: no trade is amended
+            // while the day is open.
             let stream = day.slots.iter().filter(|slot| !slot.immediate).map(|slot| &slot.trade);
             day.stream =
                 hashed(day.stream, stream).or_else(|wrong| from.bad(format!("{wrong:?}")))?;
@@ -147,7 +147,7 @@ impl Wire for Day {
 
 /// Creates the finding for a trade or date that has no canonical encoding.
 pub(crate) fn unencodable(error: FormatError) -> Violation {
-    Violation::new("trade", "one that has canonical bytes", error)
+    Violation::new("trade", "a trade that can be encoded canonically", error)
 }
 
 impl Day {
@@ -210,8 +210,8 @@ impl Day {
             false => Ok(()),
             true => Err(Violation::new(
                 "exchange's clearing hash",
-                "different from the registry's",
-                "the same",
+                "a hash that differs from the registry's, because the clearing is disputed",
+                "the same hash",
             )),
         }
     }
@@ -233,10 +233,10 @@ impl Day {
         parties: &[u64],
     ) -> CheckResult {
         self.must_be(&[State::Delivered])?;
-        // An empty day has no event that marks the start of its window.
+        // On a day without trades, no event starts the top-up window, so it has no known deadline.
         let latest = self.topup_deadline_ms.map_or(i64::MAX, |current| current.saturating_sub(1));
         between(
-            "end of the top-up window, ms",
+            "end of the top-up window, in ms",
             (now_ms.saturating_add(NOTICE_MS), latest),
             deadline_ms,
         )?;
@@ -260,7 +260,7 @@ impl Day {
     }
 
     fn must_not_hold_trades(&self) -> CheckResult {
-        same(format!("held trades of {}", self.date), 0, self.held)
+        same(format!("number of held trades of {}", self.date), 0, self.held)
     }
 
     pub(crate) fn issue_statements(&mut self) -> CheckResult {
@@ -274,19 +274,19 @@ impl Day {
 
     pub(crate) fn object(&mut self, account: u64) -> CheckResult {
         self.must_be(&[State::Delivered])?;
-        same("statements issued before an objection", true, self.statements_issued)?;
+        same("whether statements were issued before the objection", true, self.statements_issued)?;
         let traded = |slot: &Slot| {
             slot.mark != TradeStatus::Voided
                 && [slot.trade.buyer, slot.trade.seller].contains(&account)
         };
         if !self.slots.iter().any(traded) {
-            return Err(Violation::new("objection", "of an account that traded", account));
+            return Err(Violation::new("account that objects", "an account that traded on that day", account));
         }
         match self.objections.insert(account) {
             true => Ok(()),
             false => Err(Violation::new(
                 format!("objections of account {account}"),
-                "at most one unresolved",
+                "at most one unresolved objection",
                 "two",
             )),
         }
@@ -297,7 +297,7 @@ impl Day {
         match self.objections.remove(&account) {
             true => Ok(()),
             false => {
-                Err(Violation::new("answer", "to an open objection", format!("account {account}")))
+                Err(Violation::new("account whose objection is resolved", "an account with an unresolved objection", format!("account {account}")))
             }
         }
     }
@@ -306,14 +306,14 @@ impl Day {
     pub(crate) fn finish(&self) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         self.must_not_hold_trades()?;
-        same("statements issued before the day is final", true, self.statements_issued)?;
-        same("objections without an answer", 0, self.objections.len())
+        same("whether statements were issued before the day is final", true, self.statements_issued)?;
+        same("number of unresolved objections", 0, self.objections.len())
     }
 
     /// Suspends the day. If `topups_wait` is set, a top-up window that has not yet ended is
     /// stopped, and restarts when the day resumes.
     pub(crate) fn suspend(&mut self, ledger_time_ms: i64, topups_wait: bool) -> CheckResult {
-        same(format!("{} suspended", self.date), false, self.suspended)?;
+        same(format!("whether settlement day {} is suspended", self.date), false, self.suspended)?;
         self.suspended = true;
         if topups_wait && self.held > 0 {
             self.topup_deadline_ms.take_if(|deadline| ledger_time_ms <= *deadline);
@@ -322,7 +322,7 @@ impl Day {
     }
 
     pub(crate) fn resume(&mut self, ledger_time_ms: i64) -> CheckResult {
-        same(format!("{} suspended", self.date), true, self.suspended)?;
+        same(format!("whether settlement day {} is suspended", self.date), true, self.suspended)?;
         self.suspended = false;
         if self.state == State::Delivered && self.held > 0 && self.topup_deadline_ms.is_none() {
             self.begin_topups(ledger_time_ms);

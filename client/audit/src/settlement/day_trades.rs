@@ -23,7 +23,7 @@ impl Day {
         self.must_be(&[State::Open])?;
         same("number of the chunk", self.chunks + 1, chunk)?;
         let hasher = hashed(self.stream.clone(), trades.iter())?;
-        same_hash("trades_sha256 of the stream so far", &hasher.clone().finish(), sha256)?;
+        same_hash("trades_sha256 of the chunks accepted so far", &hasher.clone().finish(), sha256)?;
         (self.chunks, self.stream) = (chunk, hasher);
         self.append(first, trades, false)
     }
@@ -38,13 +38,13 @@ impl Day {
     ) -> CheckResult {
         self.must_be(&[State::Open])?;
         let hasher = hashed(self.new_hasher()?, trades.iter())?;
-        same_hash("trades_sha256 of the single trades", &hasher.finish(), sha256)?;
+        same_hash("trades_sha256 of the immediately settled trades", &hasher.finish(), sha256)?;
         self.append(first, trades, true)?;
         trades.iter().try_for_each(|trade| books.deliver(trade))
     }
 
     fn append(&mut self, first: u64, trades: &[TradeLine], immediate: bool) -> CheckResult {
-        same("place of the first trade", self.slots.len() as u64 + 1, first)?;
+        same("position of the first trade", self.slots.len() as u64 + 1, first)?;
         let mark = if immediate { TradeStatus::Delivered } else { TradeStatus::Accepted };
         for trade in trades {
             if self.places.insert(trade.number, self.slots.len()).is_some() {
@@ -68,9 +68,9 @@ impl Day {
         let stream = self.slots.iter().filter(counted).map(|slot| &slot.trade);
         let hasher = hashed(self.new_hasher()?, stream)?;
         let summed = hasher.totals();
-        same("trades of the manifest", summed.trade_count, totals.trade_count)?;
-        same("tonnes of the manifest", summed.quantity_tco2e, totals.quantity_tco2e)?;
-        same("fen of the manifest", summed.amount_fen, totals.amount_fen)?;
+        same("number of trades in the manifest", summed.trade_count, totals.trade_count)?;
+        same("total quantity in the manifest, in tonnes", summed.quantity_tco2e, totals.quantity_tco2e)?;
+        same("total amount in the manifest, in fen", summed.amount_fen, totals.amount_fen)?;
         same_hash("trades_sha256 of the manifest", &hasher.finish(), sha256)
     }
 
@@ -87,13 +87,13 @@ impl Day {
         }
         let codes = self.last_closes_fen.keys().map(Instrument::to_string).collect::<Vec<_>>();
         let closing = closes.iter().map(|(code, _)| code.to_string()).collect::<Vec<_>>();
-        same("instruments that close", codes.join(", "), closing.join(", "))?;
+        same("instruments that have a closing price", codes.join(", "), closing.join(", "))?;
         for (code, close_fen) in closes {
             let before = self.last_closes_fen.get(code).copied().unwrap_or_default();
             let average = listed.get(code).filter(|(_, tonnes)| *tonnes > 0);
             let average = average.map(|(fen, tonnes)| (2 * fen + tonnes) / (2 * tonnes));
             let expected = average.unwrap_or(before.into());
-            same(format!("close of {code}, fen"), expected, (*close_fen).into())?;
+            same(format!("closing price of {code}, in fen"), expected, (*close_fen).into())?;
         }
         Ok(())
     }
@@ -116,7 +116,7 @@ impl Day {
         same(format!("state of {what}"), TradeStatus::Accepted, slot.mark)?;
         if slot.trade != *before {
             let (is, said) = (format!("{:?}", slot.trade), format!("{before:?}"));
-            return Err(Violation::new(format!("{what} before"), is, said));
+            return Err(Violation::new(format!("original content of {what}"), is, said));
         }
         match after {
             None => slot.mark = TradeStatus::Voided,
@@ -130,7 +130,7 @@ impl Day {
 
     fn slot_mut(&mut self, number: u64) -> CheckResult<&mut Slot> {
         let found = self.places.get(&number).and_then(|place| self.slots.get_mut(*place));
-        found.ok_or_else(|| Violation::new("trade number", format!("one of {}", self.date), number))
+        found.ok_or_else(|| Violation::new("trade number", format!("a trade of {}", self.date), number))
     }
 
     /// Audits the first delivery attempt of the next `count` trades. Returns the number delivered.
@@ -146,7 +146,7 @@ impl Day {
         same("position where delivery continues", self.cursor + 1, first)?;
         let (last, all) = (self.cursor.saturating_add(count), self.slots.len() as u64);
         if count == 0 || last > all {
-            return Err(Violation::new("places delivered", format!("some up to {all}"), last));
+            return Err(Violation::new("position of the last delivered trade", format!("a new position, at most {all}"), last));
         }
         let tried = usize::try_from(self.cursor).unwrap_or(usize::MAX);
         let (mut held, mut delivered) = (held.iter().copied().peekable(), 0);
@@ -172,8 +172,8 @@ impl Day {
             }
         }
         if let Some((place, _)) = held.next() {
-            let expected = format!("ascending, from {first} to {last}");
-            return Err(Violation::new("places of held trades", expected, place));
+            let expected = format!("ascending positions from {first} to {last}");
+            return Err(Violation::new("positions of the held trades", expected, place));
         }
         self.cursor = last;
         if last == all {
@@ -184,8 +184,8 @@ impl Day {
 
     /// Audits the retry or failure of held trades. Returns the number delivered.
     ///
-    /// If `default` is given, its terms decide which trades may fail, and a trade can still be
-    /// retried after the deadline.
+    /// `default` holds the rules for parties that have not topped up in time. If it is given, those
+    /// rules decide which trades may fail, and a trade can still be retried after the deadline.
     pub(crate) fn try_held(
         &mut self,
         results: &[(u64, TradeStatus)],
@@ -204,7 +204,7 @@ impl Day {
             }
             let ends = mark.is_failed();
             if ends != late && (ends || default.is_none()) {
-                let expected = if late { "failed after the deadline" } else { "not failed yet" };
+                let expected = if late { "failure, because the top-up deadline has passed" } else { "no failure before the top-up deadline" };
                 return Err(Violation::new(format!("held trade {number}"), expected, mark));
             }
             match (mark, slot.mark, default) {
@@ -219,7 +219,7 @@ impl Day {
                 (mark, before, _) if before.failed() == Some(*mark) => {}
                 (_, before, _) => {
                     let what = format!("result of trade {number}, which is {before}");
-                    return Err(Violation::new(what, "delivered, held, or failed for that", mark));
+                    return Err(Violation::new(what, "delivered, held, or failed for the same reason", mark));
                 }
             }
             slot.mark = *mark;
@@ -272,7 +272,7 @@ fn must_be_short(books: &Books, trade: &TradeLine, mark: TradeStatus) -> CheckRe
     match books.short_leg(trade) {
         Some(short) if short == mark => Ok(()),
         short => {
-            let is = short.map_or("covered on both sides".to_owned(), |short| short.to_string());
+            let is = short.map_or("delivery, because neither party is short".to_owned(), |short| short.to_string());
             Err(Violation::new(format!("trade {}", trade.number), is, mark))
         }
     }

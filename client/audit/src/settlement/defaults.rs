@@ -21,16 +21,18 @@ use crate::parameters::Source;
 use crate::postings::check_net_postings;
 use crate::settlement::day::State;
 
-/// The document stated when the reserve lends automatically on a default, without maker-checker.
+/// The text in an event's `document` field when the reserve pays for a defaulting buyer
+/// automatically, without maker-checker.
 const BY_DEFAULT: &str = "default";
 
-/// The default rules that apply to a day's held trades at one moment.
+/// The rules, at one moment, for held trades whose buyer or seller has defaulted.
 pub(crate) struct DefaultTerms {
     seller_has_time: bool,
     buyer_has_time: bool,
     seller_cover: Vec<Source>,
     buyer_cover: Vec<Source>,
-    /// Sellers whose own registered allowances cannot cover a trade.
+    /// The sellers whose `registered` allowances may not be taken to deliver a trade, because of a
+    /// restriction or a pending recall.
     restricted_sellers: BTreeSet<u64>,
     /// The account that holds the reserve's allowances. `None` if it is frozen, restricted or
     /// closed.
@@ -45,14 +47,16 @@ pub(crate) struct DefaultTerms {
 enum Outcome {
     Waits,
     Fails,
-    /// The trade can be delivered with these amounts, which are zero if it has no shortfall.
+    /// The trade can be delivered after drawing these allowances and this money. Both are zero if
+    /// neither party is short.
     Covered {
         tonnes: Drawn,
         fen: Drawn,
     },
 }
 
-/// The amount drawn from each source of cover.
+/// The tonnes or fen drawn to cover a default: `own` from the seller's allowances or the registry's
+/// fees, and `reserve` from the reserve.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Drawn {
     own: i64,
@@ -133,12 +137,12 @@ impl DefaultTerms {
     ) -> CheckResult {
         let what = format!("held trade {}", trade.number);
         let Some(short) = books.short_leg(trade) else {
-            return Err(Violation::new(what, "delivered: it lacks nothing", mark));
+            return Err(Violation::new(what, "delivery, because neither party is short", mark));
         };
         let cash = (books.shortfall(trade) > 0).then_some(TradeStatus::HeldForCash);
         let mut reasons = [before, short].into_iter().chain(cash);
         if !reasons.any(|held| held == mark || held.failed() == Some(mark)) {
-            return Err(Violation::new(what, format!("{short}, or failed for that"), mark));
+            return Err(Violation::new(what, format!("{short}, or failed for the same reason"), mark));
         }
         match self.outcome(trade, books) {
             Outcome::Waits if mark.is_failed() => Err(Violation::new(what, "still held", mark)),
@@ -151,8 +155,8 @@ impl DefaultTerms {
 }
 
 impl Auditor {
-    /// Returns the default terms, or `None` under older rules or before the top-up window has
-    /// ended.
+    /// Returns the rules for defaulted trades. Returns `None` before version 9 of the rules, or
+    /// before the top-up window has ended.
     fn default_terms(&self, now_ms: i64) -> Option<DefaultTerms> {
         let day = self.day.as_ref().filter(|_| self.cluster.rules_version() >= RULES_V9)?;
         let waited_ms = now_ms.saturating_sub(day.overdue_since_ms(now_ms)?);
@@ -194,14 +198,14 @@ impl Auditor {
         let trade = day.trade(number)?;
         let is_held = day.trades(TradeStatus::is_held).any(|held| held.number == number);
         same(format!("whether trade {number} is held"), true, is_held)?;
-        let what = format!("cover of trade {number}");
+        let what = format!("cover for the shortfall of trade {number}");
         match self
             .default_terms(event.ledger_time_ms)
             .map(|terms| terms.outcome(&trade, &self.books))
         {
             Some(Outcome::Covered { tonnes, fen }) => Ok((trade, tonnes, fen)),
-            Some(Outcome::Fails) => Err(Violation::new(what, "none: it fails", "one")),
-            Some(Outcome::Waits) | None => Err(Violation::new(what, "none yet", "one")),
+            Some(Outcome::Fails) => Err(Violation::new(what, "no cover, because the trade must fail", "a cover")),
+            Some(Outcome::Waits) | None => Err(Violation::new(what, "no cover yet, because the trade must stay held", "a cover")),
         }
     }
 
@@ -227,7 +231,7 @@ impl Auditor {
                 Ok((delivered, Some(Awaited::Lending { trade: *trade, topped_up: false })))
             }
             (Some(Awaited::Covered { trade }), [(_, mark), ..]) => {
-                same(format!("trade {trade} when it is covered"), TradeStatus::Delivered, *mark)?;
+                same(format!("status of trade {trade} after its shortfall is covered"), TradeStatus::Delivered, *mark)?;
                 Ok((delivered, None))
             }
             _ => Ok((delivered, None)),
@@ -242,7 +246,7 @@ impl Auditor {
         let (trade, tonnes, _) = self.coverable(event, date, number)?;
         same(format!("seller of trade {number}"), trade.seller, seller)?;
         same(format!("instrument of trade {number}"), trade.instrument, instrument)?;
-        same(format!("whether trade {number} lacks tonnes"), true, tonnes != Drawn::default())?;
+        same(format!("whether the seller of trade {number} is short of allowances"), true, tonnes != Drawn::default())?;
         let keeper = self.parameters.reserve_account(beijing_days(event.ledger_time_ms));
         let from = |account, tonnes| {
             passed(
@@ -255,7 +259,7 @@ impl Auditor {
         let drawn = [from(seller, tonnes.own), from(keeper.unwrap_or(seller), tonnes.reserve)];
         check_net_postings(event, drawn.as_flattened())?;
         let expected = self.dues.tonnes_owed(seller, instrument).saturating_add(tonnes.reserve);
-        same(format!("{instrument} that account {seller} owes the reserve"), expected, owed)?;
+        same(format!("quantity of {instrument} that account {seller} owes the reserve"), expected, owed)?;
         self.dues.owe_tonnes(seller, instrument, owed);
         let mut follows = vec![Awaited::Covered { trade: number }];
         follows.extend(self.lock_after_cover(event, date, &trade, tonnes.reserve)?);
@@ -271,22 +275,24 @@ impl Auditor {
             return Ok(None);
         };
         let is_in_default = just_held == Some(&JustHeld::of(event, number));
-        same(format!("whether trade {number} was just held for cash"), true, is_in_default)?;
+        same(format!("whether the previous event held trade {number} because its buyer is short of money"), true, is_in_default)?;
         let (trade, _, fen) = self.coverable(event, date, number)?;
         let line =
             Posting::CashPot { bank: trade.buyer_bank.into(), pot: CashPot::Reserve, fen: fen.own };
         match event.postings.contains(&line) {
             true => Ok(Some(Awaited::Lending { trade: number, topped_up: true })),
             false => Err(Violation::new(
-                "fees that go into the reserve",
+                "fees that are moved into the reserve",
                 format!("{line:?}"),
                 format!("{:?}", event.postings),
             )),
         }
     }
 
-    /// Audits the reserve's payment for a buyer, and delivers the trade. Returns the events that
-    /// must follow: the security under `strict`, and an approval unless this is a default.
+    /// Audits the reserve's payment for a buyer, and delivers the trade.
+    ///
+    /// Returns the events that must follow. Strict controls require security, and a payment that is
+    /// not automatic requires an approval.
     pub(crate) fn use_reserve(
         &mut self,
         event: &Event,
@@ -301,11 +307,11 @@ impl Auditor {
             && document == BY_DEFAULT
             && (awaited.is_some() || just_held == Some(&JustHeld::of(event, *trade)));
         if awaited.is_some() {
-            same("document of the reserve's money", BY_DEFAULT, document)?;
+            same("document of the reserve's automatic payment", BY_DEFAULT, document)?;
         }
         if is_in_default && !matches!(awaited, Some(Awaited::Lending { topped_up: true, .. })) {
             let (.., fen) = self.coverable(event, *date, *trade)?;
-            same("fees that go into the reserve first, fen", fen.own, 0)?;
+            same("fees that must first be moved into the reserve, in fen", fen.own, 0)?;
         }
         let covered = self.day(*date)?.trade(*trade)?;
         let security = self.check_credit(event, &covered)?;
@@ -324,9 +330,9 @@ impl Auditor {
         by_officer_or(principal(event, RULES_V9), &[account])?;
         self.books.must_not_be_frozen(account)?;
         let before = self.dues.tonnes_owed(account, instrument);
-        between(format!("{instrument} that account {account} still owes"), (0, before - 1), owed)?;
+        between(format!("quantity of {instrument} that account {account} still owes the reserve"), (0, before - 1), owed)?;
         let keeper = self.parameters.reserve_account(beijing_days(event.ledger_time_ms));
-        let keeper = keeper.ok_or_else(|| Violation::new("reserve account", "one", "none"))?;
+        let keeper = keeper.ok_or_else(|| Violation::new("account that holds the reserve's allowances", "a configured account", "none"))?;
         let part = PositionPart::Registered;
         check_net_postings(
             event,

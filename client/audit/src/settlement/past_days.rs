@@ -35,7 +35,7 @@ kept!(PastDays: first, finals, traders, listed, objections, unanswered);
 
 impl PastDays {
     pub(crate) fn open(&mut self, date: Date, is_first: bool) -> CheckResult {
-        let what = format!("objections without an answer when {date} opens");
+        let what = format!("number of unresolved objections when {date} opens");
         same(what, 0, self.unanswered.len())?;
         self.objections.clear();
         if is_first {
@@ -60,13 +60,13 @@ impl PastDays {
     /// Checks that earlier trading totals are not negative and end before the registry's first day.
     pub(crate) fn check_totals(&self, totals: &EarlierTotals) -> CheckResult {
         for (tonnes, fen) in [totals.listed, totals.block, totals.auction] {
-            between("earlier tonnes and fen", (0, i64::MAX), tonnes.min(fen))?;
+            between("trading totals from before the registry's first day", (0, i64::MAX), tonnes.min(fen))?;
         }
         match self.first.filter(|first| *first <= totals.through) {
             None => Ok(()),
             Some(first) => Err(Violation::new(
-                "last day of earlier totals",
-                format!("one before {first}"),
+                "last day covered by the earlier trading totals",
+                format!("a day before {first}"),
                 totals.through,
             )),
         }
@@ -82,16 +82,16 @@ impl Auditor {
             let past = &mut self.past_days;
             if !is_raised {
                 return same(
-                    format!("whether one of the {what} is open"),
+                    format!("whether one of the {what} is unresolved"),
                     true,
                     past.unanswered.remove(&account),
                 );
             }
             if past.traders.as_ref().is_some_and(|traders| !traders.contains(&account)) {
-                return Err(Violation::new("objection", "of an account that traded", account));
+                return Err(Violation::new("account that objects", "an account that traded on that day", account));
             }
             if !past.unanswered.insert(account) {
-                return Err(Violation::new(what, "at most one unresolved", "two"));
+                return Err(Violation::new(what, "at most one unresolved objection", "two"));
             }
         } else if is_raised {
             self.day(date)?.object(account)?;
@@ -149,9 +149,9 @@ impl Auditor {
         let day = self.day(date)?;
         day.must_be(&[State::Open])?;
         let is_traded = day.trades(|_| true).any(|trade| trade.instrument == instrument);
-        same(format!("whether {instrument} returns after a gap"), true, has_gap && !is_traded)?;
-        between("previous close, fen", (1, i64::MAX), price_fen)?;
-        let unknown = || Violation::new("instrument", "one that was registered", instrument);
+        same(format!("whether {instrument} resumes trading after a gap"), true, has_gap && !is_traded)?;
+        between("previous close, in fen", (1, i64::MAX), price_fen)?;
+        let unknown = || Violation::new("instrument", "a registered instrument", instrument);
         *day.last_closes_fen.get_mut(&instrument).ok_or_else(unknown)? = price_fen;
         Ok(())
     }

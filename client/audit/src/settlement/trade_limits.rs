@@ -68,11 +68,11 @@ impl<'p> Limits<'p> {
                 TradeWay::Listed => format!("1 to {}", self.tonnes.end()),
                 TradeWay::Block | TradeWay::Auction => format!("{} or more", self.tonnes.start()),
             };
-            return wrong("tonnes", expected, trade.tonnes);
+            return wrong("quantity", expected, trade.tonnes);
         }
         let second = trade.traded_at_ms.saturating_sub(midnight_ms).div_euclid(1_000);
         if second >= DAY_SECONDS || !within(self.hours, second) {
-            return wrong("time", "one in the hours of its day".to_owned(), trade.traded_at_ms);
+            return wrong("time", "a time within the day's trading hours".to_owned(), trade.traded_at_ms);
         }
         Ok(())
     }

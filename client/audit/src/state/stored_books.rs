@@ -92,7 +92,7 @@ macro_rules! kept_variants {
                 use $crate::state::stored_books::Mark;
                 match from.read::<Mark>()? {
                     $(mark if mark == Mark::of(stringify!($variant)) => Ok(Self::$variant),)+
-                    _ => from.bad(concat!("no ", stringify!($name), " that this program knows")),
+                    _ => from.bad(concat!("unknown variant of ", stringify!($name))),
                 }
             }
             fn put(&self, to: &mut Vec<u8>) {

@@ -19,8 +19,8 @@ fn events_out_of_line_are_caught() {
             changed("Issued", 0, |step| step.event.ledger_time_ms = 5),
             "ledger time",
         ),
-        ("founded twice", instead("Issued", 0, founded), "founds the registry"),
-        ("never founded", instead("Founded", 0, EventKind::Deposited {}), "founds the registry"),
+        ("founded twice", instead("Issued", 0, founded), "bootstraps the registry"),
+        ("never founded", instead("Founded", 0, EventKind::Deposited {}), "bootstraps the registry"),
     ];
     for (case, steps, what) in &cases {
         caught(case, steps, what);
@@ -107,7 +107,7 @@ fn postings_that_do_not_add_up_are_caught() {
                     goods(SELLER, PositionPart::Trading, 2_000),
                 ]
             },
-            "CEA-2020 registered of account 1, tonnes: expected 0 or more, found -500",
+            "registered CEA-2020 of account 1, in tonnes: expected 0 or more, found -500",
         ),
         (
             "an unknown account",
@@ -132,7 +132,7 @@ fn postings_that_do_not_add_up_are_caught() {
                     Posting::GoodsPot { instrument, pot: GoodsPot::Issued, tonnes: -7 },
                 ];
             },
-            "instrument: expected one that was registered, found CCER",
+            "instrument: expected a registered instrument, found CCER",
         ),
         (
             "a sum too large",
@@ -141,7 +141,7 @@ fn postings_that_do_not_add_up_are_caught() {
                 s.event.postings =
                     vec![goods(4, PositionPart::Registered, i64::MAX), issued(-i64::MAX)];
             },
-            "a sum of 64 bits",
+            "a sum that fits in 64 bits",
         ),
         (
             "trades where none are named",
@@ -174,8 +174,8 @@ fn accounts_banks_and_instruments_are_made_once_and_in_order() {
             "number of a new account",
         ),
         ("an account twice", instead("AccountsLoaded", 0, load(3, 1)), "number of a new account"),
-        ("no account", instead("AccountsLoaded", 0, load(4, 0)), "count"),
-        ("accounts without end", instead("AccountsLoaded", 0, load(4, 1 << 40)), "count"),
+        ("no account", instead("AccountsLoaded", 0, load(4, 0)), "number of items in the event"),
+        ("accounts without end", instead("AccountsLoaded", 0, load(4, 1 << 40)), "number of items in the event"),
     ];
     for (case, steps, what) in &cases {
         caught(case, steps, what);
@@ -195,7 +195,7 @@ fn books_do_not_leave_their_side_of_zero() {
         (
             "an unpaid position",
             vec![cash(POOR, 102, -9_000_000), cash(BUYER, 102, 9_000_000)],
-            "money available of account 3 at bank 102",
+            "available money of account 3 at bank 102",
         ),
         (
             "more out than was paid in",
@@ -207,12 +207,12 @@ fn books_do_not_leave_their_side_of_zero() {
             ],
             "103",
         ),
-        ("held and not issued", vec![goods(1, PositionPart::Registered, 5)], "against issued"),
-        ("money and no pot", vec![cash(BUYER, 102, 5)], "against its pots"),
+        ("held and not issued", vec![goods(1, PositionPart::Registered, 5)], "issued minus retired"),
+        ("money and no pot", vec![cash(BUYER, 102, 5)], "compared with its control accounts"),
         (
             "interbank of one bank",
             vec![cash(BUYER, 102, 5), pot(102, CashPot::Interbank, -5)],
-            "interbank over all banks",
+            "interbank balances of all banks",
         ),
     ];
     for (case, postings, what) in cases {

@@ -67,7 +67,7 @@ fn bytes_that_are_not_the_only_encoding_are_refused() {
         let error = Event::from_bytes(&bytes).expect_err(case);
         assert!(error.problem.contains(problem), "{case}: {error}");
         let finding = Auditor::default().read(&bytes).expect_err(case);
-        assert_eq!((finding.event, finding.what.as_str()), (1, "canonical bytes"), "{case}");
+        assert_eq!((finding.event, finding.what.as_str()), (1, "encoding of the event"), "{case}");
     }
 }
 
@@ -77,21 +77,21 @@ fn small_values_have_their_bounds() {
         let error = Reader::new(bytes).read::<T>().expect_err(problem);
         assert!(error.problem.contains(problem), "{bytes:?}: {error}");
     }
-    refused::<bool>(&[2], "no flag");
-    refused::<Option<u8>>(&[2, 1], "no flag");
+    refused::<bool>(&[2], "not a valid flag");
+    refused::<Option<u8>>(&[2, 1], "not a valid flag");
     refused::<u32>(&[0x80, 0x80, 0x80, 0x80, 0x10], "32 bits");
-    refused::<Date>(&20_211_301_u32.to_be_bytes(), "no date");
-    refused::<Date>(&20_210_229_u32.to_be_bytes(), "no date");
-    refused::<Instrument>(b"CE\0-2020", "no instrument");
-    refused::<Instrument>(b"\0\0\0\0\0\0\0\0", "no instrument");
-    refused::<Instrument>(b"CEA 2020", "no instrument");
-    refused::<PositionPart>(&[7], "no PositionPart");
-    refused::<GoodsPot>(&[2], "no GoodsPot");
-    refused::<CashPart>(&[0], "no CashPart");
-    refused::<CashPot>(&[8], "no CashPot");
-    refused::<TradeStatus>(&[13], "no TradeStatus");
-    refused::<FreePart>(&[3], "no FreePart");
-    refused::<HolderKind>(&[5], "no HolderKind");
+    refused::<Date>(&20_211_301_u32.to_be_bytes(), "not a valid date");
+    refused::<Date>(&20_210_229_u32.to_be_bytes(), "not a valid date");
+    refused::<Instrument>(b"CE\0-2020", "instrument code is invalid");
+    refused::<Instrument>(b"\0\0\0\0\0\0\0\0", "instrument code is invalid");
+    refused::<Instrument>(b"CEA 2020", "instrument code is invalid");
+    refused::<PositionPart>(&[7], "not a valid PositionPart");
+    refused::<GoodsPot>(&[2], "not a valid GoodsPot");
+    refused::<CashPart>(&[0], "not a valid CashPart");
+    refused::<CashPot>(&[8], "not a valid CashPot");
+    refused::<TradeStatus>(&[13], "not a valid TradeStatus");
+    refused::<FreePart>(&[3], "not a valid FreePart");
+    refused::<HolderKind>(&[5], "not a valid HolderKind");
     for value in [0, 1, -1, 63, -64, 64, i64::MAX, i64::MIN] {
         let mut bytes = Vec::new();
         value.put(&mut bytes);

@@ -54,28 +54,28 @@ fn a_checker_approves_once_and_in_time() {
         ("a number twice", then(MAKER, proposed(FIRST)), "number of a new proposal"),
         ("a number too high", proposed_by(MAKER, FIRST + 1), "number of a new proposal"),
         ("nothing open", approval(waiting(), OFFICER, approved(FIRST + 1), 0), "proposal"),
-        ("approved twice", twice, "proposal: expected one that is open"),
-        ("by its maker", approval(waiting(), MAKER, approved(FIRST), 0), "second person"),
-        ("by no officer", approval(waiting(), "firm/1", approved(FIRST), 0), "second person"),
+        ("approved twice", twice, "proposal: expected an open proposal"),
+        ("by its maker", approval(waiting(), MAKER, approved(FIRST), 0), "checker of the operation"),
+        ("by no officer", approval(waiting(), "firm/1", approved(FIRST), 0), "checker of the operation"),
         (
             "of no officer",
             approval(proposed_by("firm/1", FIRST), OFFICER, by_firm, 0),
-            "first person",
+            "maker of the operation",
         ),
-        ("declined by its maker", then(MAKER, declined()), "second person"),
+        ("declined by its maker", then(MAKER, declined()), "checker of the operation"),
         ("of another maker", approval(waiting(), OFFICER, of_another, 0), "maker of proposal 5"),
-        ("late", approval(waiting(), OFFICER, approved(FIRST), 100 * HOUR_MS), "ledger time"),
+        ("late", approval(waiting(), OFFICER, approved(FIRST), 100 * HOUR_MS), "time of the decision on the proposal"),
         (
             "withdrawn by another",
             then(OFFICER, EventKind::ProposalWithdrawn { proposal: FIRST }),
-            "who withdraws proposal 5",
+            "identity that withdraws proposal 5",
         ),
         (
             "expired early",
             then(OFFICER, EventKind::ProposalExpired { proposal: FIRST }),
-            "time of proposal 5 over",
+            "proposal 5 has reached its expiry time",
         ),
-        ("nothing approved", then(OFFICER, approved(FIRST)), "what an approval follows"),
+        ("nothing approved", then(OFFICER, approved(FIRST)), "event before an approval"),
     ];
     for (case, steps, what) in &cases {
         caught(case, steps, what);
@@ -93,9 +93,9 @@ fn operators_may_approve_what_stands_already() {
     };
     let auditor = audit(&approved_by(OPERATORS[0], OPERATORS[1])).expect("nothing changed");
     auditor.check_complete().expect("nothing follows");
-    caught("alone", &approved_by(OPERATORS[0], OPERATORS[0]), "second person");
-    caught("an officer's", &approved_by(MAKER, OPERATORS[0]), "what an approval follows");
-    caught("by an officer", &approved_by(OPERATORS[0], OFFICER), "what an approval follows");
+    caught("alone", &approved_by(OPERATORS[0], OPERATORS[0]), "checker of the operation");
+    caught("an officer's", &approved_by(MAKER, OPERATORS[0]), "event before an approval");
+    caught("by an officer", &approved_by(OPERATORS[0], OFFICER), "event before an approval");
 }
 
 /// Lives that end with an event that needs a checker and its approval. Pledges
@@ -144,22 +144,22 @@ fn what_needs_a_checker_is_approved_in_its_own_entry() {
         let last = alone.last().expect("a life").event.clone();
         let entry = (last.log_index, last.ledger_time_ms, OFFICER);
         add_event(&mut alone, entry, EventKind::HolidaysSet { dates: vec![] }, vec![]);
-        caught(case, &alone, "what follows: expected Approval");
+        caught(case, &alone, "required follow-up event: expected Approval");
 
         let mut later = steps.clone();
         later.last_mut().expect("a life").event.log_index += 1;
-        caught(case, &later, "log index of what follows");
+        caught(case, &later, "log index of the required follow-up event");
 
         let mut by_another = steps.clone();
         by_another.last_mut().expect("a life").event.actor = "registry/officer-3".to_owned();
-        caught(case, &by_another, "actor of what follows");
+        caught(case, &by_another, "actor of the required follow-up event");
 
         let mut by_maker = steps.clone();
         for step in by_maker.iter_mut().rev().take(2) {
             step.event.actor = MAKER.to_owned();
         }
         assert_eq!(approval.event.what.name(), "Approved", "{case}");
-        caught(case, &by_maker, "second person");
+        caught(case, &by_maker, "checker of the operation");
     }
 }
 
@@ -176,7 +176,7 @@ fn a_province_may_propose_what_it_allocates_and_nothing_else() {
         steps.clone()
     };
     audit(&by_province("an allocation", "province/42")).expect("its own tonnes");
-    caught("another's", &by_province("an allocation", "province/31"), "first person");
-    caught("a recall", &by_province("a recall", "province/42"), "first person");
-    caught("a transfer", &by_province("a transfer", "province/42"), "first person");
+    caught("another's", &by_province("an allocation", "province/31"), "maker of the operation");
+    caught("a recall", &by_province("a recall", "province/42"), "maker of the operation");
+    caught("a transfer", &by_province("a transfer", "province/42"), "maker of the operation");
 }

@@ -60,7 +60,7 @@ fn an_entrusted_surrender_that_cannot_be_is_caught() {
     rest_elsewhere.1.1[2] = goods(BUYER, Registered, 200);
     let mut says_more = entrusted(1, [11, 11], 0);
     says_more.1.1 = plain().1.1;
-    let much = "surrendered for account 1";
+    let much = "surrenders for account 1";
     let rows = [
         ("a gap", vec![entrusted(2, [10, 10], 0)], "number of a new surrender"),
         ("more than is open", vec![own(700), entrusted(2, [301, 301], 0)], much),
@@ -69,15 +69,15 @@ fn an_entrusted_surrender_that_cannot_be_is_caught() {
         ("the rest for another", vec![own(700), rest_elsewhere], "postings"),
         ("other tonnes than it says", vec![says_more], "postings"),
         ("a rest without a number", vec![own(700), entrusted(2, [500, 300], 0)], "new allocation"),
-        ("a number without a rest", vec![entrusted(1, [10, 10], 1)], "true-up without tonnes"),
-        ("from a holder", vec![of((BUYER, cea()), 1, [10, 10], 0)], "who allocates"),
+        ("a number without a rest", vec![entrusted(1, [10, 10], 1)], "no allowances remain for the firm"),
+        ("from a holder", vec![of((BUYER, cea()), 1, [10, 10], 0)], "kind of the allocating account"),
         ("from another province", vec![officer(assigned(POOR, 31)), plain()], "of account 3"),
         ("for a stranger", vec![officer(assigned(SELLER, 31)), plain()], "of account 1"),
-        ("from a frozen account", vec![frozen(POOR), plain()], "account 3 frozen"),
+        ("from a frozen account", vec![frozen(POOR), plain()], "account 3 is frozen"),
         ("reductions", vec![of((POOR, code("CCER")), 1, [1, 1], 0)], "an allowance"),
         ("another vintage", vec![of((POOR, code("CEA-2025")), 1, [1, 1], 0)], "vintage for"),
         ("unusable", vec![expired(cea()), plain()], "last usable day"),
-        ("declined afterwards", vec![plain(), officer(declined(1, 10))], "one that is open"),
+        ("declined afterwards", vec![plain(), officer(declined(1, 10))], "a surrender that awaits this decision"),
     ];
     for (case, deeds, what) in rows {
         caught(case, &under(7, &deeds), what);
@@ -98,8 +98,8 @@ fn its_province_or_an_officer_proposes_it_and_an_officer_approves() {
         steps
     };
     audit(&decided_by("province/42", "registry/1")).expect("its own account");
-    caught("another province", &decided_by("province/31", "registry/1"), "first person");
-    caught("no officer", &decided_by("registry/1", "province/42"), "second person");
+    caught("another province", &decided_by("province/31", "registry/1"), "maker of the operation");
+    caught("no officer", &decided_by("registry/1", "province/42"), "checker of the operation");
     let mut alone = story();
     alone.pop();
     caught("without a checker", &after(alone, &[expired(cea())]), "Approval");

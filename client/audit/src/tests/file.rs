@@ -70,7 +70,7 @@ fn a_journal_goes_on_from_what_was_noted_of_it() {
 
         let other = Checkpoint { root_sha256: [7; 32], ..noted };
         let error = audit_file(Cursor::new(&file), Some(other)).expect_err("another root");
-        let found = format!("its first {events} events have the root {}", hex(&root_sha256));
+        let found = format!("the journal's first {events} events have the root {}", hex(&root_sha256));
         assert!(
             matches!(&error, AuditError::OtherRoot { found: is, .. } if *is == found),
             "{error}"
@@ -78,7 +78,7 @@ fn a_journal_goes_on_from_what_was_noted_of_it() {
     }
     let later = Checkpoint { event_count: 46, root_sha256: [7; 32] };
     let error = audit_file(Cursor::new(&file), Some(later)).expect_err("events are missing");
-    assert!(error.to_string().ends_with("it has 45 events"), "{error}");
+    assert!(error.to_string().ends_with("the journal has only 45 events"), "{error}");
     for text in ["", "45", "0:00", "45:00", &format!("0:{}", hex(&[7; 32])), &hex(&[7; 32])] {
         assert!(text.parse::<Checkpoint>().is_err(), "{text}");
     }
@@ -99,7 +99,7 @@ fn a_file_that_was_changed_or_cut_off_is_damaged() {
     }
     let longer = [&file[..], &[0]].concat();
     let error = audit_file(Cursor::new(longer), None).expect_err("a longer file");
-    assert!(error.to_string().contains("follow its end"), "{error}");
+    assert!(error.to_string().contains("follow the last record"), "{error}");
 }
 
 #[test]
@@ -111,9 +111,9 @@ fn a_file_that_was_forged_with_its_hash_is_caught() {
     let mut trade_bytes = Vec::new();
     trade(5, BUYER).put(&mut trade_bytes);
     let cases = [
-        ("another buyer", find(&trade_bytes) + 24, "trades_sha256 of the stream"),
-        ("another document", find("2021/9".as_bytes()), "root that the node had"),
-        ("another bank", find(b"ICBC"), "root that the node had"),
+        ("another buyer", find(&trade_bytes) + 24, "trades_sha256 of the chunks"),
+        ("another document", find("2021/9".as_bytes()), "the node's root at the export"),
+        ("another bank", find(b"ICBC"), "the node's root at the export"),
     ];
     for (case, at, what) in cases {
         let mut forged = file.clone();
@@ -131,9 +131,9 @@ fn a_journal_that_was_shortened_or_misstated_is_caught() {
     let mut lost = steps.clone();
     lost.remove(9);
     let cases = [
-        ("the end is missing", shorter, "events that the node had"),
+        ("the end is missing", shorter, "the node's count at the export"),
         ("an event is missing", exported(&lost, |_| {}), "number of the event"),
-        ("another root", exported(&steps, |s| s.root_sha256[0] ^= 1), "root that the node had"),
+        ("another root", exported(&steps, |s| s.root_sha256[0] ^= 1), "the node's root at the export"),
     ];
     for (case, file, what) in cases {
         let error = audit_file(Cursor::new(file), None).expect_err(case);

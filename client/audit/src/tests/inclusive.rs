@@ -112,22 +112,22 @@ fn grams_that_cannot_be_are_caught() {
         *fen = 2;
     }
     let rows: [(&str, Vec<Deed>, &str); 16] = [
-        ("more than the quota", vec![credited(3, 2)], "grams credited by sh-carbon"),
+        ("more than the quota", vec![credited(3, 2)], "total credited by platform sh-carbon"),
         ("a batch again", vec![granted(9), credited(2, 9)], "number of the batch"),
         ("a batch left out", vec![granted(9), credited(4, 9)], "number of the batch"),
         ("credited by another", vec![by("platform/wh", credited(3, 1))], "actor"),
         ("credited by an officer", vec![by("registry/officer-1", credited(3, 1))], "actor"),
-        ("more burned than credited", vec![burned(3, 1, 905)], "grams burned"),
-        ("no whole fen", vec![burned(3, 1, 7)], "no whole fen"),
-        ("dearer than it is", vec![dear], "fen of the voucher"),
+        ("more burned than credited", vec![burned(3, 1, 905)], "total exchanged for vouchers"),
+        ("no whole fen", vec![burned(3, 1, 7)], "grams left over after converting"),
+        ("dearer than it is", vec![dear], "value of the voucher"),
         ("at no bank", vec![foreign], "settlement bank"),
         ("a voucher's number again", vec![burned(2, 1, 5)], "number of a new voucher"),
-        ("of nobody", vec![burned(3, 3, 5)], "account of a person"),
-        ("an account's number again", vec![opened(2, &[3])], "number of a person's new account"),
+        ("of nobody", vec![burned(3, 3, 5)], "personal account"),
+        ("an account's number again", vec![opened(2, &[3])], "number of a new personal account"),
         ("taken twice", vec![redeemed(1, 0), redeemed(1, 0)], "voucher"),
-        ("taken too late", vec![redeemed(1, HOUR_MS)], "redeemed in time"),
+        ("taken too late", vec![redeemed(1, HOUR_MS)], "is redeemed before it expires"),
         ("taken by another", vec![by("bank/103", redeemed(1, 0))], "actor"),
-        ("over too early", vec![expired(&[1], HOUR_MS - 1)], "time of voucher 1 over"),
+        ("over too early", vec![expired(&[1], HOUR_MS - 1)], "voucher 1 has reached its expiry time"),
     ];
     for (case, more, what) in rows {
         caught(case, &and(&more), what);
@@ -160,12 +160,12 @@ fn a_node_with_other_persons_or_grams_is_caught() {
     // Whose grams they are is between the persons and their platform's books.
     assert_eq!(compare(&[person(1, 1, 860), person(2, 2, 40)]), Ok(()));
     let rows = [
-        (vec![person(1, 1, 860), person(2, 2, 41)], "grams of the persons"),
-        (vec![person(1, 1, 901), person(2, 2, -1)], "grams of account 2"),
-        (vec![person(1, 1, 860)], "accounts of persons"),
+        (vec![person(1, 1, 860), person(2, 2, 41)], "sum of the personal balances"),
+        (vec![person(1, 1, 901), person(2, 2, -1)], "balance of personal account 2"),
+        (vec![person(1, 1, 860)], "number of personal accounts"),
         (vec![person(1, 3, 860), person(2, 2, 40)], "owners_sha256"),
-        (vec![person(1, 1, 860), person(3, 2, 40)], "next account of a person"),
-        (vec![person(1, 1, 860), person(2, 2, 40), person(3, 4, 0)], "account of a person"),
+        (vec![person(1, 1, 860), person(3, 2, 40)], "next personal account"),
+        (vec![person(1, 1, 860), person(2, 2, 40), person(3, 4, 0)], "personal account"),
     ];
     for (found, what) in rows {
         let told = compare(&found).expect_err(what);

@@ -104,7 +104,7 @@ fn money_in_the_wrong_place_is_caught() {
                 EventKind::FeeCharged { document: document() },
                 vec![avail(-too_much), pot(CashPot::Fees, too_much)],
             )],
-            "available of account",
+            "available money of account",
         ),
         (
             "a fee into the reserve",
@@ -119,8 +119,8 @@ fn money_in_the_wrong_place_is_caught() {
             vec![(EventKind::SuspenseAllocated { document: document() }, allocated)],
             "suspense",
         ),
-        ("repaid and not owed", vec![funded(), repaid(-5)], "owes the reserve"),
-        ("repaid and still owed", vec![funded(), repaid(0)], "owes the reserve"),
+        ("repaid and not owed", vec![funded(), repaid(-5)], "to the reserve of bank"),
+        ("repaid and still owed", vec![funded(), repaid(0)], "to the reserve of bank"),
     ];
     for (case, more, what) in rows {
         caught(case, &then(&more), what);

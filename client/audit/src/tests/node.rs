@@ -261,21 +261,21 @@ async fn a_node_that_holds_something_else_is_caught() {
     type Change = fn(&mut Held);
     let cases: [(&str, Change, &str); 37] = [
         ("root", |h| h.journal.root_sha256 = vec![7; 32].into(), "root of the node"),
-        ("size", |h| h.journal.event_count += 1, "events of the node"),
-        ("a listed number", |h| h.events[3].event = 5, "listed number"),
-        ("a listed index", |h| h.events[3].log_index -= 1, "listed log index"),
-        ("a listed time", |h| h.events[3].ledger_time_ms += 1, "listed ledger time"),
-        ("a listed actor", |h| h.events[3].actor.push('x'), "listed actor"),
-        ("listed postings", |h| h.events[8].postings.clear(), "listed postings"),
-        ("no listed content", |h| h.events[3].what = None, "listed content"),
-        ("canonical bytes", |h| h.events[3].canonical = vec![1, 4].into(), "canonical bytes"),
+        ("size", |h| h.journal.event_count += 1, "number of events on the node"),
+        ("a listed number", |h| h.events[3].event = 5, "event number that the node lists"),
+        ("a listed index", |h| h.events[3].log_index -= 1, "log index that the node lists"),
+        ("a listed time", |h| h.events[3].ledger_time_ms += 1, "ledger time that the node lists"),
+        ("a listed actor", |h| h.events[3].actor.push('x'), "actor that the node lists"),
+        ("listed postings", |h| h.events[8].postings.clear(), "postings that the node lists"),
+        ("no listed content", |h| h.events[3].what = None, "content that the node lists"),
+        ("canonical bytes", |h| h.events[3].canonical = vec![1, 4].into(), "encoding of the event"),
         ("a lost event", |h| drop(h.events.remove(3)), "number of the event"),
         (
             "a trade",
             |h| h.trades[4].trade.as_mut().expect("a trade").quantity_tco2e += 1,
-            "stream so far",
+            "chunks accepted so far",
         ),
-        ("lost trades", |h| h.trades.truncate(4), "trades that the event names"),
+        ("lost trades", |h| h.trades.truncate(4), "trades that the event refers to"),
         (
             "a position",
             |h| h.accounts[0].holdings[0].registered_tco2e += 1,
@@ -289,7 +289,7 @@ async fn a_node_that_holds_something_else_is_caught() {
             },
             "CEA-2020 of account 1",
         ),
-        ("a total", |h| h.accounts[0].holdings[0].total_tco2e += 1, "total tonnes"),
+        ("a total", |h| h.accounts[0].holdings[0].total_tco2e += 1, "total quantity"),
         ("a lost holding", |h| h.accounts[0].holdings.clear(), "CEA-2020 of account 1"),
         (
             "a holding twice",
@@ -312,9 +312,9 @@ async fn a_node_that_holds_something_else_is_caught() {
         (
             "money pending out",
             |h| h.accounts[1].cash[0].pending_out_yuan = "1.00".to_owned(),
-            "pending out",
+            "pending-out money",
         ),
-        ("lost money", |h| h.accounts[1].cash.clear(), "fen of account 2"),
+        ("lost money", |h| h.accounts[1].cash.clear(), "money of account 2"),
         ("an account's name", |h| h.accounts[1].name.push('x'), "holder of account 2"),
         (
             "a loaded account's name",
@@ -338,29 +338,29 @@ async fn a_node_that_holds_something_else_is_caught() {
         (
             "a bank's deposits",
             |h| h.banks[0].deposited_yuan = "0.00".to_owned(),
-            "deposited of bank 102",
+            "total deposits in fen of bank 102",
         ),
         (
             "a bank's interbank",
             |h| h.banks[1].interbank_yuan = "0.00".to_owned(),
-            "interbank of bank 103",
+            "interbank balance in fen of bank 103",
         ),
         (
             "a bank's balance",
             |h| h.banks[1].balance_yuan = "0.00".to_owned(),
-            "of all accounts and pots of bank 103",
+            "total balance in fen of bank 103",
         ),
         ("a lost bank", |h| drop(h.banks.pop()), "settlement banks on the node"),
         (
             "a control account",
             |h| h.reconciliations[1].reserve_yuan = "0.01".to_owned(),
-            "fen of reserve at bank 103",
+            "reserve control account of bank 103",
         ),
-        ("lost control accounts", |h| drop(h.reconciliations.pop()), "banks that are reconciled"),
+        ("lost control accounts", |h| drop(h.reconciliations.pop()), "banks in the node's reconciliation"),
         (
             "a report",
             |h| h.reconciliations[0].reported_yuan = "0.00".to_owned(),
-            "what bank 102 reported",
+            "last balance report of bank 102",
         ),
         (
             "a withdrawal",
@@ -370,9 +370,9 @@ async fn a_node_that_holds_something_else_is_caught() {
         (
             "a claim",
             |h| h.claims.push(wire::ReserveClaim { account_id: 3, ..Default::default() }),
-            "claims of the reserve on the node",
+            "debts to the reserve that the node lists",
         ),
-        ("what was issued", |h| h.instruments[0].issued_tco2e -= 1, "issued of CEA-2020"),
+        ("what was issued", |h| h.instruments[0].issued_tco2e -= 1, "issued quantity of CEA-2020"),
         ("a last close", |h| h.instruments[0].last_close_yuan = "1.00".to_owned(), "last close"),
     ];
     for (case, change, what) in cases {

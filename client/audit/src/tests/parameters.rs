@@ -123,7 +123,7 @@ fn there_are_at_most_2000_rows() {
     let mut parameters = Parameters::default();
     let mut row = |number| enter(&mut parameters, set(number, Repos, "", "on", DAY));
     (1..=2_000).try_for_each(&mut row).expect("there is room");
-    assert_eq!(row(2_001), Err("rows of parameters".to_owned()));
+    assert_eq!(row(2_001), Err("number of parameter changes".to_owned()));
 }
 
 #[test]
@@ -178,7 +178,7 @@ fn a_closed_day_is_not_opened_and_so_counts_for_a_carry_over() {
         *sold_to = date(FRIDAY);
         (what, postings)
     };
-    caught("closed", &closed("2021", "12-01..12-17", FRIDAY, opened()), "among the closed days");
+    caught("closed", &closed("2021", "12-01..12-17", FRIDAY, opened()), "the market is closed on");
     audit(&closed("2021", "12-17", FRIDAY, carried_up_to_friday())).expect("nothing can be sold");
     for (year, days, from) in
         [("2021", "12-20", FRIDAY), ("2022", "12-17", FRIDAY), ("2021", "12-17", FRIDAY + 1)]

@@ -60,12 +60,12 @@ fn payments_are_booked_once_and_given_away_as_far_as_they_go() {
         (
             "more than it brought",
             vec![(suspended(5), "A1"), (suspended(5), "A2"), (allocated(6), "A1")],
-            "payment A1 of bank 102 in suspense",
+            "payment A1 of bank 102 that is in suspense",
         ),
         (
             "not in suspense",
             vec![(deposit(BUYER, 5), "A1"), (suspended(5), "A2"), (returned(5), "A1")],
-            "payment A1 of bank 102 in suspense",
+            "payment A1 of bank 102 that is in suspense",
         ),
         ("unknown", vec![(suspended(5), "A1"), (returned(5), "A2")], "payment A2 of bank 102"),
     ];
@@ -76,7 +76,7 @@ fn payments_are_booked_once_and_given_away_as_far_as_they_go() {
 
 #[test]
 fn a_reference_stands_behind_its_booking_since_the_fifth_version() {
-    caught("too early", &paid(4, vec![(deposit(BUYER, 5), "A1")]), "under these rules");
+    caught("too early", &paid(4, vec![(deposit(BUYER, 5), "A1")]), "support payment references");
     let booked = || paid(5, vec![(deposit(BUYER, 5), "A1")]);
     let mut alone = booked();
     refer(&mut alone, OFFICER, BANK, "A2");

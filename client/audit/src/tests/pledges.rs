@@ -440,17 +440,17 @@ fn margin_is_called_and_cured_exactly_when_the_close_demands_it() {
     let holiday = EventKind::HolidaysSet { dates: vec![] };
     let now_ms = active().now_ms;
     let cases = [
-        ("no call", active().closed_at(3_900).by(OFFICER, holiday.clone(), vec![]), "what follows"),
+        ("no call", active().closed_at(3_900).by(OFFICER, holiday.clone(), vec![]), "required follow-up event"),
         (
             "a call at the line",
             active().closed_at(4_000).and("exchange/sh", called(4_000, now_ms), vec![]),
-            "what follows",
+            "required follow-up event",
         ),
-        ("no cure", story.clone().by(OFFICER, holiday, vec![]), "what follows"),
+        ("no cure", story.clone().by(OFFICER, holiday, vec![]), "required follow-up event"),
         (
             "a cure of too few tonnes",
             margin_call().by(FIRM, add(2), taken(2)).and(FIRM, cured(3_900), vec![]),
-            "what follows",
+            "required follow-up event",
         ),
         (
             "another price",
@@ -460,7 +460,7 @@ fn margin_is_called_and_cured_exactly_when_the_close_demands_it() {
         (
             "another deadline",
             active().closed_at(3_900).and("exchange/sh", called(3_900, now_ms + 1), vec![]),
-            "end of the time to cure",
+            "deadline to cure the margin call",
         ),
     ];
     for (case, story, what) in &cases {
@@ -476,14 +476,14 @@ fn offers_keep_to_the_terms_that_are_possible() {
     let cases: [(&str, Change, &str); 10] = [
         ("another price", |t| t.reference_price_fen += 1, "last close"),
         ("another day", |t| t.reference_date = date(20_211_215), "day of the last close"),
-        ("too much lent", |t| t.principal_fen = 215_501, "share of the value"),
-        ("nothing lent", |t| t.principal_fen = 0, "a principal"),
-        ("more than all", |t| t.loan_to_value_bp = 10_001, "loan to value"),
-        ("due today", |t| t.maturity = date(DAY), "maturity after today"),
-        ("warning above", |t| t.warning_price_fen = 4_311, "in order"),
-        ("disposal above", |t| t.disposal_price_fen = 4_001, "in order"),
-        ("no disposal line", |t| t.disposal_price_fen = 0, "in order"),
-        ("no time to cure", |t| t.cure_period_ms = 0, "a time to cure"),
+        ("too much lent", |t| t.principal_fen = 215_501, "within the agreed loan-to-value ratio"),
+        ("nothing lent", |t| t.principal_fen = 0, "principal is positive"),
+        ("more than all", |t| t.loan_to_value_bp = 10_001, "loan-to-value ratio is from"),
+        ("due today", |t| t.maturity = date(DAY), "maturity date is after today"),
+        ("warning above", |t| t.warning_price_fen = 4_311, "in ascending order"),
+        ("disposal above", |t| t.disposal_price_fen = 4_001, "in ascending order"),
+        ("no disposal line", |t| t.disposal_price_fen = 0, "in ascending order"),
+        ("no time to cure", |t| t.cure_period_ms = 0, "cure period is positive"),
     ];
     for (case, change, what) in cases {
         caught(case, &Story::new().by(FIRM, offer(change), taken(100)).steps, what);
@@ -497,7 +497,7 @@ fn offers_keep_to_the_terms_that_are_possible() {
     let until =
         EventKind::UsableUntilSet { instrument: cea(), usable_until: Some(date(20_220_629)) };
     let spoiled = Story::new().by(OFFICER, until, vec![]).by(FIRM, offer(|_| {}), taken(100));
-    caught("an old vintage", &spoiled.steps, "usable until maturity");
+    caught("an old vintage", &spoiled.steps, "usable until the loan matures");
     // Usable on the day of maturity, and not any more when it is overdue.
     let until =
         EventKind::UsableUntilSet { instrument: cea(), usable_until: Some(date(20_220_701)) };
@@ -506,9 +506,9 @@ fn offers_keep_to_the_terms_that_are_possible() {
     let other = EventKind::SubstitutionOffered { parties: parties(), other: other(90) };
     let way = moved(PositionPart::Trading, PositionPart::Pledged, 90);
     let spoiled = overdue.by(FIRM, other, way);
-    caught("an old vintage for an overdue loan", &spoiled.steps, "usable until maturity");
+    caught("an old vintage for an overdue loan", &spoiled.steps, "usable until the loan matures");
     caught("a number twice", &offered().by(FIRM, offer(|_| {}), taken(100)).steps, "new pledge");
-    caught("by another", &Story::new().by(BANK, offer(|_| {}), taken(100)).steps, "who does it");
+    caught("by another", &Story::new().by(BANK, offer(|_| {}), taken(100)).steps, "acting party");
     caught("fewer held", &Story::new().by(FIRM, offer(|_| {}), taken(99)).steps, "postings");
     let elsewhere = moved(PositionPart::Trading, PositionPart::Pledged, 100);
     caught("from elsewhere", &Story::new().by(FIRM, offer(|_| {}), elsewhere).steps, "postings");
@@ -525,15 +525,15 @@ fn steps_of_a_pledge_out_of_order_are_caught() {
     let cases = [
         ("active before it is accepted", offered().controlled(activate(), vec![]), STATE),
         ("accepted twice", accepted().by(BANK, accept(), vec![]), STATE),
-        ("accepted late", lapsed().by(BANK, accept(), vec![]), "acceptance in time"),
-        ("accepted by another", offered().by("bank/103", accept(), vec![]), "who does it"),
+        ("accepted late", lapsed().by(BANK, accept(), vec![]), "accepted before it expires"),
+        ("accepted by another", offered().by("bank/103", accept(), vec![]), "acting party"),
         ("an unknown pledge", Story::new().by(BANK, accept(), vec![]), "pledge"),
         (
             "other parties",
             offered().by("bank/103", EventKind::PledgeAccepted { parties: stranger }, vec![]),
             "parties of pledge 1",
         ),
-        ("expired early", offered().by("node/11", expired(), back(100)), "time of the offer over"),
+        ("expired early", offered().by("node/11", expired(), back(100)), "offer has reached its expiry time"),
         ("expired once accepted", accepted().at(later).by("node/11", expired(), back(100)), STATE),
         (
             "declined by nobody",
@@ -542,7 +542,7 @@ fn steps_of_a_pledge_out_of_order_are_caught() {
                 EventKind::HolidaysSet { dates: vec![] },
                 vec![],
             ),
-            "what follows",
+            "required follow-up event",
         ),
         ("added before it is active", accepted().by(FIRM, add(5), taken(5)), STATE),
         (
@@ -553,35 +553,35 @@ fn steps_of_a_pledge_out_of_order_are_caught() {
         (
             "released by the pledgor",
             active().by(FIRM, release(100, 0, ""), back(100)),
-            "who does it",
+            "acting party",
         ),
-        ("more released", active().by(BANK, release(101, -1, ""), back(101)), "no more released"),
-        ("another rest", active().by(BANK, release(40, 61, ""), back(40)), "tonnes left"),
-        ("uncovered", active().by(BANK, release(60, 40, ""), back(60)), "still covered"),
+        ("more released", active().by(BANK, release(101, -1, ""), back(101)), "released quantity is at most"),
+        ("another rest", active().by(BANK, release(40, 61, ""), back(40)), "quantity that remains pledged"),
+        ("uncovered", active().by(BANK, release(60, 40, ""), back(60)), "still covers the loan"),
         (
             "released again",
             active().by(BANK, release(100, 0, ""), back(100)).by(BANK, release(1, -1, ""), back(1)),
             STATE,
         ),
-        ("defaulted early", active().by(BANK, default(1), vec![]), "time to cure over"),
+        ("defaulted early", active().by(BANK, default(1), vec![]), "cure period has ended"),
         (
             "defaulted in the time to cure",
             margin_call().by(BANK, default(1), vec![]),
-            "time to cure over",
+            "cure period has ended",
         ),
-        ("defaulted by another", active().at(LATE_MS).by(FIRM, default(1), vec![]), "who does it"),
+        ("defaulted by another", active().at(LATE_MS).by(FIRM, default(1), vec![]), "acting party"),
         ("enforced without default", active().controlled(enforce(), vec![]), STATE),
         ("sold without enforcement", active().sale(21, sold(21)), STATE),
-        ("other tonnes too few", other_offered(40), "still covered"),
+        ("other tonnes too few", other_offered(40), "still covers the loan"),
         (
             "taken and not offered",
             active().by(BANK, substituted(), back(100)),
-            "other tonnes on offer",
+            "open offer of substitute collateral",
         ),
         (
             "taken late",
             other_offered(90).at(later).by(BANK, substituted(), back(100)),
-            "acceptance in time",
+            "accepted before it expires",
         ),
         (
             "ended by nobody",
@@ -590,12 +590,12 @@ fn steps_of_a_pledge_out_of_order_are_caught() {
                 EventKind::HolidaysSet { dates: vec![] },
                 vec![],
             ),
-            "what follows",
+            "required follow-up event",
         ),
         (
             "released beside other tonnes",
             other_offered(90).by(BANK, release(100, 0, ""), back(100)),
-            "other tonnes gone back",
+            "no open offer of substitute collateral",
         ),
     ];
     for (case, story, what) in &cases {
@@ -621,10 +621,10 @@ fn what_needs_a_checker_is_approved_in_its_own_entry() {
     for (case, story) in &alone {
         right(case, &story.clone().approved());
         let holiday = EventKind::HolidaysSet { dates: vec![] };
-        caught(case, &story.clone().and(OFFICER, holiday, vec![]).steps, "what follows");
+        caught(case, &story.clone().and(OFFICER, holiday, vec![]).steps, "required follow-up event");
         let approved = EventKind::Approved { proposal: story.proposals, maker: MAKER.to_owned() };
         let later = story.clone().by(OFFICER, approved, vec![]);
-        caught(case, &later.steps, "log index of what follows");
+        caught(case, &later.steps, "log index of the required follow-up event");
         let unfinished = audit(&story.steps).expect("so far");
         assert!(unfinished.check_complete().is_err(), "{case}");
     }
@@ -637,22 +637,22 @@ fn what_a_sale_brings_goes_to_the_pledgee_as_far_as_its_claim() {
     let none = EventKind::HolidaysSet { dates: vec![] };
     let taken = vec![pot(102, CashPot::Proceeds, -1), pot(102, CashPot::Withdrawn, 1)];
     let cases = [
-        ("too much", enforcing().sale(21, sold(21)).paid(90_001, true, 79), "fen for the pledgee"),
+        ("too much", enforcing().sale(21, sold(21)).paid(90_001, true, 79), "proceeds due to the pledgee"),
         (
             "too little",
             enforcing().sale(21, sold(21)).paid(89_999, true, 79),
-            "fen for the pledgee",
+            "proceeds due to the pledgee",
         ),
-        ("not ended", enforcing().sale(21, sold(21)).paid(90_000, false, 0), "disposed of"),
+        ("not ended", enforcing().sale(21, sold(21)).paid(90_000, false, 0), "enforcement of the pledge is complete"),
         ("the rest kept", enforcing().sale(21, sold(21)).paid(90_000, true, 0), "postings"),
-        ("ended early", enforcing().sale(20, sold(20)).paid(86_200, true, 80), "disposed of"),
-        ("more sold than needed", enforcing().sale(22, sold(22)), "than the claim needs"),
-        ("paid elsewhere", enforcing().sale(21, wrong_bank), "bank that the sale is paid at"),
-        ("another trade", enforcing().sale(21, wrong_number), "what follows"),
-        ("fewer sold than taken", enforcing().sale(21, sold(20)), "tonnes of the sale"),
-        ("more sold than taken", enforcing().sale(20, sold(21)), "tonnes of the sale"),
+        ("ended early", enforcing().sale(20, sold(20)).paid(86_200, true, 80), "enforcement of the pledge is complete"),
+        ("more sold than needed", enforcing().sale(22, sold(22)), "no larger than needed"),
+        ("paid elsewhere", enforcing().sale(21, wrong_bank), "bank that receives the proceeds"),
+        ("another trade", enforcing().sale(21, wrong_number), "required follow-up event"),
+        ("fewer sold than taken", enforcing().sale(21, sold(20)), "quantity of the enforcement sale"),
+        ("more sold than taken", enforcing().sale(20, sold(21)), "quantity of the enforcement sale"),
         ("paid without a sale", enforcing().paid(1, false, 0), "proceeds"),
-        ("not paid", enforcing().sale(21, sold(21)).by(OFFICER, none, vec![]), "what follows"),
+        ("not paid", enforcing().sale(21, sold(21)).by(OFFICER, none, vec![]), "required follow-up event"),
         (
             "taken before it is there",
             active().by(BANK, EventKind::ProceedsTaken {}, taken),
@@ -695,7 +695,7 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
         (
             "an offer, not recognised",
             accepted().controlled(of_pledge(SELLER), vec![]),
-            "recognised",
+            "frozen pledge is active",
         ),
         ("of another", active().controlled(of_pledge(BUYER), vec![]), "account of the freeze"),
         ("trading first", active().controlled(frozen(tonnes(50), vec![]), some), "postings"),
@@ -703,33 +703,33 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
         (
             "no stay",
             active().controlled(frozen(tonnes(1_050), vec![]), seized(400, 600)),
-            "under the stay",
+            "pledges that the freeze blocks",
         ),
         (
             "out of reach",
             active().controlled(frozen(tonnes(1_101), vec![parties()]), seized(400, 600)),
-            "within reach",
+            "enough allowances for the freeze",
         ),
         (
             "an offer left open",
             offered().controlled(frozen(tonnes(1_050), vec![]), seized(400, 600)),
-            "before pledges are stayed",
+            "which the freeze must end first",
         ),
-        ("released", stayed().by(BANK, release(100, 0, ""), back(100)), "court stays"),
+        ("released", stayed().by(BANK, release(100, 0, ""), back(100)), "court freezes that block"),
         (
             "released by a court",
             stayed().controlled(release(100, 0, "order"), back(100)),
-            "court stays",
+            "court freezes that block",
         ),
         (
             "enforced",
             stayed().at(LATE_MS).by(BANK, default(1), vec![]).controlled(enforce(), vec![]),
-            "court stays",
+            "court freezes that block",
         ),
         (
             "sold",
             enforcing().controlled(of_pledge(SELLER), vec![]).sale(21, sold(21)),
-            "court stays",
+            "court freezes that block",
         ),
         (
             "more given back",
@@ -739,7 +739,7 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
         (
             "a stay left",
             stayed().controlled(lifted(vec![]), given_back(400, 600)),
-            "were under the stay",
+            "pledges that the freeze blocked",
         ),
         ("lifted and not imposed", active().controlled(lifted(vec![]), vec![]), "freeze"),
         (
@@ -752,7 +752,7 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
         (
             "moved though frozen",
             account_frozen(active()).by(FIRM, EventKind::HoldingMoved {}, to_trading),
-            "account 1 frozen",
+            "account 1 is frozen",
         ),
         (
             "withdrawn though frozen",
@@ -761,7 +761,7 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
                 EventKind::WithdrawalRequested { withdrawal: 1 },
                 asked,
             ),
-            "account 2 frozen",
+            "account 2 is frozen",
         ),
         ("accepted though frozen", account_frozen(offered()).by(BANK, accept(), vec![]), "frozen"),
         ("added though frozen", account_frozen(active()).by(FIRM, add(5), taken(5)), "frozen"),
@@ -770,7 +770,7 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
             account_frozen(accepted()).controlled(activate(), vec![]),
             "frozen",
         ),
-        ("sold though frozen", account_frozen(enforcing()).sale(21, sold(21)), "both legs"),
+        ("sold though frozen", account_frozen(enforcing()).sale(21, sold(21)), "enough allowances and money"),
     ];
     for (case, story, what) in &cases {
         caught(case, &story.steps, what);
@@ -835,11 +835,11 @@ fn a_court_takes_no_more_than_its_freeze_holds() {
             account_frozen(active()).controlled(executed(1), to_buyer(1)),
             "target of the freeze",
         ),
-        ("of another", two().controlled(of_another, to_buyer(1)), "whose freeze"),
+        ("of another", two().controlled(of_another, to_buyer(1)), "account whose frozen allowances"),
         (
             "to the holder",
             two().controlled(executed(1), to(SELLER, registered, 1)),
-            "not the holder",
+            "receiver differs",
         ),
         ("to nobody", two().controlled(executed(1), to(99, registered, 1)), "account"),
         (
@@ -848,9 +848,9 @@ fn a_court_takes_no_more_than_its_freeze_holds() {
             "postings",
         ),
         ("nothing", two().controlled(executed(1), vec![]), "postings"),
-        ("backwards", two().controlled(executed(1), taken_back()), "not the holder"),
-        ("less than nothing", two().controlled(executed(1), to_buyer(-1)), "the court takes"),
-        ("without a document", two().controlled(without_document, to_buyer(1)), "a document"),
+        ("backwards", two().controlled(executed(1), taken_back()), "receiver differs"),
+        ("less than nothing", two().controlled(executed(1), to_buyer(-1)), "the court transfers is positive"),
+        ("without a document", two().controlled(without_document, to_buyer(1)), "document is missing"),
         (
             "lifted with what was taken",
             stayed()
@@ -906,7 +906,7 @@ fn no_pledge_begins_after_its_loans_maturity_since_the_fourth_version() {
     ];
     for begun in begins {
         audit(&begun(3, overdue).steps).expect("right before");
-        caught("too late", &begun(4, overdue).steps, "a loan not overdue");
+        caught("too late", &begun(4, overdue).steps, "by the loan's maturity date");
         audit(&begun(4, overdue - 1).steps).expect("on the day of maturity");
     }
 }

@@ -176,16 +176,16 @@ fn repos_that_cannot_be_are_caught() {
     let half = opening().into_iter().take(4).collect();
     let over = due() + DAY_MS / 4;
     let rows: [(&str, Vec<Deed>, &str); 18] = [
-        ("of a frozen seller", [vec![proposed()], frozen(0), vec![opened()]].concat(), "can move"),
+        ("of a frozen seller", [vec![proposed()], frozen(0), vec![opened()]].concat(), "enough allowances and money"),
         (
             "back to a frozen seller",
             [vec![proposed(), opened()], frozen(1), vec![returned(due())]].concat(),
-            "can move",
+            "enough allowances and money",
         ),
         ("offered by the buyer", vec![by("firm/2", proposed())], "actor"),
         ("with oneself", vec![bad_terms(|t| t.buyer = SELLER)], "seller and buyer differ"),
         ("of nothing", vec![bad_terms(|t| t.tonnes = 0)], "positive"),
-        ("in the past", vec![bad_terms(|t| t.return_date = date(20_211_215))], "to come"),
+        ("in the past", vec![bad_terms(|t| t.return_date = date(20_211_215))], "is in the future"),
         ("a number again", vec![proposed(), proposed()], "number of a new repo"),
         ("opened by the seller", vec![proposed(), by("firm/1", opened())], "actor"),
         ("opened without an offer", vec![opened()], "repo"),
@@ -201,15 +201,15 @@ fn repos_that_cannot_be_are_caught() {
         (
             "missed with all there",
             vec![proposed(), opened(), missed(Shortage::Goods, due())],
-            "short of",
+            "cannot be returned",
         ),
         (
             "failed within its grace",
             vec![proposed(), opened(), disposed(), failed(Shortage::Goods, over - 1)],
-            "grace of repo 1 over",
+            "grace period of repo 1 has ended",
         ),
         ("declined by a stranger", vec![proposed(), declined("firm/3")], "actor"),
-        ("over too early", vec![proposed(), expired(999)], "time of repo 1 over"),
+        ("over too early", vec![proposed(), expired(999)], "repo 1 has reached its expiry time"),
     ];
     for (case, deeds, what) in rows {
         caught(case, &then(&deeds), what);

@@ -53,7 +53,7 @@ fn the_rules_in_force_are_restored_too() {
     let mut steps = restored_from(activated(life(), 2), |_| {});
     steps.push(event(&steps, founded("restored")));
     audit(&activated(steps.clone(), 3)).expect("the next version");
-    caught("the same again", &activated(steps, 2), "rules put in force");
+    caught("the same again", &activated(steps, 2), "version of the rules that is activated");
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn a_restoration_of_something_else_is_caught() {
                 let EventKind::Restored { source_cluster_id, .. } = what else { return };
                 *source_cluster_id = "other".to_owned();
             },
-            "cluster that was copied",
+            "cluster whose backup was restored",
         ),
         (
             "of another epoch",
@@ -82,7 +82,7 @@ fn a_restoration_of_something_else_is_caught() {
                 let EventKind::Restored { root_sha256, .. } = what else { return };
                 root_sha256[0] ^= 1;
             },
-            "root of the events that were copied",
+            "root of the restored events",
         ),
         (
             "under the same name",
@@ -90,7 +90,7 @@ fn a_restoration_of_something_else_is_caught() {
                 let EventKind::Restored { cluster_id, .. } = what else { return };
                 *cluster_id = "test".to_owned();
             },
-            "cluster to be founded",
+            "id of the restored cluster",
         ),
     ];
     for (case, change, what) in cases {
@@ -102,11 +102,11 @@ fn a_restoration_of_something_else_is_caught() {
 fn what_follows_a_restoration_founds_its_cluster() {
     let mut steps = restored(|_| {});
     steps.push(event(&steps, founded("other")));
-    caught("another cluster", &steps, "cluster that is founded");
+    caught("another cluster", &steps, "cluster that is bootstrapped");
     steps.pop();
     let (what, postings) = deposit(BUYER, 100);
     let mut paid = event(&steps, what);
     paid.event.postings = postings;
     steps.push(paid);
-    caught("no cluster", &steps, "founds the registry");
+    caught("no cluster", &steps, "bootstraps the registry");
 }

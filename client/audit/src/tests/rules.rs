@@ -76,10 +76,10 @@ fn a_last_day_binds_surrenders_and_carry_overs_since_the_second_version() {
 
 #[test]
 fn versions_follow_each_other_and_unknown_ones_are_not_judged() {
-    caught("left out", &activated(year(), 3), "rules put in force");
-    caught("twice", &activated(activated(year(), 2), 2), "rules put in force");
+    caught("left out", &activated(year(), 3), "version of the rules that is activated");
+    caught("twice", &activated(activated(year(), 2), 2), "version of the rules that is activated");
     let later = under(RULES_KNOWN + 1);
-    caught("later than this audit", &later, "audit with a later version");
+    caught("later than this audit", &later, "use a newer release");
 }
 
 #[test]
@@ -134,11 +134,11 @@ fn out(version: u32) -> Vec<Step> {
 fn a_return_is_taken_back_since_the_third_version() {
     let taken_back = |version| left(returning(out(version)), "shanghai");
     for version in [1, 2] {
-        caught("waits for ever", &taken_back(version), "city that is out: expected none");
+        caught("waits for ever", &taken_back(version), "city that is out of the quorum: expected none");
         audit(&confirmed(returning(out(version)), "shanghai")).expect("it returns");
     }
     audit(&confirmed(returning(confirmed(taken_back(3), "")), "shanghai")).expect("another time");
-    let back = "city that is on its way back";
+    let back = "city that is rejoining the quorum";
     caught("it did not return", &confirmed(taken_back(3), "shanghai"), back);
     caught("it did", &confirmed(returning(out(3)), ""), back);
     caught("twice", &returning(returning(out(3))), back);
@@ -151,10 +151,10 @@ fn a_return_is_taken_back_since_the_third_version() {
 fn a_city_that_is_out_promotes_learners_since_the_third_version() {
     for version in [1, 2] {
         audit(&seated(out(version), "wuhan")).expect("a city in the quorum");
-        caught("out", &seated(out(version), "shanghai"), "one that seats nodes");
+        caught("out", &seated(out(version), "shanghai"), "whose nodes can become voters");
     }
     audit(&confirmed(returning(seated(out(3), "shanghai")), "shanghai")).expect("then it returns");
-    caught("returning", &seated(returning(out(3)), "shanghai"), "one that seats nodes");
+    caught("returning", &seated(returning(out(3)), "shanghai"), "whose nodes can become voters");
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn a_frozen_province_allocates_nothing_since_the_fourth_version() {
         steps
     };
     audit(&then(frozen(3), allocated(1, HUBEI, 10))).expect("right before");
-    caught("frozen", &then(frozen(4), allocated(1, HUBEI, 10)), "account 3 frozen");
+    caught("frozen", &then(frozen(4), allocated(1, HUBEI, 10)), "account 3 is frozen");
     audit(&then(frozen(4), recalled(1, 10))).expect("a recall is by right");
 }
 
@@ -197,10 +197,10 @@ fn the_time_for_top_ups_waits_for_a_suspended_day_since_the_fourth_version() {
     };
     let delivered = || tried(3, TradeStatus::Delivered);
     let failed = || tried(4, TradeStatus::FailedForCash);
-    caught("too late", &after(3, 0, delivered()), "failed after the deadline");
+    caught("too late", &after(3, 0, delivered()), "failure, because the top-up deadline has passed");
     audit(&after(3, 0, failed())).expect("the time ran on");
     audit(&after(4, 0, delivered())).expect("all the time again");
-    caught("too early", &after(4, 0, failed()), "not failed yet");
+    caught("too early", &after(4, 0, failed()), "no failure before the top-up deadline");
     audit(&after(4, LATER_MS, failed())).expect("it is over now");
 }
 

@@ -66,7 +66,7 @@ async fn a_journal_that_does_not_go_on_from_the_state_is_another_one() {
     shorter.events.truncate(40);
     shorter.journal.event_count = 40;
     let error = audit(shorter, state(&steps)).await;
-    assert!(error.to_string().ends_with("it has 40 events"), "{error}");
+    assert!(error.to_string().ends_with("the journal has only 40 events"), "{error}");
 
     let mut broken = held_after(&steps);
     broken.accounts[0].holdings[0].registered_tco2e += 1;

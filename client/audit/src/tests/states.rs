@@ -101,25 +101,25 @@ fn the_end_of_a_day_has_its_conditions() {
         (
             "final without statements",
             instead("StatementsIssued", 0, final_day()),
-            "statements issued",
+            "statements were issued",
         ),
         ("statements twice", instead("ObjectionRaised", 0, statements()), "statements"),
         (
             "objection before statements",
             instead("StatementsIssued", 0, objection(BUYER)),
-            "statements issued",
+            "statements were issued",
         ),
-        ("objection of a stranger", instead("ObjectionRaised", 0, objection(5)), "objection"),
+        ("objection of a stranger", instead("ObjectionRaised", 0, objection(5)), "account that objects"),
         (
             "two objections",
             instead("ObjectionResolved", 0, objection(BUYER)),
             "objections of account 2",
         ),
-        ("an answer to nobody", instead("ObjectionResolved", 0, answer(SELLER)), "answer"),
+        ("an answer to nobody", instead("ObjectionResolved", 0, answer(SELLER)), "account whose objection is resolved"),
         (
             "final with an open objection",
             instead("ObjectionResolved", 0, final_day()),
-            "objections without",
+            "number of unresolved objections",
         ),
         ("statements of an empty dispute", instead("TradeAmended", 0, statements()), "state of"),
     ];
@@ -167,7 +167,7 @@ fn days_follow_each_other() {
         ),
         ("the same day again", instead("DayOpened", 1, opened(DAY)), "settlement day"),
         ("an earlier day", instead("DayOpened", 1, opened(20_211_215)), "settlement day"),
-        ("a holiday", instead("DayOpened", 0, opened(20_211_001)), "among the holidays"),
+        ("a holiday", instead("DayOpened", 0, opened(20_211_001)), "is a holiday"),
         ("a day that was not opened", instead("DayOpened", 0, statements()), "settlement day"),
     ];
     for (case, steps, what) in &cases {

@@ -71,8 +71,8 @@ fn without_rows_the_defaults_bind() {
         (listed(1, 4_738), "price of listed"),
         (block(100_000, 3_013), "price of block"),
         (block(100_000, 5_599), "price of block"),
-        (listed(100_000, 4_306), "tonnes of listed"),
-        (block(99_999, 4_306), "tonnes of block"),
+        (listed(100_000, 4_306), "quantity of listed"),
+        (block(99_999, 4_306), "quantity of block"),
         (at(-1, listed(1, 4_306)), "time of listed"),
         (at(24 * HOUR_MS, listed(1, 4_306)), "time of listed"),
     ];
@@ -102,7 +102,7 @@ fn rows_bind_from_their_trade_date_on() {
     let wrong = [
         (listed(49, 3_229), "expected 3230 to 5383"),
         (block(50, 4_350), "price of block"),
-        (listed(50, 4_306), "tonnes of listed"),
+        (listed(50, 4_306), "quantity of listed"),
         (at(11 * HOUR_MS + 1_000, small), "time of listed"),
         (at(13 * HOUR_MS - 1, small), "time of listed"),
         (at(14 * HOUR_MS, block(50, 4_306)), "time of block"),

@@ -15,15 +15,15 @@ macro_rules! with {
 fn trades_that_are_not_those_accepted_are_caught() {
     type Change = fn(&mut Step);
     let cases: [(&str, &str, usize, Change, &str); 17] = [
-        ("a price", "TradesAccepted", 0, |s| s.trades[1].price_fen += 1, "stream so far"),
-        ("a buyer", "TradesAccepted", 1, |s| s.trades[0].buyer = SELLER, "stream so far"),
-        ("the order", "TradesAccepted", 0, |s| s.trades.swap(0, 1), "stream so far"),
+        ("a price", "TradesAccepted", 0, |s| s.trades[1].price_fen += 1, "chunks accepted so far"),
+        ("a buyer", "TradesAccepted", 1, |s| s.trades[0].buyer = SELLER, "chunks accepted so far"),
+        ("the order", "TradesAccepted", 0, |s| s.trades.swap(0, 1), "chunks accepted so far"),
         (
             "the hash",
             "TradesAccepted",
             1,
             |s| with!(s, TradesAccepted, trades_sha256, |hash: &mut [u8; 32]| hash[0] ^= 1),
-            "stream so far",
+            "chunks accepted so far",
         ),
         ("a trade too few", "TradesAccepted", 0, |s| s.trades.truncate(1), "trades that the event"),
         (
@@ -31,7 +31,7 @@ fn trades_that_are_not_those_accepted_are_caught() {
             "TradesAccepted",
             0,
             |s| with!(s, TradesAccepted, count, |count: &mut u64| *count = 0),
-            "count",
+            "number of items in the event",
         ),
         (
             "a chunk left out",
@@ -45,21 +45,21 @@ fn trades_that_are_not_those_accepted_are_caught() {
             "TradesAccepted",
             1,
             |s| with!(s, TradesAccepted, first, |first: &mut u64| *first += 1),
-            "place of the first",
+            "position of the first",
         ),
         (
             "a single trade's content",
             "TradesSettled",
             0,
             |s| s.trades[0].tonnes += 1,
-            "single trades",
+            "immediately settled trades",
         ),
         (
             "a single trade's place",
             "TradesSettled",
             0,
             |s| with!(s, TradesSettled, first, |first: &mut u64| *first -= 1),
-            "place of the first",
+            "position of the first",
         ),
         (
             "the manifest's hash",
@@ -73,35 +73,35 @@ fn trades_that_are_not_those_accepted_are_caught() {
             "DayClosed",
             0,
             |s| with!(s, DayClosed, trades, |count: &mut u64| *count += 1),
-            "trades of the manifest",
+            "number of trades in the manifest",
         ),
         (
             "the manifest's tonnes",
             "DayClosed",
             1,
             |s| with!(s, DayClosed, tonnes, |tonnes: &mut i64| *tonnes += 1),
-            "tonnes of the manifest",
+            "total quantity in the manifest",
         ),
         (
             "the manifest's money",
             "DayClosed",
             1,
             |s| with!(s, DayClosed, fen, |fen: &mut i64| *fen -= 1),
-            "fen of the manifest",
+            "total amount in the manifest",
         ),
         (
             "a close beside its trades",
             "DayClosed",
             1,
             |s| with!(s, DayClosed, closes, |closes: &mut Vec<(Instrument, i64)>| closes[0].1 -= 1),
-            "close of CEA-2020",
+            "closing price of CEA-2020",
         ),
         (
             "a close left out",
             "DayClosed",
             0,
             |s| with!(s, DayClosed, closes, Vec::clear),
-            "instruments that close",
+            "instruments that have a closing price",
         ),
         (
             "the clearing's hash",
@@ -135,7 +135,7 @@ fn amendments_change_what_stands() {
             "another trade before",
             0,
             |s| with!(s, TradeAmended, before, |trade: &mut TradeLine| trade.tonnes += 1),
-            "amended trade 1 before",
+            "original content of amended trade 1",
         ),
         (
             "an unknown trade",
@@ -167,7 +167,7 @@ fn amendments_change_what_stands() {
                     *after = Some(TradeLine { tonnes: 99, ..trade(2, BUYER) });
                 })
             },
-            "trades of the manifest",
+            "number of trades in the manifest",
         ),
     ];
     for (case, nth, change, what) in cases {
@@ -207,18 +207,18 @@ fn a_trade_delivers_once_with_both_legs_or_is_held_for_a_reason() {
     use TradeStatus::{
         Accepted, Delivered, FailedForCash, FailedForGoods, HeldForCash, HeldForGoods, Voided,
     };
-    const NEXT: &str = "place where delivery goes on";
+    const NEXT: &str = "position where delivery continues";
     let second = |what| instead("TradesDelivered", 1, what);
     let both = || vec![(4, HeldForCash), (5, HeldForCash)];
     let cases = [
         ("places twice", second(delivered(1, 2, vec![])), NEXT),
         ("places left out", second(delivered(4, 3, both())), NEXT),
-        ("places beyond the last", second(delivered(3, 5, both())), "places delivered"),
-        ("no places", second(delivered(3, 0, vec![])), "places delivered"),
+        ("places beyond the last", second(delivered(3, 5, both())), "position of the last delivered trade"),
+        ("no places", second(delivered(3, 0, vec![])), "position of the last delivered trade"),
         (
             "a buyer who cannot pay",
             second(delivered(3, 4, vec![(5, HeldForCash)])),
-            "trade 3: expected both legs covered",
+            "trade 3: expected enough allowances and money",
         ),
         (
             "held for goods that are there",
@@ -228,13 +228,13 @@ fn a_trade_delivers_once_with_both_legs_or_is_held_for_a_reason() {
         (
             "held though covered",
             second(delivered(3, 4, [both(), vec![(6, HeldForCash)]].concat())),
-            "trade 5: expected covered on both sides",
+            "trade 5: expected delivery, because neither party is short",
         ),
         ("held at a place of before", second(delivered(3, 4, vec![(2, HeldForCash)])), "trade 3"),
         (
             "held at a later place",
             second(delivered(3, 1, vec![(9, HeldForCash)])),
-            "places of held",
+            "positions of the held",
         ),
         (
             "a single trade held",
@@ -304,6 +304,6 @@ fn a_seller_without_goods_does_not_deliver() {
     caught(
         "short of goods",
         &steps,
-        "trade 1: expected both legs covered when it delivers, found held for goods",
+        "trade 1: expected enough allowances and money for delivery, found held for goods",
     );
 }

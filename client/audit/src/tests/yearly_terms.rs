@@ -21,9 +21,9 @@ fn reductions_keep_to_their_share_when_they_are_asked_and_approved() {
     let approves = |tonnes| officer(approved(1, code("CCER"), tonnes));
     let share = |year, value| row(1, CcerShare, year, value);
     audit(&under(7, &[share("2020", "7.59"), asks(75), approves(75)])).expect("75.9 t");
-    caught("rounded up", &under(7, &[share("2020", "7.59"), asks(76)]), "at most 75 of 1000");
-    caught("of another year", &under(7, &[share("2021", "9"), asks(51)]), "at most 50 of");
-    caught("smaller since", &under(7, &[asks(50), share("", "4"), approves(50)]), "at most 40 of");
+    caught("rounded up", &under(7, &[share("2020", "7.59"), asks(76)]), "at most 75 for an obligation of 1000");
+    caught("of another year", &under(7, &[share("2021", "9"), asks(51)]), "at most 50 for an obligation of");
+    caught("smaller since", &under(7, &[asks(50), share("", "4"), approves(50)]), "at most 40 for an obligation of");
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn eras_end_with_the_seventh_version() {
     let later_vintage = || officer(applied(1, 2020, code("CEA-2025"), 10));
     let has_some = || officer(carried(1, 10, 400));
     let overdue = row(1, SurrenderDeadline, "2020", "2021-12-15");
-    caught("before", &under(6, &[has_some(), later_vintage()]), "of the era");
+    caught("before", &under(6, &[has_some(), later_vintage()]), "can be surrendered for");
     caught("in time", &under(7, &[has_some(), later_vintage()]), "expected 2019 to 2020");
     audit(&under(7, &[has_some(), overdue, later_vintage()])).expect("arrears take it");
 }

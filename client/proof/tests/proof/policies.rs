@@ -9,17 +9,17 @@ fn a_policy_that_would_count_somebody_twice_or_nobody_is_refused() {
     let (sh_1, stranger) = (key("sh-1").0, key("other").0);
     let keys: String = POLICY.split_inclusive('\n').take(7).collect();
     for (line, why) in [
-        (format!("witness again {sh_1}"), "stands in the policy already"),
-        (format!("witness sh-1 {stranger}"), "name is taken"),
-        (format!("log {stranger}"), "different kinds"),
+        (format!("witness again {sh_1}"), "already in the policy"),
+        (format!("witness sh-1 {stranger}"), "name is already in use"),
+        (format!("log {stranger}"), "of the wrong kind"),
         (format!("witness other {stranger}x"), "damaged"),
-        ("group both 2 sh-1 sh-1".to_owned(), "in a group already"),
-        ("group few 0 sh-1".to_owned(), "a number of its members"),
-        ("group many 2 sh-1".to_owned(), "a number of its members"),
-        ("group empty all".to_owned(), "a number of its members"),
-        ("group own any own".to_owned(), "not named in a line above"),
-        ("quorum none".to_owned(), "names the quorum"),
-        ("trust me".to_owned(), "no line of"),
+        ("group both 2 sh-1 sh-1".to_owned(), "already in a group"),
+        ("group few 0 sh-1".to_owned(), "from 1 to its member count"),
+        ("group many 2 sh-1".to_owned(), "from 1 to its member count"),
+        ("group empty all".to_owned(), "from 1 to its member count"),
+        ("group own any own".to_owned(), "not defined in an earlier line"),
+        ("quorum none".to_owned(), "one quorum line"),
+        ("trust me".to_owned(), "not a valid log, witness, group or quorum line"),
     ] {
         let refused = format!("{keys}{line}\nquorum sh-1\n").parse::<Policy>().expect_err(&line);
         assert!(matches!(refused, PolicyError::Line(8, _)), "{line}: {refused}");

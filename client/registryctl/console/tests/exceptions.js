@@ -14,7 +14,7 @@ export function exceptions() {
     const date = new Date(stamp.ledger_time_ms).toLocaleDateString('sv', { timeZone: 'Asia/Shanghai' });
     const site = await serve(t, 'auditor-1');
     const languages = [
-      ['en', 'light', /fee outside the tariff.*an officer entered this fee/s, /Controls in force\s*basic/, 'Save CSV'],
+      ['en', 'light', /fee entered by hand.*an officer entered this fee/s, /Controls in force\s*basic/, 'Save CSV'],
       ['zh', 'dark', /手工收费.*并非按费率计算/s, /内控级别\s*基本/, '保存 CSV'],
     ];
     for (const [locale, colorScheme, sentence, controls, save] of languages) {

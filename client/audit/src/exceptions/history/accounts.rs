@@ -22,7 +22,8 @@ pub(crate) struct Accounts {
     freezes: BTreeSet<(u64, u64)>,
     /// The scope of each restriction, by account and restriction number.
     restrictions: BTreeMap<(u64, u64), RestrictionScope>,
-    /// The unreversed events of each issuance.
+    /// The numbers of the events that issued an instrument to an account under one document,
+    /// without reversed events.
     issuances: BTreeMap<IssuanceKey, BTreeSet<u64>>,
     /// Each account's trading fees for final days, minus the trading fees already charged.
     uncharged_fen: BTreeMap<u64, i64>,

@@ -51,7 +51,8 @@ impl Obligations {
             E::OffsetApplied { surrender, account, year, tonnes, .. } => {
                 self.submit(surrender, (account, year), tonnes);
             }
-            // The event does not name the year, but it must be a year with at least this excess.
+            // The event does not name the year, so use the first year whose excess is at least the
+            // returned quantity.
             E::ExcessReturned { account, .. } => {
                 let tonnes = set_aside(event).map_or(0, |(_, tonnes)| tonnes);
                 let has_excess = |(_, it): &(u64, Obligation)| {
@@ -62,7 +63,7 @@ impl Obligations {
                     self.add((account, year), tonnes.saturating_neg());
                 }
             }
-            // A request for help counts only once the helper provides the allowances.
+            // A surrender by another holder counts only once that holder provides the allowances.
             E::HelpAsked { surrender, account, year, .. } => {
                 self.submit(surrender, (account, year), 0);
             }

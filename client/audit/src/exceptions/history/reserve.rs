@@ -74,7 +74,8 @@ fn set_debt<K: Ord>(debts: &mut BTreeMap<K, (Origin, i64)>, key: K, event: &Even
     };
 }
 
-/// Returns the tonnes of a cover that come from the reserve's account rather than from the seller.
+/// Returns the allowances that the reserve lent to deliver a seller's trade, without those taken
+/// from the seller's own account.
 pub(crate) fn lent_tonnes(event: &Event, seller: u64) -> i64 {
     let lent = event.postings.iter().map(|posting| match *posting {
         Posting::Goods { account, tonnes: tonnes @ ..0, .. } if account != seller => tonnes,

@@ -16,13 +16,14 @@ pub(crate) struct Settlement {
     pub(crate) closes_fen: BTreeMap<Instrument, i64>,
     /// The closes before the day in progress.
     pub(crate) previous_closes_fen: BTreeMap<Instrument, i64>,
-    /// The positions of the day's streamed trades, as half-open ranges. The positions between the
-    /// ranges hold trades that were settled immediately.
+    /// The positions of the trades that the exchange submitted in chunks, as half-open ranges. The
+    /// gaps between the ranges are trades that were settled immediately.
     streamed: Vec<(u64, u64)>,
     voided: BTreeSet<u64>,
     /// The held trades by number. No other trades are retained.
     held: BTreeMap<u64, TradeLine>,
-    /// The fen and tonnes of the day's listed trades that have not failed.
+    /// By instrument, the total amount in fen and the total quantity of the day's listed trades
+    /// that have not failed.
     listed: BTreeMap<Instrument, (i128, i128)>,
     /// By account: the value in fen of its delivered purchases and sales, and the tonnes that it
     /// bought.

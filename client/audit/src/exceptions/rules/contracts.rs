@@ -13,7 +13,8 @@ use crate::repo::RepoTerms;
 
 /// A claim above this share of the principal exceeds normal interest and costs.
 const EXCESSIVE_CLAIM_BP: i64 = 15_000;
-/// A loan below this share of its collateral may serve only to keep allowances out of reach.
+/// A loan below this share of the collateral's value is suspicious: the pledge may exist only to
+/// shield the allowances from a recall.
 const NOMINAL_LOAN_BP: i64 = 1_000;
 
 pub(super) fn pledge_offer(
@@ -113,7 +114,7 @@ fn unusual_terms(
     found
 }
 
-/// Describes a repo if one of these prices is far from the latest close.
+/// Returns a description of the repo's prices if any of `prices` is far from the latest close.
 fn far_prices(history: &History, repo: u64, terms: &RepoTerms, prices: &[i64]) -> Option<String> {
     let close_fen = *history.settlement.closes_fen.get(&terms.instrument)?;
     prices.iter().any(|price| differs(*price, close_fen, FAR_FROM_CLOSE_BP)).then(|| {

@@ -22,8 +22,8 @@ use crate::parameters::WHOLE_BP;
 /// lies between the default bands of listed trades (10 %) and block trades (30 %).
 const FAR_FROM_CLOSE_BP: i64 = 2_000;
 
-/// Returns the exceptions of an event. An event without any may still be listed as performed by one
-/// person.
+/// Returns the exceptions of an event. If there are none, `alone::line` may still list the event as
+/// performed by one person.
 pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
     let line = |kind, description: &str| Exception::new(kind, event, description);
     let one = |kind, description: &str| vec![line(kind, description)];

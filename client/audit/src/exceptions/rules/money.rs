@@ -17,7 +17,7 @@ pub(super) fn unconfirmed_deposits(event: &Event) -> impl Iterator<Item = Except
             "the bank has not confirmed this money with a balance that agrees with the books";
         let line = Exception::new(Kind::UnconfirmedDeposit, event, text).bank(bank).fen(fen);
         match event.what {
-            // An import has the money and the allowances of many accounts.
+            // An import covers many accounts, so the line names no account and no allowances.
             E::AccountsLoaded { .. } => {
                 Exception { account: None, instrument: None, tonnes: None, ..line }
             }
@@ -66,10 +66,10 @@ pub(super) fn balance_report(
     lines
 }
 
-/// Lists a payment by the reserve for a buyer. The line states the value of the purchase as
-/// security.
+/// Lists a payment by the reserve for a buyer. The line states the value of the purchased
+/// allowances, and whether they secure the debt.
 pub(super) fn reserve_payment(event: &Event, history: &History, number: u64) -> Vec<Exception> {
-    // The history rejects an event that covers a trade which is not held.
+    // If the trade is not held, `History::record` fails on this event afterwards.
     let Some(trade) = history.settlement.held_trade(number) else { return Vec::new() };
     let close_fen = history.settlement.previous_closes_fen.get(&trade.instrument);
     let value = format_fen(close_fen.unwrap_or(&0).saturating_mul(trade.tonnes));
@@ -86,8 +86,8 @@ pub(super) fn reserve_payment(event: &Event, history: &History, number: u64) -> 
     vec![Exception::new(Kind::ReserveDraw, event, text).goods(trade.instrument, trade.tonnes)]
 }
 
-/// Lists the cover of a seller's shortfall from its own registered allowances, the reserve, or
-/// both.
+/// Lists the allowances that were provided to deliver a seller's trade: one line for those from its
+/// own `registered` position, and one for those from the reserve.
 pub(super) fn tonnes_cover(event: &Event, trade: u64, seller: u64) -> Vec<Exception> {
     let text = format!("the seller's registered allowances were taken to deliver trade {trade}");
     let own = Exception::new(Kind::DefaultCover, event, text).account(seller);

@@ -44,16 +44,16 @@ fn a_payment_that_cannot_be_is_caught() {
     let other_postings =
         Entry { events: vec![(paid(1, 89_999).events[0].0.clone(), vec![])], ..paid(1, 0) };
     let rows = [
-        (vec![paid(90_001, -1)], "within the claim"),
-        (vec![paid(0, 90_000)], "within the claim"),
-        (vec![paid(1, 0)], "fen still claimed"),
+        (vec![paid(90_001, -1)], "at most the unpaid claim"),
+        (vec![paid(0, 90_000)], "at most the unpaid claim"),
+        (vec![paid(1, 0)], "unpaid claim after the payment"),
         (vec![other_postings], "postings"),
-        (vec![paid(1, 89_999).by(BANK)], "who does it"),
-        (vec![frozen(SELLER), paid(1, 89_999)], "account 1 frozen"),
-        (vec![officers((stay, vec![])), paid(1, 89_999)], "court stays"),
+        (vec![paid(1, 89_999).by(BANK)], "acting party"),
+        (vec![frozen(SELLER), paid(1, 89_999)], "account 1 is frozen"),
+        (vec![officers((stay, vec![])), paid(1, 89_999)], "court freezes that block"),
         (vec![paid(90_000, 0)], "expected Release"),
         (vec![paid(90_000, 0).and(released(99, ""))], "expected Release"),
-        (vec![paid(1, 89_999).and(released(100, ""))], "who does it"),
+        (vec![paid(1, 89_999).and(released(100, ""))], "acting party"),
     ];
     for (entries, what) in rows {
         forged(&then(defaulted(), &entries), what);

@@ -31,21 +31,21 @@ fn two_officers_close_an_account_for_an_open_successor() {
     forged(&new_firm(&[closed(NEW, None).by(OFFICER)]), "expected Approval");
     forged(&new_firm(&[closed(NEW, Some(NEW))]), "successor");
     forged(&new_firm(&[closed(NEW, Some(99))]), "one of the 6 accounts");
-    forged(&new_firm(&[closed(NEW, None), closed(SELLER, Some(NEW))]), "one that is open");
+    forged(&new_firm(&[closed(NEW, None), closed(SELLER, Some(NEW))]), "an account that is not closed");
     forged_under(7, &new_firm(&[closed(NEW, None)]), "version 8");
 }
 
 #[test]
 fn every_obstacle_is_named() {
     let rows = [
-        (officers(transfer(TransferCause::Court, SELLER, NEW)), "tonnes"),
+        (officers(transfer(TransferCause::Court, SELLER, NEW)), "allowances"),
         (alone(OFFICER, deposit(NEW, 1)), "money"),
         (frozen(NEW), "a freeze"),
         (restricted(NEW, RestrictionScope::Cash), "a restriction"),
-        (help_asked(NEW), "a surrender"),
-        (emitted(1), "an obligation"),
-        (repo_offered(NEW), "a repo"),
-        (streamed(traded(SELLER, NEW)), "a trade"),
+        (help_asked(NEW), "an undecided surrender"),
+        (emitted(1), "an unmet surrender obligation"),
+        (repo_offered(NEW), "an unfinished repo"),
+        (streamed(traded(SELLER, NEW)), "an undelivered trade"),
     ];
     for (entry, obstacle) in rows {
         forged(&new_firm(&[entry, closed(NEW, None)]), &format!("nothing, found {obstacle}"));
@@ -94,7 +94,7 @@ fn a_closed_account_takes_nothing() {
         closed(NEW, None),
     ];
     for entry in entries {
-        forged(&new_firm(&[closed(NEW, None), entry]), "one that is open, found 6");
+        forged(&new_firm(&[closed(NEW, None), entry]), "an account that is not closed, found 6");
     }
     sound(&new_firm(&[closed(NEW, None), settled(traded(SELLER, BUYER))]));
 }

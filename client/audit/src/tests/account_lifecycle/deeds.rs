@@ -66,18 +66,18 @@ fn no_officer_alone_cancels_since_the_eighth_version() {
     let by_officer = [cancelled(1, 1).by(OFFICER)];
     judged(&story(7, &by_officer)).expect("right before");
     forged(&by_officer, NEEDS_TWO);
-    forged_under(7, &[cancelled(1, 1).by_two(MAKER, OFFICER)], "what an approval follows");
+    forged_under(7, &[cancelled(1, 1).by_two(MAKER, OFFICER)], "event before an approval");
 }
 
 #[test]
 fn an_order_has_two_of_one_kind() {
     let rows = [
-        (A, OFFICER, "second person: expected firm/1"),
-        (MAKER, A, "second person: expected an officer"),
-        ("firm/2-a", A, "first person: expected firm/1"),
-        ("firm/11-a", A, "first person: expected firm/1"),
-        (A, "firm/2", "second person: expected firm/1"),
-        (A, A, "another than firm/1-a"),
+        (A, OFFICER, "checker of the operation: expected firm/1"),
+        (MAKER, A, "checker of the operation: expected an officer"),
+        ("firm/2-a", A, "maker of the operation: expected firm/1"),
+        ("firm/11-a", A, "maker of the operation: expected firm/1"),
+        (A, "firm/2", "checker of the operation: expected firm/1"),
+        (A, A, "someone other than firm/1-a"),
     ];
     for (maker, checker, what) in rows {
         forged(&[withdrawn(1, 1).by_two(maker, checker)], what);

@@ -9,8 +9,8 @@ use crate::ParameterName::Persons;
 fn a_person_opens_an_account_only_while_persons_are_admitted() {
     let (on, off) = (switched(1, Persons, "on"), switched(2, Persons, "off"));
     sound(&[on.clone(), opened(Person), off.clone()]);
-    forged(&[opened(Person)], "persons are admitted");
-    forged(&[on.clone(), off, opened(Person)], "persons are admitted");
+    forged(&[opened(Person)], "natural persons may open accounts");
+    forged(&[on.clone(), off, opened(Person)], "natural persons may open accounts");
     forged_under(7, &[on], "version 8");
     forged_under(7, &[opened(Person)], "version 8");
 }

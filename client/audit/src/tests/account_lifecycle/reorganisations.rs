@@ -24,8 +24,8 @@ fn the_province_proposes_the_merger_or_division_of_its_emitter() {
     for cause in [Merger, Division] {
         let naming = |province| given(cause, SELLER, province, Some(BUYER));
         sound(&[naming(Some(HUBEI)).by_two(PROVINCE, OFFICER)]);
-        forged(&[naming(Some(HUBEI))], "first person: expected province/42");
-        forged(&[naming(Some(HUBEI)).by_two(PROVINCE, "province/31")], "second person");
+        forged(&[naming(Some(HUBEI))], "maker of the operation: expected province/42");
+        forged(&[naming(Some(HUBEI)).by_two(PROVINCE, "province/31")], "checker of the operation");
         forged(&[naming(Some(HUBEI)).by(OFFICER)], "expected Approval");
         forged(&[naming(Some(31)).by_two("province/31", OFFICER)], "expected 42, found 31");
         forged(&[naming(None)], "expected 42, found none");
@@ -38,7 +38,7 @@ fn officers_decide_all_others() {
         let naming = |province| given(cause, giver, province, Some(giver));
         sound(&[naming(None)]);
         forged(&[naming(None).by(OFFICER)], "expected Approval");
-        forged(&[naming(None).by_two(PROVINCE, OFFICER)], "first person");
+        forged(&[naming(None).by_two(PROVINCE, OFFICER)], "maker of the operation");
         forged(&[naming(Some(HUBEI)).by_two(PROVINCE, OFFICER)], "expected none, found 42");
     }
 }
@@ -54,9 +54,9 @@ fn a_loaded_account_that_merges_without_its_province_must_be_the_provinces_own()
 #[test]
 fn one_of_the_two_answers_for_an_obligation_that_is_not_met() {
     let naming = |liable| given(Succession, SELLER, None, liable);
-    forged(&[naming(None)], "liable account");
-    forged(&[naming(Some(POOR))], "liable account");
-    forged(&[surrendered(1, 1_000), naming(None)], "liable account");
+    forged(&[naming(None)], "account that is liable");
+    forged(&[naming(Some(POOR))], "account that is liable");
+    forged(&[surrendered(1, 1_000), naming(None)], "account that is liable");
     sound(&[surrendered(1, 1_000), alone(PROVINCE, approved(1, cea(), 1_000)), naming(None)]);
 }
 
@@ -69,6 +69,6 @@ fn every_transfer_but_a_courts_is_published_since_the_eighth_version() {
     forged(&[unpublished(Merger).and(published(1, POOR, None, None))], "expected Publication");
     forged(&[unpublished(Merger).and(published(2, LOADED, None, None))], "number of a new");
     forged(&[given(Court, LOADED, None, None)], "expected Approval");
-    forged(&[officers(published(1, LOADED, None, None))], "after a transfer");
+    forged(&[officers(published(1, LOADED, None, None))], "a transfer directly before this event");
     forged_under(7, &[given(Merger, LOADED, None, None)], "version 8");
 }

@@ -12,7 +12,7 @@ use crate::tests::story::{BUYER, OFFICER, POOR, SELLER, cash, cea, date, pot};
 use crate::{Authority, CashPot, EventKind, PositionPart, TradeLine, TransferCause};
 use registry_core::formats::ClearingHasher;
 
-const FORBIDDEN: &str = "none that forbids this";
+const FORBIDDEN: &str = "no restriction that forbids this operation";
 const EXCHANGE: &str = "exchange/sh";
 
 /// The number of a restriction that a story begins with; its proposal comes before.
@@ -149,10 +149,10 @@ fn the_exchange_proposes_its_own_and_an_officer_approves() {
     let proposed = |entry: Entry| entry.by_two(EXCHANGE, OFFICER);
     sound(&[proposed(of_exchange()), proposed(lifted(SELLER))]);
     sound(&[of_exchange(), lifted(SELLER)]);
-    forged(&[proposed(of_registry())], "first person");
-    forged(&[of_registry(), proposed(lifted(SELLER))], "first person");
-    forged(&[of_exchange().by_two(EXCHANGE, "exchange/other")], "second person");
-    forged(&[of_exchange().by_two(A, OFFICER)], "first person");
+    forged(&[proposed(of_registry())], "maker of the operation");
+    forged(&[of_registry(), proposed(lifted(SELLER))], "maker of the operation");
+    forged(&[of_exchange().by_two(EXCHANGE, "exchange/other")], "checker of the operation");
+    forged(&[of_exchange().by_two(A, OFFICER)], "maker of the operation");
     forged(&[of_exchange().by(EXCHANGE)], "expected Approval");
     forged(&[of_registry(), lifted(SELLER).by(OFFICER)], "expected Approval");
     forged_under(7, &[of_registry()], "version 8");
@@ -164,8 +164,8 @@ fn at_most_16_stand_and_each_is_lifted_once() {
     judged(&story(8, &[many(16), vec![lifted(SELLER)], many(1)].concat())).expect("16 again");
     forged(&many(17), "at most 16");
     forged(&[many(2), vec![lifted(SELLER), withdrawn(1, 1)]].concat(), FORBIDDEN);
-    forged(&[many(2), vec![lifted(SELLER), lifted(SELLER)]].concat(), "one that stands");
-    forged(&[restricted(SELLER, Cash), lifted(BUYER)], "one that stands");
+    forged(&[many(2), vec![lifted(SELLER), lifted(SELLER)]].concat(), "a restriction that is in force");
+    forged(&[restricted(SELLER, Cash), lifted(BUYER)], "a restriction that is in force");
     forged(&[restricted(99, Cash)], "one of the 5 accounts");
 }
 

@@ -28,11 +28,11 @@ fn returned(receiver: u64, tonnes: i64) -> Entry {
 fn only_the_excess_goes_back_and_only_to_its_giver() {
     let excess = all![met(), officers(corrected(2, 1, 100))];
     sound(&all![excess, returned(SELLER, 400), returned(SELLER, 500)]);
-    forged(&all![excess, returned(SELLER, 400), returned(SELLER, 501)], "tonnes returned");
-    forged(&all![met(), returned(SELLER, 1)], "tonnes returned");
+    forged(&all![excess, returned(SELLER, 400), returned(SELLER, 501)], "quantity returned");
+    forged(&all![met(), returned(SELLER, 1)], "quantity returned");
     forged(&all![excess, returned(BUYER, 900)], "postings");
     forged(&all![excess, returned(SELLER, 900).by(OFFICER)], "Approval");
-    forged(&all![surrendered(1, 1_000), returned(SELLER, 1)], "an approved one");
+    forged(&all![surrendered(1, 1_000), returned(SELLER, 1)], "an approved surrender");
 }
 
 #[test]
@@ -82,8 +82,8 @@ pub(super) fn sectors(account: u64, sectors: &[Sector]) -> Entry {
 #[test]
 fn an_emitter_has_each_sector_once() {
     sound(&[sectors(SELLER, &[Sector::Power, Sector::Steel])]);
-    forged(&[sectors(SELLER, &[Sector::Steel, Sector::Steel])], "each once");
-    forged(&[sectors(SELLER, &[])], "each once");
+    forged(&[sectors(SELLER, &[Sector::Steel, Sector::Steel])], "free of duplicates");
+    forged(&[sectors(SELLER, &[])], "free of duplicates");
     forged(&[sectors(BUYER, &[Sector::Steel])], "account 2");
     forged(&[sectors(SELLER, &[Sector::Steel]).by(OFFICER)], "Approval");
 }

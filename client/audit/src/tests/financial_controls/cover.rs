@@ -40,7 +40,7 @@ fn the_allowances_of_a_covered_trade_are_locked() {
     forged(&all![held(), cover(LACKS_FEN).and(secured(99, REPAY_BY))], "postings");
     forged(&all![held(), cover(LACKS_FEN).and(secured(100, REPAY_BY + 1))], "last day to repay");
     let basic = all![funded(1_000_000, 1), unpaid()];
-    forged(&all![basic, cover(LACKS_FEN).and(secured(100, REPAY_BY))], "after a cover");
+    forged(&all![basic, cover(LACKS_FEN).and(secured(100, REPAY_BY))], "a payment by the reserve directly before");
 }
 
 #[test]
@@ -50,9 +50,9 @@ fn a_trade_beyond_the_limit_or_the_band_fails_instead() {
     let limited = |yuan| all![held(), row(2, CoverLimit, "", yuan)];
     sound(&all![limited("3612"), lends]);
     forged(&all![limited("3612"), fails], "expected covered");
-    forged(&all![limited("3611"), lends], "it fails");
+    forged(&all![limited("3611"), lends], "the trade must fail");
     let ordered = officers(lent(LACKS_FEN)).and(secured(100, REPAY_BY));
-    forged(&all![limited("3611"), ordered], "within its bounds");
+    forged(&all![limited("3611"), ordered], "within the credit and price limits");
     sound(&all![limited("3611"), fails]);
 
     let terms = sound(&held()).credit_terms(date(DAY).days()).expect("the controls are strict");
@@ -76,7 +76,7 @@ fn the_last_repayment_releases_the_security() {
     sound(&all![able, repaid(LACKS_FEN).and(released(100))]);
     forged(&all![able, repaid(LACKS_FEN)], "SecurityRelease");
     forged(&all![able, repaid(LACKS_FEN).and(released(99))], "postings");
-    forged(&all![able, repaid(LACKS_FEN - 1).and(released(100))], "after a repayment");
+    forged(&all![able, repaid(LACKS_FEN - 1).and(released(100))], "a repayment directly before");
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn a_shortened_window_leaves_its_parties_half_an_hour() {
     judge(half_hour, &both, half_hour + 1).expect("the shorter window is over");
     let finding =
         |left_ms, parties, later_ms| judge(left_ms, parties, later_ms).expect_err("wrong");
-    assert!(finding(half_hour, &both, half_hour).contains("not failed yet"));
+    assert!(finding(half_hour, &both, half_hour).contains("no failure before the top-up deadline"));
     assert!(finding(half_hour - 1, &both, DAY_MS).contains("end of the top-up window"));
     assert!(finding(DAY_MS, &both, DAY_MS).contains("end of the top-up window"));
     assert!(finding(half_hour, &[POOR], DAY_MS).contains("parties of the held trades"));

@@ -21,7 +21,7 @@ fn the_new_parameters_have_their_ranges_and_need_version_12() {
 
 #[test]
 fn strict_controls_end_tomorrow_at_the_earliest() {
-    forged(&[strict(), row(2, Controls, "", "basic")], "end before tomorrow");
+    forged(&[strict(), row(2, Controls, "", "basic")], "switched off with effect from today");
     let ending = all![strict(), officers(set(2, Controls, "", "basic", DAY + 1))];
     forged(&all![ending, alone(OFFICER, fee(1))], "Approval");
     sound(&all![ending, alone(OFFICER, fee(1)).later(DAY_MS)]);
@@ -39,9 +39,9 @@ fn dates_contradict_neither_each_other_nor_the_calendar() {
         vec![officers(set(1, ClosedDays, "2022", "01-05", 20_220_106))],
     ] {
         judged(&story(11, &rows)).expect("earlier rules accept it");
-        forged(&rows, "is plausible");
+        forged(&rows, "is consistent with the calendar");
     }
     let past = |number| row(number, SurrenderDeadline, "2020", "2021-12-01");
     sound(&[past(1)]);
-    forged(&[strict(), past(2)], "is plausible");
+    forged(&[strict(), past(2)], "is consistent with the calendar");
 }

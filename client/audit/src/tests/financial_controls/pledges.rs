@@ -72,5 +72,5 @@ fn margin_calls_rest_on_enough_delivered_volume() {
     forged(&all![day("100"), priced(4_000)], "margin prices");
     forged(&all![day("100"), ended()], "MarginPrices");
     sound(&all![day("101"), ended()]);
-    forged(&all![day("101"), priced(3_900)], "after a final day");
+    forged(&all![day("101"), priced(3_900)], "the finalization of a day");
 }

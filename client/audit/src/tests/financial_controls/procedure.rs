@@ -31,7 +31,7 @@ fn no_officer_acts_alone_on_value() {
         only_under_basic(&[alone(OFFICER, change.clone())], "Approval");
         sound(&[officers(change.clone())]);
         sound(&all![strict(), officers(change.clone())]);
-        forged(&all![strict(), officers(change).by_two(A, OFFICER)], "first person");
+        forged(&all![strict(), officers(change).by_two(A, OFFICER)], "maker of the operation");
     }
 }
 
@@ -59,10 +59,10 @@ fn two_identities_of_one_person_do_not_approve_each_other() {
         officers((EventKind::PersonRegistered { person, identities, document }, vec![]))
     };
     let (li, order) = (person("Li", &[A, B]), withdrawn(1, 700).by_two(A, B));
-    forged(&all![li, order], "another than Li");
+    forged(&all![li, order], "someone other than Li");
     sound(&all![li, person("Li", &[A]), order]);
     forged(&all![li, person("Wang", &[B])], "person who holds firm/1-b");
-    forged(&[person("Li", &[OFFICER, MAKER])], "another than Li");
+    forged(&[person("Li", &[OFFICER, MAKER])], "someone other than Li");
     forged(&[li.by(OFFICER)], "Approval");
 }
 

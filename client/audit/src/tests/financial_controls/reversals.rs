@@ -38,7 +38,7 @@ fn a_reversal_has_the_documented_bytes() {
 fn an_issuance_is_reversed_in_full_once_and_by_two_officers() {
     let right = tonnes_back(ISSUANCE, 1_500);
     sound(&all![right]);
-    forged(&[tonnes_back(ISSUANCE, 1_499)], "opposite of event 12");
+    forged(&[tonnes_back(ISSUANCE, 1_499)], "postings that reverse event 12");
     forged(&all![right, right], "was reversed before");
     forged(&[right.clone().by(OFFICER)], "Approval");
     forged(&all![frozen(SELLER), right], "frozen");
@@ -57,7 +57,7 @@ fn a_reversed_deposit_leaves_its_own_account_and_frees_its_reference() {
     let reversed = last("Deposited", &booked);
     let back = |account| reversal(reversed, deposit(account, -500).1);
     sound(&all![booked, back(POOR), received(SELLER, 500, "R2")]);
-    forged(&all![booked, back(BUYER)], "opposite of event");
+    forged(&all![booked, back(BUYER)], "postings that reverse event");
     forged(&all![booked, back(POOR), received(SELLER, 500, "R1")], "payment R1");
 }
 
@@ -66,7 +66,7 @@ fn a_fee_is_refunded_from_the_fees_even_to_a_frozen_account() {
     let charged = all![alone(OFFICER, fee(700))];
     let reversed = last("FeeCharged", &charged);
     sound(&all![charged, frozen(BUYER), reversal(reversed, fee(-700).1)]);
-    forged(&all![charged, reversal(reversed, deposit(BUYER, 700).1)], "opposite of event");
+    forged(&all![charged, reversal(reversed, deposit(BUYER, 700).1)], "postings that reverse event");
 }
 
 #[test]

@@ -61,11 +61,11 @@ fn a_certificate_that_the_events_do_not_bear_out_is_found() {
         approved_at_ms: 1,
     };
     for (story, lie, found) in [
-        (pledged(), certificate(3, PledgeState::Active, 101), "certified pledge"),
-        (released(), certificate(3, PledgeState::Active, 100), "certified pledge"),
-        (pledged(), of_year, "verified and surrendered"),
-        (pledged(), of_surrender(&name), "such a surrender"),
-        (pledged(), of_surrender("Another"), "certified holder"),
+        (pledged(), certificate(3, PledgeState::Active, 101), "pledge stated in the proof certificate"),
+        (released(), certificate(3, PledgeState::Active, 100), "pledge stated in the proof certificate"),
+        (pledged(), of_year, "verified emissions and surrendered total"),
+        (pledged(), of_surrender(&name), "surrender in the proof certificate exists"),
+        (pledged(), of_surrender("Another"), "holder stated in the proof certificate"),
     ] {
         caught(found, &says(story, lie), found);
     }
@@ -111,11 +111,11 @@ fn a_release_needs_the_banks_own_signature_of_that_very_release() {
     for (story, signature, found) in [
         (demanded(), signature(2, "test", 0), "holder of the key"),
         (demanded().controlled(revocation, vec![]), signature(1, "test", 0), "holder of the key"),
-        (demanded(), signature(1, "a drill", 0), "signature fits"),
-        (demanded(), signature(1, "test", 10), "what was signed"),
+        (demanded(), signature(1, "a drill", 0), "signature is valid"),
+        (demanded(), signature(1, "test", 10), "matches the signed request"),
     ] {
         caught(found, &released(story, signature), found);
     }
     let unsigned = demanded().by(BANK, release(100, 0, ""), back(100));
-    caught("unsigned", &unsigned.steps, "demanded is missing");
+    caught("unsigned", &unsigned.steps, "required signature is missing");
 }

@@ -85,9 +85,9 @@ fn a_sale_by_the_cut_off_leaves_the_holding_even_if_it_is_delivered_later() {
         ]
     };
     sound(&held(21_000));
-    forged(&held(21_100), "tonnes that account 1 held");
+    forged(&held(21_100), "holding of account 1");
     for tonnes in [21_000, 21_100] {
         judged(&story(12, &held(tonnes))).expect("a node of either release computed it");
     }
-    forged_under(12, &held(21_050), "tonnes that account 1 held");
+    forged_under(12, &held(21_050), "holding of account 1");
 }

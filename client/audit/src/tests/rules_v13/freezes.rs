@@ -64,7 +64,7 @@ fn frozen_money_is_paid_out_or_released() {
     sound(&all![held, paid(200), lifted(1, POOR, released(POOR, 102, 300))]);
     sound(&all![held, paid(500), lifted(1, POOR, vec![])]);
     forged(&[of_money(1, 500, 499)], "postings");
-    forged(&[of_money(1, 0, 0)], "money to freeze");
+    forged(&[of_money(1, 0, 0)], "amount to freeze");
     forged(&all![held, paid(200), paid(301)], "frozen money that is paid");
     forged(&all![held, paid(200).by(OFFICER)], "Approval");
     forged(&all![held, paid(200), lifted(1, POOR, released(POOR, 102, 500))], "postings");
@@ -79,7 +79,7 @@ fn a_freeze_queues_only_for_assets_that_other_freezes_hold() {
     sound(&all![first, second(ALL_FEN).and(queued(2, 500))]);
     forged(&all![first, second(ALL_FEN)], "FreezeQueued");
     forged(&all![first, second(ALL_FEN).and(queued(2, 499))], "fen: 500");
-    forged(&all![first, second(ALL_FEN + 1).and(queued(2, 501))], "queues for");
+    forged(&all![first, second(ALL_FEN + 1).and(queued(2, 501))], "waits behind other freezes");
     forged(&all![first, alone(OFFICER, queued(1, 1))], "cause of the event");
 }
 
@@ -115,8 +115,8 @@ fn a_queued_freeze_takes_registered_allowances_first() {
     };
     sound(&all![first, second(400), end(&[(Registered, -300), (Trading, -100), (Frozen, 400)])]);
     forged(&all![first, second(400), end(&[(Trading, -400), (Frozen, 400)])], "postings");
-    forged(&all![first, second(1_001)], "within reach");
-    forged_under(12, &all![first, second(400)], "within reach");
+    forged(&all![first, second(1_001)], "enough allowances for the freeze");
+    forged_under(12, &all![first, second(400)], "enough allowances for the freeze");
 }
 
 #[test]
@@ -128,12 +128,12 @@ fn a_freeze_expires_after_its_last_day_unless_it_is_renewed() {
     sound(&[until(1, 20_241_216)]);
     forged(&[until(1, 20_241_217)], "days until the last day");
     forged(&[until(1, DAY - 1)], "days until the last day");
-    forged(&[until(1, DAY), expired(1, 0)], "last day is over");
-    forged(&[of_money(1, 500, 500), expired(1, 1)], "last day is over");
-    forged(&all![until(1, DAY), renewal, expired(1, 2)], "last day is over");
+    forged(&[until(1, DAY), expired(1, 0)], "next freeze to expire");
+    forged(&[of_money(1, 500, 500), expired(1, 1)], "next freeze to expire");
+    forged(&all![until(1, DAY), renewal, expired(1, 2)], "next freeze to expire");
     forged(&[until(1, DAY + 1), until(2, DAY), expired(1, 2)], "expected 2");
     forged(&[until(1, DAY), renewal.by(OFFICER)], "Approval");
-    forged(&[until(1, DAY), alone(OFFICER, last_day(1, DAY + 2, ""))], "document of a renewal");
+    forged(&[until(1, DAY), alone(OFFICER, last_day(1, DAY + 2, ""))], "document that renews the freeze");
 }
 
 #[test]
@@ -147,7 +147,7 @@ fn banks_learn_of_the_first_and_the_last_freeze_of_an_account() {
     let twice = all![open, whole(1).and(held(1)).and(held(2)), whole(2)];
     sound(&all![twice, end(1), end(2).and(resumed(1)).and(resumed(2))]);
     forged(&all![open, whole(1).and(held(2)).and(held(1))], "withdrawal: 1");
-    forged(&all![twice, end(1).and(resumed(1))], "what follows");
+    forged(&all![twice, end(1).and(resumed(1))], "required follow-up event");
     forged(&all![twice, end(1), end(2)], "WithdrawalResumed");
     judged(&story(12, &all![open, whole(1)])).expect("earlier rules have no notice");
 }

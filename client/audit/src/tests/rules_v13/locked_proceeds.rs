@@ -76,6 +76,6 @@ fn overdue_proceeds_pay_the_owed_tonnes_at_the_last_close() {
     forged(&all![debt, taken(fen, 1, 6)], "still owes");
     forged(&all![debt, taken(fen, 0, 5)], "time to repay the reserve is over");
     forged(&all![debt, taken(fen, 0, 6).by(OFFICER)], "Approval");
-    forged(&all![debt, frozen(LOADED), taken(fen, 0, 6)], "account 4 frozen");
+    forged(&all![debt, frozen(LOADED), taken(fen, 0, 6)], "account 4 is frozen");
     forged(&[taken(fen, 0, 6)], "locked proceeds of account 4");
 }

@@ -32,7 +32,7 @@ fn an_immediate_trade_spares_accepted_trades() {
     for (buyer, accepted, free) in [(BUYER, 500, 100), (POOR, 10, 6)] {
         let before = [streamed(trade(21, accepted, buyer))];
         sound(&all![before.to_vec(), strict(), second(trade(22, free, buyer))]);
-        refused_under_strict(&before, &second(trade(22, free + 1, buyer)), "trades that wait");
+        refused_under_strict(&before, &second(trade(22, free + 1, buyer)), "its undelivered trades");
     }
 }
 
@@ -87,7 +87,7 @@ fn an_import_brings_no_money() {
     };
     sound(&[strict(), import(vec![goods(6, Registered, 5), issued(-5)])]);
     let with_money = import(vec![cash(6, 102, 5), pot(102, CashPot::Deposited, -5)]);
-    refused_under_strict(&[], &with_money, "brings money");
+    refused_under_strict(&[], &with_money, "include cash balances");
 }
 
 #[test]

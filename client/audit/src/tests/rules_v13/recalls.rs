@@ -73,6 +73,6 @@ fn a_claim_blocks_the_outflows_of_its_column() {
 fn a_claim_keeps_registered_allowances_from_a_default_and_the_account_open() {
     let held = all![undelivered(1_000, BUYER), claim_on(LOADED)];
     sound(&all![held, late(result(FailedForGoods))]);
-    forged(&all![held, covered(300, 0, 0).and(result(Delivered))], "it fails");
+    forged(&all![held, covered(300, 0, 0).and(result(Delivered))], "the trade must fail");
     forged(&all![opened(crate::HolderKind::Emitter), claim_on(6), closed(6)], "a pending recall");
 }

@@ -55,14 +55,14 @@ fn a_trade_is_reversed_before_or_after_its_day_is_final() {
 fn a_reversal_needs_an_objection_two_officers_and_the_exact_trade() {
     let (objected, right) = (all![final_day(), objection(BUYER)], reversal(PendingIn));
     sound(&all![objected, right]);
-    forged(&all![final_day(), right], "has objected");
+    forged(&all![final_day(), right], "has raised an objection");
     forged(&all![objected, right.clone().by(OFFICER)], "Approval");
     forged(&all![objected, right, reversal(Trading)], "reversed before");
     forged(&all![objected, reversal(Trading)], "postings");
     forged(&all![objected, reversal_of(22, (BUYER, PendingIn), AMOUNT_FEN)], "was settled");
     forged(&all![objected, reversal_of(21, (BUYER, PendingIn), 1)], "was settled");
-    forged(&all![objected, frozen(BUYER), right], "account 2 frozen");
-    forged(&all![objected, frozen(SELLER), right], "account 1 frozen");
+    forged(&all![objected, frozen(BUYER), right], "account 2 is frozen");
+    forged(&all![objected, frozen(SELLER), right], "account 1 is frozen");
     forged_under(12, &all![objected, right], "version 13");
 }
 

@@ -50,7 +50,7 @@ fn a_trade_keeps_to_its_notice_and_is_in_no_close() {
     for (trade, what) in [
         (TradeLine { price_fen: 7_999, ..bid() }, "price of auction trade"),
         (TradeLine { price_fen: 9_001, ..bid() }, "price of auction trade"),
-        (TradeLine { tonnes: 151, ..bid() }, "tonnes of auction trade"),
+        (TradeLine { tonnes: 151, ..bid() }, "quantity of auction trade"),
         (TradeLine { traded_at_ms: late, ..bid() }, "notice of auction trade"),
         (TradeLine { seller: BUYER, buyer: SELLER, ..bid() }, "notice of auction trade"),
         (TradeLine { instrument: code("CCER"), ..bid() }, "notice of auction trade"),
@@ -69,7 +69,7 @@ fn all_trades_that_stand_share_the_tonnes_of_a_notice() {
         entry
     };
     sound(&[first(), streamed(bid()), second(50)]);
-    forged(&[first(), streamed(bid()), second(51)], "tonnes of auction trade 22");
+    forged(&[first(), streamed(bid()), second(51)], "quantity of auction trade 22");
     let amended = |tonnes: Option<i64>| {
         let after = tonnes.map(|tonnes| TradeLine { tonnes, ..bid() });
         let what = EventKind::TradeAmended {
@@ -81,9 +81,9 @@ fn all_trades_that_stand_share_the_tonnes_of_a_notice() {
         all![first(), cleared(bid()), disputed(), plain(what)]
     };
     sound(&amended(Some(150)));
-    forged(&amended(Some(151)), "tonnes of auction trade");
+    forged(&amended(Some(151)), "quantity of auction trade");
     sound(&all![amended(None), first()]);
-    forged(&all![amended(Some(1)), first()], "a notice that is replaced");
+    forged(&all![amended(Some(1)), first()], "auction notice that is replaced");
 }
 
 #[test]
@@ -95,8 +95,8 @@ fn no_trade_can_be_of_two_notices() {
     sound(&other(AuctionSide::Sells, SELLER, "11:01-12:00"));
     sound(&other(AuctionSide::Sells, BUYER, ""));
     sound(&other(AuctionSide::Buys, SELLER, ""));
-    forged(&other(AuctionSide::Sells, SELLER, "11:00-12:00"), "share trades");
-    forged(&other(AuctionSide::Buys, BUYER, ""), "share trades");
+    forged(&other(AuctionSide::Sells, SELLER, "11:00-12:00"), "notices that overlap");
+    forged(&other(AuctionSide::Buys, BUYER, ""), "notices that overlap");
     forged(&[first(), announced(2, notice())], "number of an auction");
 }
 
@@ -108,9 +108,9 @@ fn a_notice_is_the_exchanges_for_a_day_that_takes_trades() {
         officers((EventKind::DaySuspended { date: date(OPEN_DAY) }, vec![])),
         first(),
     ]);
-    forged(&[on(DAY)], "still takes trades");
-    forged(&[on(20_211_218)], "still takes trades");
-    forged(&all![cleared(traded(SELLER, BUYER)), first()], "still takes trades");
+    forged(&[on(DAY)], "still accepts trades");
+    forged(&[on(20_211_218)], "still accepts trades");
+    forged(&all![cleared(traded(SELLER, BUYER)), first()], "still accepts trades");
     forged(&[first().by("firm/1")], "expected the exchange");
     forged(&[first().by_two(MAKER, OFFICER)], "kind of account 1");
     forged(&[announced(1, AuctionNotice { lowest_price_fen: 9_001, ..notice() })], "lowest price");
@@ -129,10 +129,10 @@ fn an_authority_sells_by_a_proposal_of_its_province_or_an_officer() {
     let sells = || of_hubei(AuctionSide::Sells, 50);
     assert_eq!(sound(&[sells()]).books.tonnes(POOR, cea(), Trading), 150);
     forged(&[of_hubei(AuctionSide::Sells, 150)], "postings");
-    forged(&[of_hubei(AuctionSide::Buys, 50)], "what an authority does");
+    forged(&[of_hubei(AuctionSide::Buys, 50)], "side of a provincial authority");
     forged(&[sells().by(EXCHANGE)], "Approval");
     sound(&[sells().by_two(MAKER, OFFICER)]);
-    forged(&[sells().by_two("province/31", OFFICER)], "first person");
-    forged(&[frozen(POOR), sells()], "account 3 frozen");
+    forged(&[sells().by_two("province/31", OFFICER)], "maker of the operation");
+    forged(&[frozen(POOR), sells()], "account 3 is frozen");
     forged(&[restricted(POOR, RestrictionScope::Units), sells()], "restrictions of account 3");
 }

@@ -109,19 +109,19 @@ fn a_limit_follows_from_the_registrys_own_figures() {
             CarryOverLimit { sector: Sector::Cement, limit_tonnes: 100_600, ..limit() },
             "expected 21100",
         ),
-        (CarryOverLimit { net_sold_tonnes: 402, limit_tonnes: 10_603, ..limit() }, "sold net"),
-        (CarryOverLimit { held_tonnes: 21_101, ..limit() }, "account 1 held"),
-        (CarryOverLimit { cut_off: date(DAY - 1), ..limit() }, "count for CEA-2025"),
+        (CarryOverLimit { net_sold_tonnes: 402, limit_tonnes: 10_603, ..limit() }, "net sales"),
+        (CarryOverLimit { held_tonnes: 21_101, ..limit() }, "holding of account 1"),
+        (CarryOverLimit { cut_off: date(DAY - 1), ..limit() }, "sales period for carry-over into CEA-2025"),
     ] {
         forged(&all![days(), fixed(limit)], what);
     }
     forged(&all![days(), fixed(limit()).later(0)], "over and final");
     forged(&all![days(), fixed(limit()).by(OFFICER)], "RestOfOrder");
-    forged(&all![days(), fixed(limit()).by_two(A, OFFICER)], "first person");
+    forged(&all![days(), fixed(limit()).by_two(A, OFFICER)], "maker of the operation");
     let open = fixed(CarryOverLimit { cut_off: date(OPEN_DAY), ..limit() }).later(2 * DAY_MS);
     forged(&all![days(), row(3, CarryOverCutOff, "2025", "2021-12-17"), open], "over and final");
     let known = fixed(CarryOverLimit { sold_from: date(DAY), ..taken_over(SELLER, 7) });
-    forged(&all![days(), row(3, CarryOverSalesFrom, "2025", "2021-12-16"), known], "began after");
+    forged(&all![days(), row(3, CarryOverSalesFrom, "2025", "2021-12-16"), known], "first day is after");
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn held_is_what_was_there_at_the_cut_off_locked_or_not_and_not_applied_for() {
     ];
     let held = |held_tonnes| all![before, fixed(CarryOverLimit { held_tonnes, ..limit() })];
     sound(&held(20_500));
-    forged(&held(20_450), "held: expected 20500");
+    forged(&held(20_450), "cut-off, in tonnes: expected 20500");
 }
 
 #[test]
@@ -143,28 +143,28 @@ fn applications_keep_to_the_limit_and_are_decided_once() {
     let done = all![two, officers(processed(1, 10_000)).and(processed(2, 600))];
     assert_eq!(sound(&done).books.tonnes(SELLER, new(), Registered), 10_600);
     sound(&all![two, declined(2, 600), applied(3, 600)]);
-    forged(&all![two, applied(3, 1)], "carries into CEA-2025");
-    forged(&all![done, applied(3, 1)], "carries into CEA-2025");
+    forged(&all![two, applied(3, 1)], "carries over into CEA-2025");
+    forged(&all![done, applied(3, 1)], "carries over into CEA-2025");
     forged(
         &all![two, fixed(taken_over(SELLER, 9_999)), officers(processed(1, 10_000))],
         "0 to 9999",
     );
-    forged(&all![days(), applied(1, 1)], "one that is fixed");
-    forged(&all![two, declined(1, 10_000), officers(processed(1, 10_000))], "one that waits");
+    forged(&all![days(), applied(1, 1)], "a limit that has been set");
+    forged(&all![two, declined(1, 10_000), officers(processed(1, 10_000))], "a pending carry-over application");
     forged(&all![two, officers(processed(1, 600))], "postings");
     forged(&all![two, declined(1, 600)], "postings");
     forged(&all![two, alone(MAKER, processed(1, 10_000))], "RestOfOrder");
     forged(&all![two, declined(2, 600).by("firm/2")], "firm/1 or an officer");
     forged(&all![ready(), applied(1, 1).by("firm/2")], "firm/1 or an officer");
-    forged(&all![ready(), frozen(SELLER), applied(1, 1)], "account 1 frozen");
-    forged(&all![two, frozen(SELLER), officers(processed(1, 10_000))], "account 1 frozen");
+    forged(&all![ready(), frozen(SELLER), applied(1, 1)], "account 1 is frozen");
+    forged(&all![two, frozen(SELLER), officers(processed(1, 10_000))], "account 1 is frozen");
 }
 
 #[test]
 fn an_application_comes_by_the_deadline_of_all_or_its_own() {
     let until = |day| all![days(), row(3, CarryOverDeadline, "2025", day)];
     sound(&all![until("2021-12-17"), fixed(limit()), applied(1, 1)]);
-    forged(&all![until("2021-12-16"), fixed(limit()), applied(1, 1)], "in time");
+    forged(&all![until("2021-12-16"), fixed(limit()), applied(1, 1)], "made by its deadline");
     let own = CarryOverLimit { own_deadline: Some(date(OPEN_DAY)), ..limit() };
     sound(&all![until("2021-12-16"), fixed(own), applied(1, 1)]);
 }
@@ -195,8 +195,8 @@ fn an_order_shares_the_limit_with_applications() {
     let order = |tonnes| officers(compliance::carried(1, tonnes, 400));
     sound(&[order(10_600)]);
     sound(&all![ready(), applied(1, 600), order(10_000)]);
-    forged(&all![ready(), applied(1, 601), order(10_000)], "carries into CEA-2025");
-    forged(&all![ready(), order(10_000), applied(1, 601)], "carries into CEA-2025");
+    forged(&all![ready(), applied(1, 601), order(10_000)], "carries over into CEA-2025");
+    forged(&all![ready(), order(10_000), applied(1, 601)], "carries over into CEA-2025");
 }
 
 #[test]

@@ -49,10 +49,10 @@ fn a_final_day_takes_objections_until_the_next_one_opens() {
     sound(&all![final_day(), both, both, both, day_opened(MONDAY)]);
     forged_under(8, &all![final_day(), both], "all days are final");
     forged(&all![final_day(), both, both, both, both], "objections of account 2: expected 1 to 3");
-    forged(&all![final_day(), raised(BUYER), raised(BUYER)], "one without an answer at most");
-    forged(&all![final_day(), raised(BUYER), day_opened(MONDAY)], "objections without an answer");
-    forged(&all![final_day(), raised(POOR)], "of an account that traded");
-    forged(&all![final_day(), answered], "is open");
+    forged(&all![final_day(), raised(BUYER), raised(BUYER)], "at most one unresolved objection");
+    forged(&all![final_day(), raised(BUYER), day_opened(MONDAY)], "number of unresolved objections");
+    forged(&all![final_day(), raised(POOR)], "an account that traded on that day");
+    forged(&all![final_day(), answered], "is unresolved");
     forged(&all![final_day(), day_opened(MONDAY), both], "the only day that is not final");
 }
 
@@ -72,9 +72,9 @@ fn a_previous_close_is_set_after_a_gap_and_moves_the_limits() {
         |price_fen| streamed(TradeLine { instrument: new, price_fen, ..traded(SELLER, BUYER) });
     sound(&[set(OPEN_DAY, new).by_two(EXCHANGE, OFFICER), at(9_900)]);
     forged(&[set(OPEN_DAY, new), at(4_306)], "8100 to 9900");
-    forged(&[at(4_306), set(OPEN_DAY, new)], "returns after a gap");
-    forged(&[set(OPEN_DAY, cea())], "returns after a gap");
-    forged(&all![final_day(), day_opened(MONDAY), set(MONDAY, cea())], "returns after a gap");
+    forged(&[at(4_306), set(OPEN_DAY, new)], "resumes trading after a gap");
+    forged(&[set(OPEN_DAY, cea())], "resumes trading after a gap");
+    forged(&all![final_day(), day_opened(MONDAY), set(MONDAY, cea())], "resumes trading after a gap");
     sound(&all![final_day(), day_opened(MONDAY + 1), set(MONDAY + 1, cea())]);
     forged(&[set(OPEN_DAY, new).by(OFFICER)], "ApprovalForExchange");
     forged(&all![cleared(traded(SELLER, BUYER)), set(OPEN_DAY, new)], "expected OPEN");
@@ -92,12 +92,12 @@ fn trading_fees_are_each_days_share_once_and_two_officers_pay_them_out() {
     let days = all![rate, final_day(), on_monday(traded(SELLER, BUYER))];
     let paid = all![days, charged(OPEN_DAY, 0), charged(MONDAY, 1_077)];
     forged(&all![days, charged(MONDAY, 1_076)], "expected 1077");
-    forged(&all![paid, charged(MONDAY, 0)], "of days after 2021-12-20");
+    forged(&all![paid, charged(MONDAY, 0)], "fees for days after 2021-12-20");
     forged(&all![days, charged(MONDAY, 1_077).by("firm/2")], "expected the registry");
     forged(&[charged(OPEN_DAY, 0)], "is a final day");
     let mut other = charged(MONDAY, 1_077);
     other.events[0].1[0] = cash(POOR, 102, -1_077);
-    forged(&all![days, other], "who pays trading fees");
+    forged(&all![days, other], "payer of trading fees");
 
     let out = |from| {
         let lines = vec![pot(102, from, -1_000), pot(102, CashPot::Withdrawn, 1_000)];
@@ -105,7 +105,7 @@ fn trading_fees_are_each_days_share_once_and_two_officers_pay_them_out() {
     };
     assert_eq!(sound(&all![paid, out(CashPot::Fees)]).books.banks[&102].pot(CashPot::Fees), 77);
     forged(&all![paid, out(CashPot::Fees).by(MAKER)], "Approval");
-    forged(&all![paid, out(CashPot::Suspense)], "those of a PaidOut");
+    forged(&all![paid, out(CashPot::Suspense)], "postings that a PaidOut event requires");
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn earlier_totals_end_before_the_first_day() {
         officers((EventKind::EarlierTotalsSet { totals }, vec![]))
     };
     sound(&[through(DAY - 1)]);
-    forged(&[through(DAY)], "one before 2021-12-16");
+    forged(&[through(DAY)], "a day before 2021-12-16");
     forged(&[through(DAY - 1).by(OFFICER)], "Approval");
 }
 
@@ -142,7 +142,7 @@ fn new_parameters_have_their_values_and_days() {
         sound(&set(name, good));
         forged(&set(name, bad), "value of");
     }
-    forged(&[row(1, TradingFee, "", "1")], "first day of trading-fee");
+    forged(&[row(1, TradingFee, "", "1")], "effective date of trading-fee");
     forged(&set(CarryOverCutOff, "2025-12-31"), "scope of");
     forged(&set(ReserveAccount, "1"), "kind of account 1");
     forged_under(8, &set(MustCover, "on"), "whether version 9");

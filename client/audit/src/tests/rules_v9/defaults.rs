@@ -84,10 +84,10 @@ pub(in crate::tests) fn covered(own: i64, reserve: i64, owed: i64) -> Entry {
 fn a_held_trade_is_tried_again_after_the_deadline() {
     let paid = all![unpaid(), late(result(HeldForCash)), alone(OFFICER, deposit(POOR, LACKS_FEN))];
     sound(&all![paid, late(result(Delivered)), finished()]);
-    forged(&all![paid, late(result(FailedForCash))], "it lacks nothing");
-    forged_under(8, &paid, "failed after the deadline");
-    forged(&all![unpaid(), alone(OFFICER, result(FailedForCash))], "not failed yet");
-    forged(&all![unpaid(), late(result(FailedForGoods))], "or failed for that");
+    forged(&all![paid, late(result(FailedForCash))], "neither party is short");
+    forged_under(8, &paid, "failure, because the top-up deadline has passed");
+    forged(&all![unpaid(), alone(OFFICER, result(FailedForCash))], "no failure before the top-up deadline");
+    forged(&all![unpaid(), late(result(FailedForGoods))], "or failed for the same reason");
 }
 
 #[test]
@@ -145,19 +145,19 @@ fn money_comes_from_its_sources_in_order() {
     let short = all![unpaid(), funded(LACKS_FEN - 100, 500)];
     let auditor = sound(&all![short, held().and(topped_up(100)).and(lent(LACKS_FEN)), finished()]);
     assert!(auditor.dues.owes_reserve(POOR));
-    forged(&all![short, held().and(topped_up(500)).and(lent(LACKS_FEN))], "fees that go into");
+    forged(&all![short, held().and(topped_up(500)).and(lent(LACKS_FEN))], "moved into the reserve");
     forged(&all![short, held().and(topped_up(100))], "Lending");
-    forged(&all![short, late(topped_up(100)).and(lent(LACKS_FEN))], "just held for cash");
+    forged(&all![short, late(topped_up(100)).and(lent(LACKS_FEN))], "because its buyer is short of money");
 
     let rich = all![unpaid(), funded(LACKS_FEN, 500)];
     sound(&all![rich, held().and(lent(LACKS_FEN))]);
     sound(&all![rich, officers(lent(LACKS_FEN))]);
     forged(&all![rich, late(lent(LACKS_FEN))], "Approval");
-    forged(&all![rich, held().later(0).and(lent(LACKS_FEN))], "none yet");
-    forged(&all![rich, row(1, BuyerCover, "", "none"), held().and(lent(LACKS_FEN))], "it fails");
+    forged(&all![rich, held().later(0).and(lent(LACKS_FEN))], "no cover yet");
+    forged(&all![rich, row(1, BuyerCover, "", "none"), held().and(lent(LACKS_FEN))], "the trade must fail");
     let fees_first = all![rich, row(1, BuyerCover, "", "fees,reserve")];
     sound(&all![fees_first, held().and(topped_up(500)).and(lent(LACKS_FEN))]);
-    forged(&all![fees_first, held().and(lent(LACKS_FEN))], "into the reserve first");
+    forged(&all![fees_first, held().and(lent(LACKS_FEN))], "must first be moved into the reserve");
 }
 
 #[test]
@@ -172,7 +172,7 @@ fn tonnes_come_from_their_sources_in_order() {
         delivers(covered(270, 50, 50))
     ]);
     forged(&all![held, delivers(covered(300, 20, 0))], "owes the reserve");
-    forged(&all![held, delivers(covered(300, 20, 20)).later(0)], "none yet");
+    forged(&all![held, delivers(covered(300, 20, 20)).later(0)], "no cover yet");
     forged(&all![held, covered(300, 20, 20)], "Covered");
 }
 
@@ -182,7 +182,7 @@ fn nothing_is_drawn_unless_all_of_it_can_be() {
     let tonnes = || covered(100, 0, 0).and(result(HeldForCash));
     sound(&all![held, funded(lacks_fen, 1), tonnes().and(lent(lacks_fen)), finished()]);
     forged(&all![held, funded(lacks_fen, 1), tonnes()], "Lending");
-    forged(&all![held, tonnes()], "it fails");
+    forged(&all![held, tonnes()], "the trade must fail");
     sound(&all![held, late(result(FailedForCash))]);
 }
 
@@ -210,10 +210,10 @@ fn who_owes_the_reserve_tonnes_withdraws_nothing_until_they_are_back() {
         (EventKind::WithdrawalRequested { withdrawal: 1 }, vec![cash(LOADED, 103, -1), waits]),
     );
     sound(&all![owes, returned(BUYER, 5, 15), returned(BUYER, 15, 0).by(OFFICER), withdrawn]);
-    forged(&all![owes, returned(BUYER, 19, 1), withdrawn], "who withdraws owes the reserve");
+    forged(&all![owes, returned(BUYER, 19, 1), withdrawn], "withdrawing account owes the reserve");
     forged(&all![owes, returned(BUYER, 21, -1)], "still owes");
     forged(&all![owes, returned(BUYER, 5, 0)], "postings");
     forged(&all![owes, returned(SELLER, 20, 0)], "postings");
     forged(&all![owes, returned(BUYER, 20, 0).by("firm/2")], "firm/4 or an officer");
-    forged(&all![owes, frozen(LOADED), returned(BUYER, 20, 0)], "account 4 frozen");
+    forged(&all![owes, frozen(LOADED), returned(BUYER, 20, 0)], "account 4 is frozen");
 }

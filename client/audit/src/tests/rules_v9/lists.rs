@@ -417,15 +417,15 @@ async fn every_field_of_every_list_is_compared() {
         surrenders, "surrenders on the node": surrender_id account_id province year instrument
             quantity_tco2e state applied_at_ms decided_at_ms reason helper_account_id entrusted
             document offset_id;
-        applications, "applications to carry over on the node": application_id account_id
+        applications, "carry-over applications on the node": application_id account_id
             from_instrument to_instrument quantity_tco2e state applied_at_ms decided_at_ms reason;
         offsets, ": offsets on the node": offset_id refusal left_tco2e used_tco2e received_at_ms;
-        instructions, "instructions about offsets on the node": instruction_id offset_id reference
+        instructions, "instructions to the CCER registry on the node": instruction_id offset_id reference
             part kind quantity_tco2e surrender_id state answer issued_at_ms answered_at_ms;
         locks, "locks on the node": lock_id account_id house_account_id instrument quantity_tco2e
             taken_tco2e state reference offered_at_ms;
         consents, "consents on the node": account_id bank_id until_date;
-        parameters, "rows of parameters on the node": parameter_id name instrument year value
+        parameters, "parameter changes on the node": parameter_id name instrument year value
             valid_from_date document decided_at_ms;
     };
     macro_rules! of_item {

@@ -54,10 +54,10 @@ fn a_lock_is_the_holders_until_it_is_accepted_and_then_the_houses() {
     forged(&[offered(), offered()], "number of a new lock");
     forged(&[offered(), taken(BUYER, 100, 0)], "whether lock 1 is accepted");
     forged(&all![locked, accepted()], "whether lock 1 is accepted");
-    forged(&all![locked, taken(SELLER, 100, 0)], "another than its holder");
+    forged(&all![locked, taken(SELLER, 100, 0)], "an account other than the holder");
     forged(&all![locked, released(30, 80)], "postings");
-    forged(&all![locked, released(101, -1)], "tonnes left of lock 1");
-    forged(&all![locked, released(100, 0), released(1, 0)], "that holds tonnes");
+    forged(&all![locked, released(101, -1)], "quantity that remains in lock 1");
+    forged(&all![locked, released(100, 0), released(1, 0)], "that still holds allowances");
     forged_under(8, &[offered()], "whether version 9 of the rules is in force");
 }
 
@@ -66,13 +66,13 @@ fn a_lock_is_a_deed_that_freezes_restrictions_and_closure_know() {
     forged(&[limited(SELLER, Some((99, 0))), offered()], "SecondPerson");
     sound(&[limited(SELLER, Some((99, 0))), offered().by_two(A, B)]);
     forged(&[restricted(SELLER, RestrictionScope::Units), offered()], "restrictions of account 1");
-    forged(&[frozen(SELLER), offered()], "account 1 frozen");
-    forged(&[offered(), frozen(SELLER), accepted()], "account 1 frozen");
-    forged(&[offered(), accepted(), frozen(SELLER), taken(BUYER, 1, 99)], "account 1 frozen");
+    forged(&[frozen(SELLER), offered()], "account 1 is frozen");
+    forged(&[offered(), frozen(SELLER), accepted()], "account 1 is frozen");
+    forged(&[offered(), accepted(), frozen(SELLER), taken(BUYER, 1, 99)], "account 1 is frozen");
     sound(&[offered(), accepted(), frozen(SELLER), released(100, 0)]);
     let house = opened(HolderKind::Institution);
-    forged(&all![house, offered_to(NEW), closed(NEW)], "tonnes locked for it");
-    forged(&all![house, closed(NEW), offered_to(NEW)], "one that is open");
+    forged(&all![house, offered_to(NEW), closed(NEW)], "allowances locked in its favour");
+    forged(&all![house, closed(NEW), offered_to(NEW)], "an account that is not closed");
 }
 
 #[test]
@@ -81,8 +81,8 @@ fn a_consent_is_the_firms_own_and_ends() {
         alone(A, (EventKind::ConsentSet { account: SELLER, bank, until: until.map(date) }, vec![]))
     };
     sound(&[consent(102, Some(DAY)), consent(102, Some(20_241_216)), consent(102, None)]);
-    forged(&[consent(102, Some(20_241_217))], "days that a consent runs");
-    forged(&[consent(102, Some(DAY - 1))], "days that a consent runs");
+    forged(&[consent(102, Some(20_241_217))], "days until the consent expires");
+    forged(&[consent(102, Some(DAY - 1))], "days until the consent expires");
     forged(&[consent(104, Some(DAY))], "whether bank 104 was admitted");
     forged(&[consent(102, Some(DAY)).by(MAKER)], "expected firm/1");
 }

@@ -126,34 +126,34 @@ fn the_obligation_falls_with_the_answer_alone() {
     assert_listed(&all![approved, row(2, CcerBridge, "", "off"), answered(1, false)], 50, 0);
     assert_listed(&all![approved, answered(1, true)], 0, 0);
     assert_listed(&all![asked, decided(1, Release, 50), answered(1, false)], 0, 0);
-    forged(&all![asked, answered(1, false)], "an open one");
-    forged(&all![approved, answered(1, false), answered(1, false)], "an open one");
+    forged(&all![asked, answered(1, false)], "an unanswered instruction");
+    forged(&all![approved, answered(1, false), answered(1, false)], "an unanswered instruction");
     forged(&all![approved, answered(1, false).by(OFFICER)], "expected the bridge");
     forged(&all![asked, decided(1, Cancel, 50).by(OFFICER)], "expected province/42");
-    forged(&all![asked, decided(1, Cancel, 49)], "tonnes of surrender 1");
+    forged(&all![asked, decided(1, Cancel, 49)], "quantity of surrender 1");
     let own = alone(PROVINCE, compliance::approved(1, code("CCER"), 50));
-    forged(&all![asked, own], "is of an offset");
-    forged(&all![received(), surrendered(1, 50), decided(1, Cancel, 50)], "is of offset 1");
+    forged(&all![asked, own], "uses an offset");
+    forged(&all![received(), surrendered(1, 50), decided(1, Cancel, 50)], "uses offset 1");
 }
 
 #[test]
 fn each_tonne_of_an_item_goes_one_way_once() {
     let asked = all![received(), applied(1, 50)];
     sound(&all![asked, given_back(1, 10), given_back(2, 20).by(OFFICER)]);
-    forged(&all![asked, given_back(1, 31)], "tonnes taken of offset 1");
-    forged(&all![asked, decided(1, Release, 50), applied(2, 31)], "tonnes taken of offset 1");
-    forged(&all![asked, decided(1, Cancel, 50), answered(1, true), applied(2, 31)], "tonnes taken");
+    forged(&all![asked, given_back(1, 31)], "quantity taken from offset 1");
+    forged(&all![asked, decided(1, Release, 50), applied(2, 31)], "quantity taken from offset 1");
+    forged(&all![asked, decided(1, Cancel, 50), answered(1, true), applied(2, 31)], "quantity taken");
     let again = alone(PROVINCE, instruction(2, Some(SELLER), Release, 50, Some(1)));
-    forged(&all![asked, decided(1, Cancel, 50), again], "one that is open");
+    forged(&all![asked, decided(1, Cancel, 50), again], "a surrender that awaits this decision");
     forged(&all![received(), given_back(2, 1)], "number of a new instruction");
     forged(&all![received(), given_back(1, 1).by("firm/2")], "firm/1 or an officer");
     forged(
         &all![received(), alone(A, instruction(1, Some(BUYER), Release, 1, None))],
-        "one of this account",
+        "an offset of this account",
     );
     forged(
         &all![received(), alone(A, instruction(1, Some(SELLER), Cancel, 1, None))],
-        "without a surrender",
+        "belongs to no surrender",
     );
     forged(&all![received(), came(2, item(), None)], "received once");
 }
@@ -166,9 +166,9 @@ fn an_item_is_refused_when_it_can_never_be_used_and_only_then() {
     let other_code = OffsetItem { uscc: NEWS.to_owned(), ..item() };
     for unbound in [institution, other_code, OffsetItem { account: 99, ..item() }] {
         sound(&[on(), came(1, unbound.clone(), Some(NotBound)).and(back(None, 80))]);
-        forged(&[on(), came(1, unbound, None)], "bound to an emitter");
+        forged(&[on(), came(1, unbound, None)], "match an emitter");
     }
-    forged(&[on(), came(1, item(), Some(NotBound))], "bound to an emitter");
+    forged(&[on(), came(1, item(), Some(NotBound))], "match an emitter");
     // No event says who a loaded account is.
     sound(&[on(), came(1, OffsetItem { account: LOADED, ..item() }, None)]);
 
@@ -176,8 +176,8 @@ fn an_item_is_refused_when_it_can_never_be_used_and_only_then() {
     sound(&[on(), own(Some(EmittersProject)).and(back(Some(SELLER), 80))]);
     forged(&[on(), own(None)], "owner is an emitter");
     forged(&[on(), own(Some(EmittersProject))], "Refusal");
-    forged(&[on(), own(Some(EmittersProject)).and(back(Some(SELLER), 79))], "tonnes left");
-    forged(&[came(1, item(), None)], "bridge is switched on");
+    forged(&[on(), own(Some(EmittersProject)).and(back(Some(SELLER), 79))], "quantity left");
+    forged(&[came(1, item(), None)], "bridge to the CCER registry is switched on");
     forged(&[on(), came(1, item(), None).by(OFFICER)], "expected the bridge");
 }
 
@@ -185,19 +185,19 @@ fn an_item_is_refused_when_it_can_never_be_used_and_only_then() {
 fn an_application_is_a_deed_with_eligible_reductions_within_the_share() {
     let after = |entry: Entry| all![received(), entry, applied(1, 50)];
     sound(&after(row(2, CcerRegisteredFrom, "2020", "2017-03-13")));
-    forged(&after(row(2, CcerRegisteredFrom, "2020", "2017-03-14")), "takes reductions");
+    forged(&after(row(2, CcerRegisteredFrom, "2020", "2017-03-14")), "reductions registered on");
     sound(&after(row(2, OldCcerUntil, "", "2021-12-16")));
-    forged(&after(row(2, OldCcerUntil, "", "2021-12-15")), "takes reductions");
+    forged(&after(row(2, OldCcerUntil, "", "2021-12-15")), "reductions registered on");
     forged(&after(opened(HolderKind::Emitter)), "owner is an emitter");
     sound(&after(opened(HolderKind::Institution)));
-    forged(&after(row(2, CcerBridge, "", "off")), "bridge is switched on");
+    forged(&after(row(2, CcerBridge, "", "off")), "bridge to the CCER registry is switched on");
     let few = limited(SELLER, Some((49, 0)));
     forged(&after(few.clone()), "SecondPerson");
     sound(&all![received(), few, applied(1, 50).by_two(MAKER, OFFICER)]);
     forged(&all![received(), applied(1, 1).by("firm/2")], "firm/1 or an officer");
-    forged(&all![received(), applied(1, 51)], "at most 50 of 1000");
+    forged(&all![received(), applied(1, 51)], "at most 50 for an obligation of 1000");
     let issued_here = alone(A, compliance::applied(1, 2020, code("CCER"), 20));
-    forged(&all![received(), issued_here, applied(2, 31)], "at most 50 of 1000");
+    forged(&all![received(), issued_here, applied(2, 31)], "at most 50 for an obligation of 1000");
 }
 
 #[test]
@@ -205,7 +205,7 @@ fn an_approval_counts_what_is_confirming() {
     let lowered = |tonnes| officers(compliance::corrected(2, 1, tonnes));
     let first = all![received(), applied(1, 25), applied(2, 25), decided(1, Cancel, 25)];
     sound(&all![first, decided(2, Cancel, 25)]);
-    forged(&all![first, lowered(999), decided(2, Cancel, 25)], "at most 49 of 999");
+    forged(&all![first, lowered(999), decided(2, Cancel, 25)], "at most 49 for an obligation of 999");
     sound(&all![first, lowered(0), answered(1, false)]);
     let both = all![received(), applied(1, 50), surrendered(2, 950), decided(1, Cancel, 50)];
     let approved = alone(PROVINCE, compliance::approved(2, cea(), 950));

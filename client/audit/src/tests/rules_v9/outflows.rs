@@ -44,7 +44,7 @@ fn a_fee_leaves_the_money_that_trades_need() {
         [streamed(traded(SELLER, BUYER)), fee]
     };
     judged(&story(12, &purchase_and_fee(3_275_600))).expect("enough is left");
-    newly_wrong(&purchase_and_fee(3_275_601), "keeps for trades that wait");
+    newly_wrong(&purchase_and_fee(3_275_601), "has left for its undelivered trades");
 }
 
 #[test]
@@ -62,5 +62,5 @@ fn an_officer_declines_a_pledge_without_a_court_order() {
     let EventKind::PledgeProposed { tonnes, .. } = offer.events[0].0 else { panic!("no offer") };
     let declined = EventKind::PledgeDeclined { parties: pledges::parties() };
     let decline = alone(OFFICER, (declined, pledges::moved(Pledged, Registered, tonnes)));
-    newly_right(&[offer, decline], "what follows");
+    newly_right(&[offer, decline], "required follow-up event");
 }

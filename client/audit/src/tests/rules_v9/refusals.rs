@@ -27,15 +27,15 @@ fn what_must_be_delivered_stays() {
     };
     let sale = |tonnes| streamed(TradeLine { tonnes, ..traded(SELLER, BUYER) });
     sound(&[sale(100), moved(500)]);
-    refused(&[sale(100), moved(501)], "keeps for trades that wait");
-    refused(&[sale(591), repo_offered(BUYER), repo_opened()], "account 1 keeps for trades");
+    refused(&[sale(100), moved(501)], "has left for its undelivered trades");
+    refused(&[sale(591), repo_offered(BUYER), repo_opened()], "account 1 has left for its undelivered trades");
     let owed = streamed(TradeLine { tonnes: 23, ..traded(BUYER, SELLER) });
     sound(&all![defaulted(), owed, paid(962, 89_038)]);
-    refused(&all![defaulted(), owed, paid(963, 89_037)], "keeps for trades that wait");
+    refused(&all![defaulted(), owed, paid(963, 89_037)], "has left for its undelivered trades");
     // It has 17,244 yuan at this bank.
     let purchase = || streamed(TradeLine { buyer_bank: 103, ..traded(BUYER, SELLER) });
     sound(&[purchase(), withdrawn(1, 1_293_800)]);
-    refused(&[purchase(), withdrawn(1, 1_293_801)], "keeps for trades that wait");
+    refused(&[purchase(), withdrawn(1, 1_293_801)], "has left for its undelivered trades");
 }
 
 #[test]
@@ -64,19 +64,19 @@ fn a_close_that_may_not_stand_neither_begins_nor_ends_a_pledge() {
         vec![],
     ));
     let default = |days| alone(BANK, (pledges::default(90_000), vec![])).later(days * DAY_MS);
-    refused(&all![pledged(), fall, default(1)], "close behind a default");
+    refused(&all![pledged(), fall, default(1)], "close that a default is based on");
     sound(&all![pledged(), fall, plain(EventKind::ClearingConfirmed { date }), default(1)]);
     sound(&all![pledged(), fall, default(200)]);
 }
 
 #[test]
 fn neither_2019_nor_reductions_beside_the_bridge_are_made_here() {
-    refused(&[alone(OFFICER, compliance::registered("CEA-2019"))], "2019 is part");
+    refused(&[alone(OFFICER, compliance::registered("CEA-2019"))], "includes the 2019 vintage");
     let lines = vec![
         compliance::part(SELLER, code("CCER"), Registered, 1),
         compliance::pot(code("CCER"), crate::GoodsPot::Issued, -1),
     ];
     let issued = officers((EventKind::Issued { document: document() }, lines));
     sound(&all![issued]);
-    forged(&[row(1, ParameterName::CcerBridge, "", "on"), issued], "beside the bridge");
+    forged(&[row(1, ParameterName::CcerBridge, "", "on"), issued], "while the CCER bridge is switched on");
 }
