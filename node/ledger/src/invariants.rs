@@ -139,8 +139,8 @@ impl Ledger {
         let mut sums = PositionTotals::default();
         self.all_balances().for_each(|(_, balances)| sums.add(balances));
         let same = self.instruments.keys().all(|code| sums.of(*code) == self.totals.of(*code));
-        // The totals are up to date only while the ledger is sealed, because sealing is what adds
-        // changed balances back to them.
+        // The totals are up to date only while the ledger is sealed, because changed balances are
+        // added back to them during sealing.
         ensure(same || !self.is_sealed(), || {
             format!("positions add up to {sums:?}, kept are {:?}", self.totals)
         })

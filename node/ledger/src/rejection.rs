@@ -26,8 +26,7 @@ pub struct Rejection {
     /// The request field at fault, e.g. `chunk.trades[17].price_yuan`. Empty if no single field is
     /// at fault.
     pub field: String,
-    /// A message for people. It says what was requested, why the rules refuse it, and what to do
-    /// next.
+    /// A human-readable message. It states the request, the reason for refusing it, and the remedy.
     pub message: String,
 }
 

@@ -8,26 +8,29 @@
 //! # Changing a rule
 //!
 //! 1. **Rule.** Raise `RULES_KNOWN`. Add a constant here that names the change and its version, and
-//!    test it where the rule is checked. Keep the old branch for old entries. Every operation that
-//!    takes money or allowances from an account needs a row in `outflow/table.rs`.
-//! 2. **Wire.** A new command states its version in its row of `node/src/operations/table.rs`. A
-//!    new field or enum value states it in `LATER` in `since.rs`. A test lists anything that has no
-//!    version. Older nodes ignore an unknown field in a chunk of trades instead of stopping, so the
-//!    ledger may use such a field only under its version. The leader must also wait for the version
-//!    before it proposes a new automatic command, or the command is rejected.
+//!    compare the version in force with it where the rule is checked. Keep the old branch, because
+//!    old log entries still need it. Every operation that takes money or allowances from an account
+//!    needs a row in `outflow/table.rs`.
+//! 2. **Wire.** Give a new command its version in its row of `node/src/operations/table.rs`. Give a
+//!    new field or enum value its version in the list `LATER` in `since.rs`. A test reports
+//!    anything that has no version. In a chunk of trades, older nodes silently ignore an unknown
+//!    field, so the ledger must not use such a field before its version is in force. Likewise, the
+//!    leader must not propose a new automatic command before its version is in force, or the
+//!    command is rejected.
 //! 3. **Records.** For a new or changed kind of record, also raise `MARK_FORMAT`
 //!    (`node/src/storage/ledger/records.rs`). The new release must read the old form, and write the
 //!    new form only under the new version. Otherwise digests would differ between releases.
-//! 4. **Model and audit.** Implement the rule independently in the naive model, and add a planted
-//!    fault for it. The model is in `chaos-tests/src/model`, or for cluster commands in
-//!    `node/ledger/tests/ledger/cluster_model`. Its workload must sometimes activate the version.
-//!    Implement the rule in the auditor (`client/audit`) too, and raise its own `RULES_KNOWN`. An
-//!    auditor that encounters a later version reports that instead of a verdict.
+//! 4. **Model and audit.** Implement the rule independently in the naive model, and add an
+//!    injectable bug that shows that the model detects a violation. The model is in
+//!    `chaos-tests/src/model`, or for cluster commands in `node/ledger/tests/ledger/cluster_model`.
+//!    Its workload must sometimes activate the version. Implement the rule in the auditor
+//!    (`client/audit`) too, and raise the auditor's own `RULES_KNOWN`. An auditor that encounters a
+//!    later version says so, and gives no verdict.
 //! 5. **Tests.** Compare the old and the new version in `node/ledger/tests/ledger/rules.rs` and
 //!    `rules/`. They must differ only as the change intends. A log that spans the activation must
-//!    give the same state wherever a node starts.
-//! 6. **Docs.** Add any new reason to `docs/reference/errors.md`, and a section for the version
-//!    to `docs/internals/decisions/0010-changing-a-rule.md`. Describe the effect on callers in
+//!    give the same state no matter at which entry a node restarts.
+//! 6. **Docs.** Add any new reason to `docs/reference/errors.md`, and a section for the version to
+//!    `docs/internals/decisions/0010-changing-a-rule.md`. Describe the effect on callers in
 //!    `client/registryctl/src/commands/controls/effect/rules.rs`.
 //!
 //! To rehearse an upgrade, run `registry-node --rules-up-to N`. The node then behaves like a
@@ -83,12 +86,12 @@ pub(crate) const REPO_OPENS_BEFORE_ITS_RETURN: u32 = 4;
 /// maturity was checked only for the offer.
 pub(crate) const MATURITY_ENDS_OFFERS: u32 = 4;
 
-/// Since version 4, a carry-over's sales period cannot include days that can still be opened.
-/// Before, trades on such a day could change the quantity sold afterwards.
+/// Since version 4, the period whose sales determine a carry-over cannot include a day that can
+/// still be opened. Before, that day's trades could change the net sales after the carry-over.
 pub(crate) const CARRY_OVER_EXCLUDES_OPENABLE_DAYS: u32 = 4;
 
-/// Since version 5, a retried request is recognized by its values. Before, it had to be written
-/// identically: `1000` and `1000.00` under one request id were different requests.
+/// Since version 5, a retry is recognized by the values of its fields. Before, it had to be written
+/// identically, so `1000` and `1000.00` under one request id counted as different requests.
 const REPEATS_COMPARE_BY_VALUE: u32 = 5;
 
 /// Since version 5, a payment is booked only once per bank reference. Before, references were
@@ -99,8 +102,8 @@ pub(crate) const PAYMENTS_HAVE_REFERENCES: u32 = 5;
 /// that activates the version.
 pub(crate) const SALTED_EVENTS: u32 = 5;
 
-/// Since version 6, an account's name and credit code can be changed. No log contains such a
-/// command under an earlier version.
+/// Since version 6, an account's name and credit code can be changed. The command did not exist
+/// under earlier versions.
 pub(crate) const ACCOUNT_IDENTITY_CAN_CHANGE: u32 = 6;
 
 /// Version 7 introduced dated parameters and the rules that use them:
@@ -123,19 +126,24 @@ pub const DATED_PARAMETERS: u32 = 7;
 /// assets.
 pub const ACCOUNT_LIFECYCLE: u32 = 8;
 
-/// Since version 8, a pledge under enforcement can be paid off or released, and the enforcement may
-/// name any version of the pledge that the caller has seen. Before, only a sale could end it.
+/// Since version 8, a pledge under enforcement can be paid off or released. Before, only a sale of
+/// the collateral could end it.
+///
+/// Also, the command that starts enforcement is accepted even if the pledge has changed since it
+/// was proposed.
 pub(crate) const ENFORCEMENT_CAN_END: u32 = 8;
 
 /// Version 9 introduced several unrelated features:
 ///
 /// - auctions, offsets from the CCER registry, carry-over by application, locks and consents
-/// - the registry's cover of a settlement default
-/// - safeguards, listed in decision 4, against losing allowances or money without warning
+/// - the registry's cover of a party's shortfall at settlement
+/// - safeguards against losing allowances or money without warning, which
+///   `docs/internals/decisions/0004-settlement-day.md` lists
 pub const RULES_V9: u32 = 9;
 
-/// Since version 10, opening a day rewrites no account's record, and the short responses of one log
-/// entry share records. Only the digests show a difference.
+/// Since version 10, fewer records are written. Opening a day rewrites no account's balances, and
+/// the short responses of one log entry share records. The only visible difference is in the
+/// digests.
 pub const COMPACT_RECORD_UPDATES: u32 = 10;
 
 /// Since version 11, the ledger has signing policies for log checkpoints, proof certificates, and
@@ -146,15 +154,16 @@ pub const PROOFS: u32 = 11;
 /// assets that undelivered trades need.
 pub(crate) const TRADES_BIND_EVERY_PAYMENT: u32 = 12;
 
-/// Since version 12, a restriction also blocks the cover of a default, and the acceptance of an
-/// offer that was made before the restriction.
+/// Since version 12, an account restriction blocks two more things: using the account's allowances
+/// to cover a shortfall at settlement, and accepting an offer that it made before it was
+/// restricted.
 pub(crate) const RESTRICTIONS_BIND_EVERY_STEP: u32 = 12;
 
 /// Since version 12, a provincial account sells only in its own auctions.
 pub(crate) const AUTHORITIES_SELL_BY_AUCTION: u32 = 12;
 
-/// Since version 12, an officer can decline an offer of collateral, so that the offer cannot
-/// shield allowances from a recall.
+/// Since version 12, an officer can decline an offer of collateral. A firm therefore cannot use an
+/// open offer to shield its allowances from a recall.
 pub(crate) const OFFICERS_DECLINE_OFFERS: u32 = 12;
 
 /// Since version 12, the parameter `controls` exists, together with the stricter procedures that it
@@ -167,15 +176,17 @@ pub(crate) const BALANCES_HAVE_DATES: u32 = 12;
 /// Since version 12, the payments of repo legs appear in the banks' payment instructions.
 pub(crate) const REPO_LEGS_IN_PAYMENT_INSTRUCTIONS: u32 = 12;
 
-/// Since version 12, corrected emissions and declined applications do not make a punctual firm
-/// late, and allowances that were bought today can be surrendered.
+/// Since version 12, a firm gets a grace period after its emissions are corrected upwards or its
+/// surrender application is declined. It can also surrender allowances on the day that it bought
+/// them.
 pub(crate) const FIRMS_STAY_PUNCTUAL: u32 = 12;
 
-/// Since version 12, dates that contradict each other or the calendar are rejected as parameters.
+/// Since version 12, a date is rejected as a parameter's value if it contradicts another parameter
+/// or the calendar.
 pub(crate) const PARAMETERS_ARE_PLAUSIBLE: u32 = 12;
 
-/// Since version 12, a state that the rules exclude causes a rejection or stops the node. Before,
-/// it was skipped.
+/// Since version 12, an impossible state causes a rejection or stops the node. Before, the command
+/// continued regardless.
 pub(crate) const FAULTS_ARE_REPORTED: u32 = 12;
 
 /// Since version 12, the references of offsets are normalized for comparison, like bank references.
@@ -190,33 +201,39 @@ pub(crate) const BANKS_LEARN_OF_FREEZES: u32 = 13;
 /// Since version 13, two officers can reverse a settled trade after an objection.
 pub(crate) const TRADES_CAN_BE_REVERSED: u32 = 13;
 
-/// Since version 13, a recall that cannot be executed yet is a claim on the account.
+/// Since version 13, officers can record a pending recall for allowances that cannot be recalled
+/// yet. It blocks the account's outflows until it is collected.
 pub(crate) const RECALLS_CAN_BE_PENDING: u32 = 13;
 
-/// Since version 13, a late delivery, a province's refusal of help and a late entrusted surrender
-/// do not make a firm late.
+/// Since version 13, three more delays outside a firm's control do not make its surrender late:
+///
+/// - Its purchase is delivered late.
+/// - Its province declines a surrender that another holder made on its behalf.
+/// - Its province surrenders a withheld allocation after the deadline.
 pub(crate) const DELAYS_ARE_EXCUSED: u32 = 13;
 
-/// Since version 13, a document stays in use while any issuance under it has not been reversed.
+/// Since version 13, a document cannot be used for a new issuance until every earlier issuance
+/// under it has been reversed.
 pub(crate) const EVERY_ISSUANCE_USES_ITS_DOCUMENT: u32 = 13;
 
 /// Since version 13, the rejection of a repo's leg does not reveal a party's balances.
 pub(crate) const REPO_REJECTIONS_ARE_DISCREET: u32 = 13;
 
-/// Since version 13, `strict` locks the proceeds of allowances that the reserve has lent.
+/// Since version 13, `strict` locks a seller's proceeds from allowances that it borrowed from the
+/// reserve.
 pub(crate) const SELLERS_GIVE_SECURITY: u32 = 13;
 
 /// Since version 13, `strict` prevents an immediately settled trade from taking assets that
 /// undelivered trades need.
 pub(crate) const TRADES_BIND_IMMEDIATE_TRADES: u32 = 13;
 
-/// Since version 13, `strict` sets a minimum price for the sale of enforced collateral.
+/// Since version 13, `strict` sets a minimum price for the sale of a defaulted pledge's collateral.
 pub(crate) const ENFORCEMENT_HAS_LOWEST_PRICE: u32 = 13;
 
 /// Since version 13, `strict` requires two officers to decline a pledge that the bank accepted.
 pub(crate) const TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES: u32 = 13;
 
-/// Since version 13, `strict` rejects imported accounts that bring money.
+/// Since version 13, `strict` rejects an import of accounts that includes cash balances.
 pub(crate) const IMPORTS_BRING_NO_MONEY: u32 = 13;
 
 impl Ledger {
@@ -248,7 +265,7 @@ impl Ledger {
         Err(Rejection::new(Reason::RulesVersion, "rules_version", message))
     }
 
-    /// Returns whether a stricter procedure that was introduced in `version` currently applies.
+    /// Returns whether `strict` controls are in force and the rules version is at least `version`.
     pub(crate) fn is_strict_since(&self, version: u32) -> bool {
         self.rules_version() >= version && self.is_strict()
     }

@@ -7,7 +7,7 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct AccountId(pub u32);
 
-/// Interbank category code of a settlement bank, 100 to 999.
+/// The three-digit interbank code of a settlement bank, 100 to 999.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BankId(pub u16);
 
@@ -23,7 +23,8 @@ pub struct Fen(pub i64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Price(pub i64);
 
-/// Milliseconds since 1970-01-01 UTC, as stamped into the log by a leader.
+/// A time in milliseconds since 1970-01-01 UTC. The ledger has no clock, and takes the time from
+/// the timestamps that leaders put in the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LedgerTime(pub i64);
 
@@ -49,8 +50,8 @@ pub struct Date(u32);
 
 /// The code of a tradable instrument, which includes its vintage.
 ///
-/// `CEA-2020` is an allowance of the cycle that ends in 2020, and `CCER` is a certified reduction.
-/// Codes are ordered by their text.
+/// `CEA-2020` is an allowance of the compliance period that ends in 2020, and `CCER` is a certified
+/// emission reduction. Codes are ordered by their text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct InstrumentCode([u8; 8]);
 
@@ -68,11 +69,11 @@ pub enum TradeKind {
 /// Kind of an account's holder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AccountKind {
-    /// Key emitting unit (重点排放单位).
+    /// A key emitter (重点排放单位): a firm that must surrender allowances for its emissions.
     Emitter,
-    /// Trading institution.
+    /// An institution that trades allowances but has no obligation to surrender them.
     Institution,
-    /// Provincial authority's allocation account.
+    /// A provincial authority, which allocates allowances to firms from this account.
     Province,
     /// A natural person, identified by a number that the registry assigned in the format of a
     /// credit code.
@@ -119,7 +120,7 @@ pub struct Trade {
 pub enum TradeStatus {
     /// Received and valid, not yet delivered.
     Accepted,
-    /// Both legs have been delivered. This status never changes.
+    /// The allowances and the money have both been delivered. This status never changes.
     Delivered,
     /// Could not be delivered, and is waiting for a top-up.
     Held(HeldReason),
@@ -154,7 +155,8 @@ pub enum DayState {
     Closed,
     /// The net obligations have been computed.
     Cleared,
-    /// The exchange's clearing hash differs. Amendments and a new manifest follow.
+    /// The exchange's clearing hash differs from the registry's. The trades must be amended and a
+    /// new manifest sent.
     Disputed,
     /// The exchange confirmed the clearing, so delivery can run.
     Confirmed,
@@ -187,7 +189,8 @@ macro_rules! checked_sums {
 checked_sums!(Quantity, Fen);
 
 impl TradeStatus {
-    /// Returns whether both legs are delivered, with the buyer's own money or the reserve's.
+    /// Returns whether the trade has been delivered, whether the buyer paid with its own money or
+    /// the reserve paid for it.
     #[must_use]
     pub fn is_settled(self) -> bool {
         matches!(self, Self::Delivered | Self::Covered)
@@ -261,8 +264,9 @@ impl InstrumentCode {
     /// Certified voluntary emission reductions, which are used as offsets.
     pub const CCER: Self = Self(*b"CCER\0\0\0\0");
 
-    /// Returns the code that the exchange publishes: `CEA` for 2019 and 2020, which are one
-    /// instrument, and for example `CEA21` for later vintages.
+    /// Returns the shorter code that the exchange publishes. It is `CEA` for the vintages 2019 and
+    /// 2020, which are one instrument. Later vintages add the year's last two digits, as in
+    /// `CEA21`.
     #[must_use]
     pub fn published(&self) -> String {
         match self.vintage() {

@@ -3,14 +3,15 @@
 
 use crate::rejection::{Reason, Rejection};
 
-/// The digits and the capitals except I, O, S, V and Z. A character's index is its value.
+/// The characters of a credit code: the digits, and the capital letters except I, O, S, V and Z. A
+/// character's index here is its value in the checksum.
 const ALPHABET: &[u8; 31] = b"0123456789ABCDEFGHJKLMNPQRTUWXY";
-/// 3^i mod 31 for each of the first 17 characters.
+/// The checksum weight of each of the first 17 characters. The weight at index `i` is 3^i mod 31.
 const WEIGHTS: [u32; 17] = [1, 3, 9, 27, 19, 26, 16, 17, 20, 29, 25, 13, 8, 24, 10, 30, 28];
 /// Number of characters in a code.
 pub const LENGTH: usize = 18;
 
-/// Checks length, alphabet and check character.
+/// Validates a credit code's length, characters and check character, and returns its bytes.
 ///
 /// # Errors
 /// `FIELD_MISSING`, `TOO_LONG`, `OUT_OF_RANGE` (too short), `BAD_CHARACTER` or
@@ -60,7 +61,7 @@ pub fn check_character(first_17: &str) -> Option<char> {
         let value = ALPHABET.iter().position(|letter| *letter == byte)?;
         sum = sum.checked_add(u32::try_from(value).ok()?.checked_mul(weight)?)?;
     }
-    // 31 - remainder, and 0 for a remainder of 0.
+    // The check character's value is 31 minus the remainder, or 0 if the remainder is 0.
     let place = 31_u32.checked_sub(sum % 31)? % 31;
     ALPHABET.get(usize::try_from(place).ok()?).map(|byte| char::from(*byte))
 }
@@ -72,7 +73,7 @@ mod tests {
     #[test]
     fn published_codes_pass_and_typing_errors_do_not() {
         let rows: [(&str, Option<Reason>); 11] = [
-            // Codes that listed companies publish.
+            // The first three are real codes that listed companies publish.
             ("914403001922038216", None),
             ("91110000802100433B", None),
             ("9144030071526726XG", None),

@@ -160,7 +160,7 @@ impl Ledger {
                 | ComplianceCommand::Cancel { .. }
                 | ComplianceCommand::GiveHelp { .. },
             )
-            // One person may submit these commands. Each either confirms what a counterparty sent,
+            // One person may submit these commands. Each either confirms a counterparty's request,
             // or moves only amounts that the rules compute.
             | Command::Genesis(_)
             | Command::OpenAccount { .. }

@@ -1,4 +1,5 @@
-//! A mistake is corrected by a new event with the opposite postings. Both events stay in the journal.
+//! Reverses a mistaken deposit, fee or issuance with a new event that has the opposite postings.
+//! Both events stay in the journal.
 
 use crate::amount::format_yuan;
 use crate::cash::bank::from_outside;

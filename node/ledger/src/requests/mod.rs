@@ -1,8 +1,9 @@
 //! Idempotency: responses are stored, so that a retry with the same request id gets the same
 //! response.
 //!
-//! Each response record has an ordinal. Records therefore expire in the same order on a node that
-//! applied the requests and on a node that loaded the records.
+//! Each response record has a sequence number, its ordinal, and records expire in that order. A
+//! node that loaded the records from disk therefore expires them exactly as a node that applied the
+//! requests does.
 
 pub(crate) mod index;
 
@@ -24,31 +25,37 @@ use crate::types::LedgerTime;
 
 /// How long responses are stored, in ledger time: 30 days.
 pub const ANSWER_RETENTION_MS: i64 = 30 * 24 * 3_600 * 1_000;
-/// Each command removes expired records until it has removed this many responses. A command stores
-/// at most one response, so the backlog shrinks. The bound keeps the work small after a long pause.
+/// How many expired responses each command removes. It removes whole records until it reaches this
+/// number.
+///
+/// A command stores at most one response, so any backlog shrinks. The bound keeps each command fast
+/// even when many responses expire together.
 const EXPIRED_PER_APPLY: usize = 4;
 /// Maximum length of a request id.
 const ID_LIMIT: usize = 64;
 /// A response with fewer bytes than this shares a record with other responses.
 const SHORT_BYTES: usize = 256;
-/// A shared record of this size accepts no more responses, because a retry decodes the whole
-/// record.
+/// A shared record accepts no more responses once it has this many bytes. It must stay small,
+/// because a retry decodes the whole record.
 const FULL_BYTES: usize = 4_096;
 
 /// The stored responses.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Answers {
-    /// The records in order. They stay encoded, because a response is rarely read again.
+    /// The response records, oldest first. They stay encoded, because a response is rarely read
+    /// again.
     records: VecDeque<Bytes>,
-    /// The record after `records`, to which more responses can be appended. Empty if there is no
-    /// such record.
+    /// The newest record, which is kept apart from `records` so that more responses can be appended
+    /// to it. Empty if there is no such record.
     newest: Writer,
-    /// Number of records at the end of `records` that `pack` has not examined yet.
+    /// How many records at the end of `records` have not yet been considered for compression by
+    /// `pack`.
     fresh: usize,
     /// Ordinal of the next record; never reused.
     pub(crate) next_ordinal: u64,
     pub(crate) by_request: RequestIndex,
-    /// A reusable buffer for encoding a response, whose length then decides which record holds it.
+    /// A reusable buffer for encoding a response. The encoded length decides whether the response
+    /// shares a record.
     scratch: Writer,
 }
 
@@ -87,8 +94,10 @@ impl Answers {
         self.next_ordinal.saturating_sub(u64::try_from(self.len()).unwrap_or(u64::MAX))
     }
 
-    /// Starts the next record with `bytes`. It needs the clock's token, because the next ordinal is
-    /// part of the clock's record.
+    /// Starts a new response record that begins with `bytes`.
+    ///
+    /// This increments `next_ordinal`, which is stored in the `Clock` record. The `_clock` token
+    /// proves that the caller has marked that record as dirty.
     pub(crate) fn begin_record(&mut self, _clock: &Marked<impl Opens<LedgerTime>>, bytes: &[u8]) {
         if !self.newest.as_slice().is_empty() {
             self.records.push_back(Bytes::Whole(self.newest.as_slice().into()));
@@ -115,7 +124,8 @@ impl Answers {
 }
 
 impl Ledger {
-    /// Clears the index of request ids, but retains the response records. Only for planted bugs.
+    /// Clears the index of request ids, but retains the response records. It exists only for tests
+    /// that inject a bug on purpose.
     #[cfg(feature = "planted")]
     pub fn forget_requests(&mut self) {
         self.answers.open(&Marked::NOTHING).by_request = RequestIndex::default();
@@ -140,8 +150,9 @@ impl Ledger {
         let Some(record) = ordinal.and_then(|ordinal| self.answers.record(ordinal)) else {
             return Ok(None);
         };
-        // Responses from before version 5 of the rules are stored under the fingerprint of the
-        // request as it was sent, so accept either fingerprint.
+        // Accept both fingerprints of the request. Since version 5 of the rules, a response is
+        // stored under the hash of the request's canonical form. Older responses use the hash of
+        // the bytes as sent.
         let known = [request.fingerprint, self.fingerprint_of(request)];
         let mut all = StoredAnswer::decode(&record).into_iter().flatten();
         match all.find(|stored| stored.request_id == request.id && stored.actor == actor) {

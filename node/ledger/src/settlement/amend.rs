@@ -86,7 +86,8 @@ impl Ledger {
     }
 }
 
-/// Returns the index and slot of a trade that can still be amended.
+/// Returns the index of the trade with this number, and the trade with its status. Rejects a trade
+/// that cannot be amended.
 fn find_amendable(day: &Day, number: TradeNumber) -> Result<(u32, Slot), Rejection> {
     let found = day.place_of(number).and_then(|place| Some((place, *day.slot(place)?)));
     let refuse = |problem: &str| {
@@ -110,7 +111,8 @@ fn checked_stream(day: &Day, stream: Option<Totals>) -> Result<Totals, Rejection
         .ok_or_else(|| overflow(&Place::Replacement.field("quantity_tco2e")))
 }
 
-/// Recomputes all price lines from the trades in order of acceptance, with one trade amended.
+/// Recomputes each instrument's prices and volumes for the day from its trades, with the trade at
+/// index `place` replaced by `amended`.
 fn recomputed_lines(
     day: &Day,
     place: u32,

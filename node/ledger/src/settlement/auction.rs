@@ -1,7 +1,8 @@
 //! One-way auctions (单向竞价).
 //!
-//! A trade's encoding has no field for a notice's number, so a trade is matched to its notice by
-//! instrument, applicant and time. A notice that would make this ambiguous is rejected.
+//! A trade does not state which auction it belongs to, so it is matched to an auction's notice by
+//! instrument, applicant and time. A new notice is rejected if a trade could match both it and
+//! another notice.
 
 use crate::amount::format_price;
 use crate::calendar::beijing_ms_of_day;
@@ -84,8 +85,8 @@ impl AuctionNotice {
 }
 
 impl Ledger {
-    /// Records an auction notice. The exchange announces it, or, if `province` is set, that
-    /// authority announces it for its own account.
+    /// Records an auction notice. If `province` is set, that provincial authority announces a sale
+    /// from its own account. Otherwise the exchange announces the auction.
     pub(crate) fn announce_auction(
         &mut self,
         notice: &AuctionNotice,
@@ -197,14 +198,15 @@ impl Ledger {
         notices.map(|((_, number), notice)| (*number, notice))
     }
 
-    /// Returns the total quantity of a notice's trades, excluding voided trades and the trade
-    /// `but`.
+    /// Returns the total quantity traded in an auction. Voided trades are not counted, and neither
+    /// is the trade with the number `but`.
     #[must_use]
     pub fn auctioned(&self, notice: &AuctionNotice, but: Option<TradeNumber>) -> Quantity {
         let Some(day) = self.days.get(&notice.date) else { return Quantity(0) };
         let own = day.whole().trades_of(notice.applicant).into_iter().map(|record| record.trade);
         let counted = own.filter(|trade| notice.has(trade) && Some(trade.number) != but);
-        // Cannot overflow: the sum is at most the day's total, which was checked.
+        // Cannot overflow: the sum is at most the day's total, which was checked when the trades
+        // were accepted.
         Quantity(counted.fold(0, |sum, trade| sum.saturating_add(trade.quantity.0)))
     }
 }

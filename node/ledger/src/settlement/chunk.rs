@@ -1,7 +1,8 @@
 //! Accepts the day's stream of trades in numbered chunks. Each chunk is accepted atomically.
 //!
-//! A repeated chunk is compared with the trades that were accepted under its number, which avoids
-//! hashing every chunk. Identical trades are a retry, and different trades are a conflict.
+//! If a chunk number arrives again, the chunk is compared with the trades that were accepted under
+//! that number. If they are identical, it is a retry. Otherwise it is a conflict. Comparing the
+//! trades avoids having to hash every chunk.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -23,11 +24,12 @@ use crate::settlement::trade::{Place, TradeCheck, check_number};
 use crate::settlement::trades::Trades;
 use crate::types::{Date, InstrumentCode, Trade, TradeNumber, TradeStatus};
 
-/// A day's totals and price lines after adding some trades, before they are stored.
+/// A day's totals, prices and volumes as they will be once some new trades are accepted. Nothing is
+/// stored until all of those trades are validated.
 pub(crate) struct Tally {
     stream: Totals,
     immediate: Totals,
-    /// The price lines that change.
+    /// The new prices and volumes of each instrument that the trades affect.
     lines: SmallVec<[(InstrumentCode, PriceLine); 1]>,
 }
 
@@ -128,8 +130,8 @@ impl Ledger {
         );
     }
 
-    /// Stores the tally's totals and price lines, and adds `delivered` to the day's count of
-    /// delivered trades.
+    /// Stores a day's new totals, prices and volumes from `tally`, and adds `delivered` to the
+    /// day's count of delivered trades.
     pub(crate) fn apply_tally(&mut self, date: Date, tally: Tally, delivered: u64) {
         self.change(record::Day(date), |day| {
             (day.stream, day.immediate) = (tally.stream, tally.immediate);
@@ -150,7 +152,7 @@ impl Day {
 }
 
 impl Trades {
-    /// Appends trades. The caller has already added their batch.
+    /// Appends trades to the day. The caller must already have added their `Batch` to `batches`.
     pub(crate) fn append(&mut self, trades: &[Trade], status: TradeStatus, immediate: bool) {
         for trade in trades {
             self.numbers.insert(trade.number, stored_index(self.slots.len()), immediate);
@@ -163,7 +165,8 @@ impl Trades {
 #[derive(Default)]
 struct NewNumbers {
     greatest: TradeNumber,
-    /// All numbers so far, with their indexes. It is built only once a number is out of order.
+    /// The chunk's trade numbers so far, each with its index. Ascending numbers cannot repeat, so
+    /// this map is built only when a number arrives out of order.
     seen: Option<BTreeMap<TradeNumber, usize>>,
 }
 
@@ -189,13 +192,13 @@ impl NewNumbers {
     }
 }
 
-/// Converts a trade's index to its stored type. Acceptance limits a day to fewer than `u32::MAX`
+/// Converts a trade's index to `u32`. It always fits, because a day accepts fewer than `u32::MAX`
 /// trades.
 pub(crate) fn stored_index(place: usize) -> u32 {
     u32::try_from(place).unwrap_or(u32::MAX)
 }
 
-/// Rejects `more` trades if the day would reach `u32::MAX` trades.
+/// Rejects the addition of `more` trades if the day would then have `u32::MAX` trades or more.
 pub(crate) fn check_trade_capacity(day: &Day, more: usize, field: &str) -> Result<(), Rejection> {
     match day.trades.slots.len().checked_add(more).and_then(|sum| u32::try_from(sum).ok()) {
         Some(sum) if sum < u32::MAX => Ok(()),
@@ -268,8 +271,10 @@ fn accepted_after(day: &Day, chunk: &Chunk) -> Result<u64, Rejection> {
 }
 
 impl Day {
-    /// Returns whether a chunk equals the chunk that was accepted under its number. Amendments
-    /// cannot affect this, because they are possible only after the stream has ended.
+    /// Returns whether a chunk has the same trades as the chunk that was accepted under its number.
+    ///
+    /// The stored trades cannot have been amended, because amendments are possible only after the
+    /// day has stopped accepting chunks.
     fn matches_accepted_chunk(&self, mark: &ChunkMark, chunk: &Chunk) -> bool {
         let at = self.trades.batches.iter().position(|batch| batch.chunk == Some(chunk.number));
         let first = at.and_then(|at| self.trades.batches.get(at)).map(|batch| batch.first);

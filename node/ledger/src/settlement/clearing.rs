@@ -49,7 +49,8 @@ impl Ledger {
             self.record(EventKind::ClearingConfirmed { date }, Vec::new());
             return self.day_receipt(date);
         }
-        // The clearing is discarded. Amendments and a new manifest follow.
+        // The exchange's hash differs, so the day is disputed and its clearing is discarded. The
+        // exchange must amend the trades and send a new manifest.
         self.change(record::Day(date), |day| {
             day.state = DayState::Disputed;
             HASH_MISMATCH.clone_into(&mut day.dispute_reason);
@@ -72,8 +73,10 @@ impl Ledger {
     }
 }
 
-/// One account's net quantity and net cash. Most accounts trade one instrument through one bank, so
-/// the first of each is stored inline.
+/// One account's net quantity of one instrument, and its net cash at one bank.
+///
+/// Most accounts trade only one instrument through one bank. Any further instruments or banks go
+/// into `ExtraNets`.
 #[derive(Clone, Copy, Default)]
 struct Nets {
     goods: i64,
@@ -86,13 +89,14 @@ struct Nets {
 
 /// The net positions of all accounts.
 struct NetsByAccount {
-    /// The nets of each account's first instrument and bank, indexed like the accounts.
+    /// Each account's net quantity and net cash for the first instrument and bank that it used. The
+    /// index is the account's number minus one.
     first: Vec<Nets>,
     more_goods: ExtraNets<InstrumentCode>,
     more_cash: ExtraNets<BankId>,
 }
 
-/// The nets of an account's further instruments or banks.
+/// The net amounts of accounts for any instrument or bank other than their first.
 type ExtraNets<K> = BTreeMap<(AccountId, K), i64>;
 
 impl NetsByAccount {
@@ -115,7 +119,7 @@ impl NetsByAccount {
         nets
     }
 
-    /// Prefetches an account's nets, like [`Ledger::read_ahead`].
+    /// Prefetches an account's net amounts into the CPU cache, like [`Ledger::read_ahead`].
     fn read_ahead(&self, account: AccountId) {
         prefetch_index(&self.first, place(account).unwrap_or_default());
     }
@@ -133,12 +137,13 @@ impl NetsByAccount {
         add_to(&mut first.bank, &mut first.cash, &mut self.more_cash, account, cash);
     }
 
-    /// Returns the number of allowance lines or cash lines.
+    /// Returns how many net amounts there are in total, counting each account's `first` amount and
+    /// all those in `more`.
     fn count<K>(&self, first: impl Fn(&Nets) -> Option<(K, i64)>, more: &ExtraNets<K>) -> usize {
         self.first.iter().filter(|nets| first(nets).is_some()).count().saturating_add(more.len())
     }
 
-    /// Passes each line to `take`, in order of account and then key.
+    /// Calls `take` with every net amount, in order of account and then of instrument or bank.
     fn lines<K: Ord + Copy>(
         &self,
         first: impl Fn(&Nets) -> Option<(K, i64)>,
@@ -158,8 +163,10 @@ impl NetsByAccount {
     }
 }
 
-/// Adds an amount to the net of the account's first key, or of a further key. No sum can overflow,
-/// because none exceeds the day's total, which was checked.
+/// Adds an amount to an account's net for one instrument or bank (the key). The account's first key
+/// uses `first_net`, and any other key uses `more`.
+///
+/// No sum can overflow, because none exceeds the day's total.
 fn add_to<K: Ord + Copy>(
     first_key: &mut Option<K>,
     first_net: &mut i64,
@@ -193,8 +200,8 @@ fn clear(day: &Day, accounts: usize) -> Clearing {
     Clearing { date, banks, sha256: hasher.finish() }
 }
 
-/// Computes each bank's receipts and payments. No sum can overflow, because none exceeds the day's
-/// total, which was checked.
+/// Computes each bank's total receipts and payments. No sum can overflow, because none exceeds the
+/// day's total.
 fn clear_banks(day: &Day) -> Vec<BankClearing> {
     let mut lines: Vec<Option<BankClearing>> = Vec::new();
     day.counted_trades().for_each(|(_, trade)| {

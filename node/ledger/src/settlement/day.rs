@@ -23,8 +23,8 @@ pub(crate) struct Day {
     pub(crate) date: Date,
     pub(crate) head: DayHead,
     pub(crate) trades: DayTrades,
-    /// Sum of the hashes of the day's trade records, as included in the digest. Evicted trades are
-    /// verified against it when they are reloaded.
+    /// Sum of the hashes of the day's trade records. When evicted trades are reloaded from disk,
+    /// they are verified against this sum.
     pub(crate) records: HashSum,
     pub(crate) prices: BTreeMap<InstrumentCode, PriceLine>,
     pub(crate) clearing: Option<Clearing>,
@@ -51,7 +51,7 @@ pub(crate) struct DayHead {
     /// The delivery cursor: the number of trades, in order of acceptance, whose delivery has been
     /// attempted.
     pub(crate) cursor: u64,
-    /// Totals of the stream's trades, excluding voided trades.
+    /// Totals of the trades that arrived in chunks (the day's stream), excluding voided trades.
     pub(crate) stream: Totals,
     /// Totals of the immediately settled trades.
     pub(crate) immediate: Totals,
@@ -80,10 +80,10 @@ pub(crate) struct Batch {
     pub(crate) chunk: Option<u32>,
 }
 
-/// The data needed to respond to a repeated chunk.
+/// The data that is needed to give the original response again if a chunk is resent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ChunkMark {
-    /// Number of trades in the stream, up to and including this chunk.
+    /// Number of trades that the day had accepted in chunks, up to and including this chunk.
     pub(crate) trades_accepted: u64,
 }
 
@@ -125,7 +125,7 @@ impl Totals {
 }
 
 impl DayHead {
-    /// Creates the head of a newly opened day.
+    /// Creates the state of a newly opened day, with all totals at zero.
     pub(crate) fn new(topup_window_ms: i64) -> Self {
         Self {
             state: DayState::Open,
@@ -187,7 +187,8 @@ impl Day {
         self.trades.batches.get(after.checked_sub(1)?)
     }
 
-    /// Iterates over the stream's trades in order of acceptance, skipping voided trades.
+    /// Iterates over the trades that arrived in chunks, in order of acceptance, skipping voided
+    /// trades.
     pub(crate) fn stream_trades(&self) -> impl Iterator<Item = &Trade> {
         self.trades
             .slots
@@ -222,7 +223,7 @@ impl Day {
     }
 
     pub(crate) fn summary(&self) -> DaySummary {
-        // Cannot overflow: the sum was checked when the last trade was accepted.
+        // Cannot overflow: this sum is checked whenever a trade is accepted.
         let totals = self.stream.plus(self.immediate).unwrap_or_default();
         DaySummary {
             date: self.date,

@@ -14,11 +14,12 @@ use crate::types::{Date, DayState};
 
 /// Maximum total number of trades in the cache of loaded days. A trade takes about 70 bytes.
 const CACHED_TRADES_LIMIT: u64 = 1 << 17;
-/// Number of days that stay cached regardless of their size. A reader that crosses from one day
-/// into the next requests both alternately.
+/// Number of days that stay cached regardless of their size. It is two because a query that spans
+/// the boundary between two days reads them alternately.
 const MIN_CACHED_DAYS: usize = 2;
 
-/// The store that holds the records which a ledger returned from [`Ledger::take_changes`].
+/// Read access to the records that were persisted from [`Ledger::take_changes`]. The ledger reloads
+/// evicted trades through it.
 pub trait StoredRecords: fmt::Debug + Send + Sync {
     /// Passes each record whose key starts with `prefix` to `take`, in order of key.
     ///
@@ -143,8 +144,8 @@ impl Ledger {
         days.map(|(date, _)| *date).collect()
     }
 
-    /// Evicts a finished day's trades from memory. Eviction affects no query result and no
-    /// decision.
+    /// Evicts a finished day's trades from memory. This changes neither the results of queries nor
+    /// the outcome of any command.
     ///
     /// `store` must already contain all changes from [`Ledger::take_changes`] up to the day's
     /// finalization.

@@ -1,8 +1,9 @@
-//! Settlement default (交收违约).
+//! Settlement default (交收违约): a party is still short of money or allowances when its top-up
+//! deadline passes.
 //!
-//! After the deadline of the party that is short, the registry covers the shortfall and gets a
-//! claim on that party. The parameters define the sources of cover and their order. A trade fails
-//! only if the sources cannot cover the whole shortfall.
+//! The registry then covers the shortfall, and the party owes the reserve any amount that it
+//! borrowed. The parameters define the sources of cover and their order. A trade fails if the
+//! sources cannot cover the whole shortfall.
 
 use crate::cash::{ControlAccounts, Credit, into_control_account, out_of_control_account};
 use crate::compliance::{less_of, more_of};
@@ -19,10 +20,11 @@ use crate::types::{
     AccountId, Date, Fen, HeldReason, InstrumentCode, Quantity, Trade, TradeStatus,
 };
 
-/// The document reference that is recorded for a cover that the rules mandate.
+/// The document reference that is recorded when the reserve covers a default automatically, without
+/// a decision by officers.
 const MANDATORY_COVER_DOCUMENT: &str = "default";
 
-/// The cover that a trade needs, by source.
+/// The allowances and money that will cover a held trade's shortfall, and where they come from.
 #[derive(Clone, Copy, Default)]
 struct Cover {
     /// The quantity taken from the seller's own registered position.
@@ -44,8 +46,9 @@ impl Ledger {
     /// Covers or fails each held trade in turn, and returns the resulting statuses.
     pub(super) fn cover_or_fail(&mut self, date: Date, held: &[(u32, Trade)]) -> Vec<TradeResult> {
         let terms = self.cover_terms(date);
-        // Results that are not in an event yet. They are recorded before the next cover, so that
-        // events follow the order in which money and allowances moved.
+        // The results that have not been recorded in an event yet. They are recorded before the
+        // next trade is covered, so that the events are in the order in which money and allowances
+        // moved.
         let mut tried = Vec::new();
         let mut results = Vec::with_capacity(held.len());
         for (place, trade) in held {
@@ -80,7 +83,8 @@ impl Ledger {
         results
     }
 
-    /// Computes the cover for a trade, without changing any state.
+    /// Works out how a held trade's shortfall can be covered, without changing any state. If it
+    /// cannot be covered now, returns whether the trade waits or fails.
     fn cover_of(
         &self,
         date: Date,
@@ -137,8 +141,8 @@ impl Ledger {
         })
     }
 
-    /// Returns whether a party's own deadline has not passed. It is `own_ms` after the start of the
-    /// day's top-up window.
+    /// Returns whether a buyer or seller still has time to top up. Its deadline is `own_ms` after
+    /// the start of the day's top-up window.
     fn has_time(&self, date: Date, own_ms: i64) -> bool {
         self.days.get(&date).is_some_and(|day| {
             let longer = own_ms.saturating_sub(day.topup_window_ms);
@@ -180,8 +184,8 @@ impl Ledger {
         self.post_and_record(what, postings);
     }
 
-    /// Covers the buyer's shortfall. Money from fees is first moved into the reserve, so that the
-    /// buyer has a single debt.
+    /// Pays the buyer's shortfall from the reserve. Any part that comes from collected fees is
+    /// first moved into the reserve, so that the buyer owes only the reserve.
     fn cover_money(&mut self, date: Date, trade: &Trade, fees: Fen) -> TradeStatus {
         let bank = trade.buyer_bank;
         if fees.0 > 0 {
@@ -200,12 +204,14 @@ impl Ledger {
         }
         match self.use_reserve(date, trade.number, MANDATORY_COVER_DOCUMENT) {
             Ok(_) => TradeStatus::Covered,
-            // The buyer's debt would overflow.
+            // The only possible failure is that the buyer's debt would overflow. The trade then
+            // stays held.
             Err(_) => TradeStatus::Held(HeldReason::CashShort),
         }
     }
 
-    /// Returns owed allowances to the account that currently holds the reserve's allowances.
+    /// Repays allowances that an account borrowed from the reserve. They move to the account that
+    /// the parameter `reserve-account` currently names.
     pub(crate) fn return_tonnes(
         &mut self,
         account: AccountId,
@@ -263,8 +269,8 @@ impl Ledger {
     }
 }
 
-/// Draws `lacking` from two sources in the given order. Returns the amount from each source, or
-/// `None` if they cannot cover it together.
+/// Takes the amount `lacking` from two sources, in the given order. Returns the amount taken from
+/// each source, or `None` if together they have too little.
 fn draw_from_sources(
     mut lacking: i64,
     order: &[Source],

@@ -1,8 +1,8 @@
-//! Gross delivery versus payment (货银对付), trade by trade. Each trade's allowances and money move
-//! atomically.
+//! Delivery versus payment (货银对付). Trades are delivered one by one, without netting, and each
+//! trade's allowances and money move atomically.
 //!
-//! Delivery runs in steps, and each step names its first trade. A repeated step therefore delivers
-//! nothing twice, and a new leader resumes where the log ends.
+//! Delivery runs in steps, and each step states the trade at which it starts. Repeating a step
+//! therefore delivers nothing twice, and a new leader can continue after the last committed step.
 
 use crate::journal::EventKind;
 use crate::ledger::{Ledger, READ_AHEAD};
@@ -14,7 +14,8 @@ use crate::settlement::day::{Day, DayHead, Slot};
 use crate::settlement::limits::DELIVERY_STEP_LIMIT;
 use crate::types::{Date, DayState, Fen, HeldReason, Quantity, Trade, TradeStatus};
 
-/// Both legs of one trade, computed before anything moves.
+/// The buyer's and the seller's balances as they will be after a trade. They are computed before
+/// anything moves.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Legs {
     seller_holding: Holding,
@@ -23,7 +24,8 @@ pub(crate) struct Legs {
     buyer_cash: CashBalance,
     /// Whether the buyer had no pending allowances of this instrument before the trade.
     first_pending_in: bool,
-    /// New interbank positions of the paying and the receiving bank, if they differ.
+    /// New interbank positions of the buyer's and the seller's bank, or `None` if both use the same
+    /// bank.
     interbank: Option<(Fen, Fen)>,
 }
 
@@ -48,7 +50,8 @@ impl Ledger {
         let first = from_sequence.saturating_sub(1);
         let end = first.saturating_add(u64::from(max_trades)).min(day.last_sequence());
         let trade_count = day.last_sequence();
-        // Trades before the cursor have already been attempted.
+        // Delivery has already been attempted for the first `day.cursor` trades, so the new event
+        // starts after them.
         let tried_from = first.max(day.cursor);
         let results = match self.evicted_results(date, first, end) {
             Some(results) => results,
@@ -61,8 +64,8 @@ impl Ledger {
         Ok(Receipt::Delivered { from_sequence, trade_count, results })
     }
 
-    /// If the day is evicted, returns the statuses of the trades in this index range. No trade of
-    /// an evicted day is attempted again.
+    /// If the day's trades were evicted to disk, returns the statuses of those in this index range.
+    /// Such a day is final, so there is nothing left to deliver.
     fn evicted_results(&self, date: Date, first: u64, end: u64) -> Option<Vec<TradeResult>> {
         let day = self.days.get(&date).filter(|day| day.is_evicted())?;
         let places = usize::try_from(first).ok()?..usize::try_from(end).ok()?;
@@ -83,8 +86,8 @@ impl Ledger {
         let is_new = day.trades.slots.range(places.clone()).any(waits);
         let changing = if is_new { places.clone() } else { 0..0 };
         let Some(trades) = self.trades_mut(date, None, changing) else { return Vec::new() };
-        // Move the slots out of the day while the accounts are mutated. They are put back before
-        // any other code reads the day.
+        // Move the trades out of the day temporarily, so that the accounts can be borrowed mutably.
+        // They are moved back before any other code reads the day.
         let mut slots = std::mem::take(&mut trades.slots);
         let (mut delivered_now, mut held_now) = (0_u64, 0_u64);
         let mut results = Vec::with_capacity(places.len());
@@ -123,8 +126,9 @@ impl Ledger {
         results
     }
 
-    /// Records the event for the newly attempted trades, whose sequence numbers are above
-    /// `tried_from`. `results` starts at index `first`.
+    /// Records one event for the trades whose delivery was just attempted, which are those with
+    /// sequence numbers above `tried_from`. The first item of `results` is the trade at index
+    /// `first`.
     fn record_delivery(
         &mut self,
         date: Date,
@@ -165,7 +169,8 @@ impl Ledger {
         }
     }
 
-    /// Moves both legs of a trade, or nothing if either party is short.
+    /// Moves a trade's allowances and money, and returns its new status. If either party is short,
+    /// nothing moves and the trade is held.
     pub(crate) fn try_delivery(&mut self, trade: &Trade) -> TradeStatus {
         match self.legs(trade) {
             Ok(legs) => {
@@ -176,13 +181,13 @@ impl Ledger {
         }
     }
 
-    /// Returns whether a claim on the seller's or the buyer's account blocks the delivery.
+    /// Returns whether a court freeze of the seller's or the buyer's account blocks the delivery.
     pub(crate) fn is_delivery_blocked(&self, trade: &Trade) -> bool {
         let is_blocked = |party| self.blocker(Outflow::new(party, Purpose::Delivery)).is_some();
         is_blocked(trade.seller) || is_blocked(trade.buyer)
     }
 
-    /// Computes the balances after both legs, without changing any state.
+    /// Computes both parties' balances as they will be after a trade, without changing any state.
     pub(crate) fn legs(&self, trade: &Trade) -> Result<Legs, HeldReason> {
         self.legs_with(trade, SettlementSupport::default())
     }
@@ -242,7 +247,7 @@ impl Ledger {
         })
     }
 
-    /// Stores the balances of both legs. It cannot fail.
+    /// Stores both parties' new balances after a trade. This cannot fail.
     pub(crate) fn post(&mut self, trade: &Trade, legs: &Legs) {
         if let Some(seller) = self.balances_mut(trade.seller) {
             seller.set_holding(trade.instrument, legs.seller_holding);
@@ -302,7 +307,8 @@ impl DayHead {
     }
 }
 
-/// Returns the reason why a seller's trading position is too small.
+/// Returns why a seller has too few allowances in its trading position: they are pledged, they are
+/// frozen, or the seller does not have them.
 fn shortage(held: &Holding, wanted: Quantity) -> HeldReason {
     let with = |encumbered| held.trading.checked_add(encumbered).unwrap_or(wanted);
     if with(held.pledged) >= wanted {

@@ -16,7 +16,8 @@ use crate::types::{Date, HeldReason, Quantity, Trade, TradeStatus};
 pub(crate) struct SingleTrade {
     legs: Legs,
     tally: Tally,
-    /// Index of the first trade of the batch that the trade joins.
+    /// The batch to which the trade will be added, identified by the index of the batch's first
+    /// trade.
     first: u32,
 }
 
@@ -32,8 +33,8 @@ impl Ledger {
         Ok(self.settle_checked(date, trade, checked, log_index))
     }
 
-    /// Checks that a single trade can settle, with `from_pledge` of its allowances taken from the
-    /// seller's collateral.
+    /// Checks that a single trade can settle immediately. `from_pledge` is the part of its quantity
+    /// that comes from the seller's pledged collateral.
     pub(crate) fn check_single(
         &self,
         date: Date,
@@ -142,7 +143,8 @@ impl Ledger {
 }
 
 impl Day {
-    /// Returns the first index of the batch that an immediate trade of this log entry joins.
+    /// Returns the batch to which the next immediate trade belongs, as the index of the batch's
+    /// first trade. Consecutive immediate trades of one log entry share a batch.
     fn immediate_batch(&self, log_index: u64) -> u32 {
         let next = stored_index(self.trades.slots.len());
         let shares = self.trades.immediate_entry == Some(log_index);

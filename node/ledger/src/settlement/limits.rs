@@ -11,5 +11,5 @@ pub const HOLIDAYS_LIMIT: usize = 400;
 /// Maximum length of the top-up window: seven days.
 pub const TOPUP_WINDOW_LIMIT_MS: i64 = 7 * 24 * 3_600 * 1_000;
 /// Maximum number of objections per account and day, since version 9 of the rules. It is low
-/// because each open objection blocks the market.
+/// because an open objection prevents the next day from opening.
 pub const OBJECTIONS_LIMIT: u32 = 3;

@@ -1,4 +1,5 @@
-//! The exchange's manifest closes the day's stream.
+//! The manifest, in which the exchange states the count, totals and hash of a day's trades. Once it
+//! matches, the day accepts no more trades.
 
 use crate::Digest;
 use crate::amount::format_yuan;
@@ -58,7 +59,8 @@ impl Ledger {
 }
 
 impl Day {
-    /// Returns the running hash of the stream, recomputing it after amendments.
+    /// Returns the running hash of the trades that arrived in chunks. It is recomputed from the
+    /// trades if an amendment has invalidated it.
     fn current_hasher(&self) -> TradesHasher {
         self.trades.hasher.clone().unwrap_or_else(|| {
             let mut hasher = TradesHasher::new(self.date);

@@ -6,11 +6,12 @@ use crate::collections::segmented::Segmented;
 use crate::settlement::day::Slot;
 use crate::types::TradeNumber;
 
-/// Index of a day's trade numbers.
+/// Finds a trade's index by its trade number.
 ///
-/// An exchange numbers its trades sequentially, so the numbers ascend within the stream and within
-/// the immediate trades. Such a number costs four bytes and is inserted without a search. Only a
-/// number that arrives out of order goes into a tree.
+/// An exchange numbers its trades sequentially, so the numbers normally ascend, both among trades
+/// in chunks and among immediate trades. Each of those two groups is kept in a sorted list, where a
+/// trade costs four bytes and is appended without a search. Only a number that arrives out of order
+/// goes into a tree.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NumberIndex {
     stream: Ascending,
@@ -18,7 +19,7 @@ pub(crate) struct NumberIndex {
     late: BTreeMap<TradeNumber, u32>,
 }
 
-/// The indexes of trades whose numbers ascend.
+/// The indexes of a group of trades, in ascending order of trade number.
 #[derive(Clone, Debug, Default)]
 struct Ascending {
     greatest: TradeNumber,
@@ -36,7 +37,8 @@ impl NumberIndex {
 
     /// Returns whether `number` is greater than every number in the index.
     pub(crate) fn is_above_all(&self, number: TradeNumber) -> bool {
-        // `late` need not be checked, because each of its numbers is below one of these two.
+        // The out-of-order numbers in `late` need no check, because each of them is below one of
+        // these two maximums.
         number > self.stream.greatest && number > self.immediate.greatest
     }
 

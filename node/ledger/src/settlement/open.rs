@@ -88,7 +88,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Returns whether opening this date would leave an earlier trading day permanently unsettled.
+    /// Returns whether opening this date would skip an earlier trading day, which could then never
+    /// be settled.
     pub(crate) fn skips_a_day(&self, date: Date) -> bool {
         let last = self.days.last_key_value().map(|(last, _)| *last);
         last.and_then(|last| self.openable_day(last, date)).is_some_and(|first| first < date)

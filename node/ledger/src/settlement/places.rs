@@ -5,7 +5,7 @@ use std::ops::Range;
 use crate::settlement::day::Day;
 use crate::types::{AccountId, Trade};
 
-/// Number of accounts per block.
+/// Number of consecutive accounts that form one block in the first pass of the counting sort.
 const BLOCK: usize = 4_096;
 
 /// Returns an account's block and its offset in that block.
@@ -14,8 +14,10 @@ fn block(id: AccountId) -> (usize, u16) {
     (id / BLOCK, u16::try_from(id % BLOCK).unwrap_or_default())
 }
 
-/// Returns the start offset of each of `count` keys when the items are sorted by key, followed by
-/// the end offset of the last key.
+/// Computes the offsets for a counting sort over the keys 0 to `count - 1`.
+///
+/// Element `k` of the result is the offset at which the items with key `k` start. The last element
+/// is the total number of items.
 fn starts<I: Iterator<Item = usize>>(count: usize, keys: impl Fn() -> I) -> Vec<usize> {
     let mut starts = vec![0_usize; count.saturating_add(1)];
     keys().for_each(|key| {
@@ -76,7 +78,8 @@ impl TradesByAccount {
         let unsorted = places.to_vec();
         let mut next = starts(BLOCK, || ids_in_block.iter().map(|id| usize::from(*id)));
         let begin = |at: &usize| first.saturating_add(u32::try_from(*at).unwrap_or(u32::MAX));
-        // The last offset is the previous block's end, which equals this block's first start.
+        // Drop the last offset. It is the previous block's end, and this block adds the same value
+        // again as its first start.
         self.starts.truncate(self.starts.len().saturating_sub(1));
         self.starts.extend(next.iter().map(begin));
         for (id, place) in ids_in_block.iter().zip(unsorted) {

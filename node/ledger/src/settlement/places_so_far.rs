@@ -1,7 +1,7 @@
 //! The index of a day's trades by account, before the day is cleared.
 //!
-//! It is updated lazily by each query. Accepting trades therefore costs nothing, and a repeated
-//! query is cheap.
+//! Each query first adds the trades that have arrived since the previous query. Accepting a trade
+//! therefore costs nothing here, and repeated queries are cheap.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -14,13 +14,13 @@ use crate::types::AccountId;
 #[derive(Debug, Default)]
 pub(crate) struct LazyTradesByAccount(Mutex<Chains>);
 
-/// Linked lists from each trade to the same account's previous trade. A link is the trade's index
-/// plus one, and 0 ends a list.
+/// One linked list per account, which leads from each of its trades to its previous trade. A link
+/// is a trade's index plus one, and 0 ends a list.
 #[derive(Debug, Default)]
 struct Chains {
     /// Each account's last trade, by account number.
     last: Vec<u32>,
-    /// For each trade, the previous trade of its buyer and of its seller.
+    /// For each trade, the links to its buyer's previous trade and to its seller's previous trade.
     before: Vec<[u32; 2]>,
 }
 

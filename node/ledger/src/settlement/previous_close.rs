@@ -1,4 +1,5 @@
-//! When an instrument trades again after a gap, the exchange sets a new base for its price limits.
+//! Sets an instrument's previous close by hand when it resumes trading after a break. The day's
+//! price limits are computed from that price.
 
 use crate::amount::format_price;
 use crate::calendar::day_after;

@@ -1,4 +1,5 @@
-//! A day's price line, which determines the close and the next day's price limits.
+//! One instrument's prices and volumes on one day (a price line). They determine its closing price
+//! and the next day's price limits.
 
 use crate::parameters::Percent;
 use crate::query::publication::{Volume, Volumes};
@@ -15,13 +16,14 @@ pub(crate) struct PriceLine {
     pub(crate) block_quantity: Quantity,
     pub(crate) block_amount: Fen,
     pub(crate) auction: Volume,
-    /// The time of the earliest listed trade, which sets the opening price, or the maximum time if
-    /// there is none yet.
+    /// The time of the earliest listed trade, whose price is the opening price. It is `i64::MAX`
+    /// until the first listed trade.
     ///
-    /// It is `None` for a line from before version 9 of the rules, where the first trade to arrive
-    /// sets the opening price.
+    /// It is `None` for a day before version 9 of the rules. Under those rules, the first trade to
+    /// arrive sets the opening price.
     pub(crate) opened_at: Option<LedgerTime>,
-    /// Whether the day's manifest was accepted, which settles the close.
+    /// Whether the closing price is settled, which happens when the exchange's manifest for the day
+    /// is accepted.
     pub(crate) settled: bool,
 }
 

@@ -14,8 +14,8 @@ use crate::validation::text;
 pub const TOPUP_NOTICE_MS: i64 = 30 * 60 * 1_000;
 
 impl Ledger {
-    /// Moves the top-up deadline to `deadline`, or to the end of the notice period if that is
-    /// later.
+    /// Moves a day's top-up deadline forward to `deadline`. The parties always keep at least
+    /// `TOPUP_NOTICE_MS` from now.
     pub(crate) fn shorten_topups(
         &mut self,
         date: Date,

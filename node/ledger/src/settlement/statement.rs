@@ -135,8 +135,8 @@ impl Ledger {
 }
 
 impl Day {
-    /// Returns whether the account bought or sold on this day. The result is valid only after the
-    /// clearing.
+    /// Returns whether the account bought or sold on this day. Call this only after the day is
+    /// cleared, because clearing builds the index that it reads.
     fn has_trade_of(&self, account: AccountId) -> bool {
         !self.trades.by_account.of(account).is_empty()
     }

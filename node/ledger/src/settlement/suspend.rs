@@ -21,8 +21,8 @@ impl Ledger {
 
         self.change(record::Day(date), |day| {
             if topups_wait && day.held > 0 {
-                // Clear a running deadline, so that the window restarts on resumption. An expired
-                // deadline stays.
+                // If the top-up deadline has not passed, clear it, so that the full window restarts
+                // when the day is resumed. A deadline that has passed is kept.
                 day.topup_deadline = day.topup_deadline.filter(|deadline| now > *deadline);
             }
             day.suspended_from = Some(day.state);

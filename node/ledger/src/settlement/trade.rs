@@ -72,9 +72,11 @@ pub(crate) struct TradeCheck<'a> {
     /// The cached terms of the previous trade's instrument. Trades of one instrument usually arrive
     /// together.
     terms: Option<Terms>,
-    /// Whether the sale is forced, in which case the seller's restrictions do not apply.
+    /// Whether the trade is an enforced sale of pledged collateral, to which the seller's
+    /// restrictions do not apply.
     is_forced: bool,
-    /// The running traded quantity of each auction notice encountered so far, by notice number.
+    /// For each auction that a validated trade belonged to, the total quantity traded so far. The
+    /// key is the auction's number.
     auctioned: BTreeMap<u32, Quantity>,
 }
 
@@ -218,8 +220,8 @@ impl<'a> TradeCheck<'a> {
         Ok(())
     }
 
-    /// Validates an auction trade. Its notice applies instead of the size threshold and the price
-    /// band.
+    /// Validates an auction trade against its auction's notice. The usual limits on size and price
+    /// do not apply.
     fn auction(&mut self, trade: &Trade, place: Place) -> Result<(), Rejection> {
         let (ledger, date) = (self.ledger, self.day.date);
         let refuse =
@@ -245,7 +247,8 @@ impl<'a> TradeCheck<'a> {
                 format!("price {price} is outside the limits of auction {number} of {date}");
             return refuse(Reason::PriceLimit, "price_yuan", message);
         }
-        // Exclude any existing trade with this number, because a replacement supersedes it.
+        // Leave any existing trade with this number out of the auction's total. If there is one,
+        // this trade is an amendment that replaces it.
         let sum = self.auctioned.entry(number);
         let sum = sum.or_insert_with(|| ledger.auctioned(notice, Some(trade.number)));
         match sum.checked_add(trade.quantity).filter(|all| *all <= notice.quantity) {

@@ -1,7 +1,8 @@
-//! A fast path for log entries that contain only immediate trades, as a busy exchange sends them.
+//! A fast path for log entries that contain only immediate trades. A busy exchange produces many
+//! such entries.
 //!
-//! Each trade is applied like any other command. The trades only share allocations and the
-//! prefetching of memory.
+//! Each trade is applied like any other command. Time is saved by reusing allocations and by
+//! prefetching the balances of several trades together.
 
 use crate::command::Command;
 use crate::entry::{Entry, Request};
@@ -23,7 +24,8 @@ pub struct TradeRequests<'a> {
     pub requests: Vec<TradeRequest<'a>>,
 }
 
-/// One immediate settlement request that was sent in canonical form. Its texts are borrowed.
+/// A request to settle one trade immediately, which was sent in its canonical encoding. It borrows
+/// its strings, to avoid allocations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TradeRequest<'a> {
     pub actor: &'a str,

@@ -26,7 +26,8 @@ pub(crate) struct Trades {
     pub(crate) chunks: Vec<ChunkMark>,
     /// Finds a trade's index by its trade number.
     pub(crate) numbers: NumberIndex,
-    /// Running hash of the stream; `None` when amendments made it stale.
+    /// Running hash of the trades that arrived in chunks. It is `None` after an amendment, until it
+    /// is recomputed.
     pub(crate) hasher: Option<TradesHasher>,
     /// Finds an account's trades, once the day is cleared.
     pub(crate) by_account: TradesByAccount,
@@ -36,8 +37,10 @@ pub(crate) struct Trades {
     pub(crate) immediate_entry: Option<u64>,
 }
 
-/// A day's trades, either in memory or evicted. Dereference it only if the day's state shows that
-/// the day is not finished. Otherwise use [`Day::whole`].
+/// A day's trades, which are either in memory or evicted to disk.
+///
+/// Dereferencing panics if they are evicted, so do that only for a day that is known not to be
+/// final. Otherwise use [`Day::whole`].
 #[derive(Clone, Debug)]
 pub(crate) enum DayTrades {
     Here(Box<Trades>),
@@ -91,8 +94,8 @@ impl Deref for DayTrades {
     type Target = Trades;
 
     /// # Panics
-    /// Panics if the trades are evicted. A rule that continued without them would decide
-    /// differently from a node that still has them in memory.
+    /// Panics if the trades are evicted. A command that continued without them would get a
+    /// different result than on a node that still has them in memory.
     fn deref(&self) -> &Trades {
         match self {
             Self::Here(trades) => trades,
