@@ -181,7 +181,7 @@ async fn a_wall_loads_renewed_certificates_without_a_restart() -> anyhow::Result
     // A renewal replaces two files, and the wall may read them in between.
     let before = wall.presented_certificate().await?;
     fs::copy(pki.join("nodes/sh-2/client.key"), pki.join("wall.key"))?;
-    wait_for_log("are not a certificate and its key").await?;
+    wait_for_log("does not match the certificate in --tls-cert").await?;
     assert_eq!(wall.presented_certificate().await?, before);
     fs::copy(pki.join("nodes/sh-2/client.pem"), pki.join("wall.pem"))?;
     wait_for_log("loaded the renewed TLS certificate").await?;

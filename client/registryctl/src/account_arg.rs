@@ -105,7 +105,8 @@ pub(crate) fn own_account(holder: &Holder) -> Option<u64> {
 }
 
 async fn of_code(global: &Global, code: &str) -> Result<Account> {
-    // Always a linearizable read: a write must not go to the account that had this code before.
+    // Always use a linearizable read. Credit codes can change, and a stale result could send a
+    // write to the account that had this code before.
     let request = FindAccountsRequest { text: code.to_owned(), ..Default::default() };
     let reply = find(&global.reads()?, global, request).await?;
     let found = reply.accounts.into_iter().find(|account| account.uscc == code);
@@ -128,7 +129,7 @@ async fn of_name(global: &Global, name: &str) -> Result<u64> {
             [only] => return Ok(only),
             [] => bail!(Usage(format!(
                 "no account that you may see has the exact name {name}: use `account find` to \
-                 search for part of it"
+                 search by part of the name"
             ))),
             [one, other, ..] => bail!(Usage(format!(
                 "accounts {one} and {other} both have the name {name}: give the account number \

@@ -14,18 +14,20 @@ pub(crate) struct AdviceContext {
     pub(crate) role: String,
 }
 
-/// Where a request was rejected, which decides the request id for a corrected request.
+/// Whether a request was rejected before or after it reached the Raft log. This decides which
+/// request id the corrected request must use.
 ///
-/// A request id that was rejected through the log was never applied and never will be. A request id
-/// that did not reach the log may belong to an earlier attempt that was applied.
+/// A rejection after the log is final for its request id, so the corrected request needs a new id.
+/// After an earlier rejection the caller must keep the id, because a previous attempt with that id
+/// may have been applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RejectionPoint {
     BeforeTheLog,
     ByTheLog,
 }
 
-/// The text with which nodes deny a call. Nodes compose it from two pieces, so the catalogue gets
-/// the complete sentence from here.
+/// The message with which a node denies a call. Nodes build it from two pieces, so the complete
+/// sentence is written here for the Chinese catalogue to pick up.
 const DENIED: &str = "{role} may not call {rpc}";
 
 /// Returns one sentence of advice for a failed call.
@@ -34,14 +36,15 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
         ClientError::Rejected(rejected)
             if rejected.reason == "POSITION_AHEAD" && rejected.field == "after_event" =>
         {
-            "check the number; if you did receive that event, the registry was restored to an \
-             earlier state: ask the registry for the last retained event, reconcile the later \
-             events that you received, and resume from there"
+            "check the event number. If you did receive that event, the registry was restored \
+             to an earlier state. In that case, ask the registry which event is the last that \
+             it kept, reconcile the later events that you received, and resume after the kept \
+             event"
                 .to_owned()
         }
         ClientError::Rejected(rejected) => {
-            // Only a rejection that went through the log has a log index. It is stored under the
-            // request id.
+            // Only a rejection that went through the Raft log has a log index. The ledger remembers
+            // such a rejection, and returns it for every retry with the same request id.
             let refused = match rejected.metadata.contains_key("log_index") {
                 true => RejectionPoint::ByTheLog,
                 false => RejectionPoint::BeforeTheLog,
@@ -54,7 +57,8 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
             if let Some(roles) = rpc.and_then(pages::roles_of) {
                 let roles = roles.join(", ");
                 return format!(
-                    "only these roles may do this: {roles}; use --as to call with one of them"
+                    "only these roles may do this: {roles}; use --as to choose an identity with \
+                     one of these roles"
                 );
             }
             "use an identity whose role may do this; `registryctl runbook access` lists the \
@@ -74,7 +78,7 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
         }
         ClientError::Unavailable { .. } => "retry, or call the operators".to_owned(),
         ClientError::Unknown { request_id, .. } => unknown(request_id, asked),
-        ClientError::Protocol(_) => "client and node versions may differ; compare them".to_owned(),
+        ClientError::Protocol(_) => "check whether registryctl and the node are from different releases".to_owned(),
         ClientError::Setup(told) if told.contains(CERTIFICATE_ENDED) => {
             "have a new certificate issued for the same role and name, then retry".to_owned()
         }
@@ -91,8 +95,8 @@ pub(crate) fn unknown(request_id: &str, asked: &AdviceContext) -> String {
     match asked.task {
         Task::Submit => match request_id.split_once(":chunk:") {
             Some((run, _)) => format!(
-                "repeat the command with --run {run}, the same file and --chunk-trades; no \
-                 chunk is accepted twice"
+                "repeat the command with --run {run}, the same file and the same \
+                 --chunk-trades; no chunk is accepted twice"
             ),
             None => "see `day show` for the last accepted chunk, then continue after it with \
                  --first-chunk"
@@ -105,11 +109,11 @@ pub(crate) fn unknown(request_id: &str, asked: &AdviceContext) -> String {
         Task::Deliver => "repeat the command; nothing is delivered twice".to_owned(),
         Task::Import => crate::commands::cash::bank_import::RESUME_ADVICE.to_owned(),
         _ if request_id.is_empty() || asked.task.is_read() => {
-            "first check whether it took effect: `cluster status`".to_owned()
+            "before you repeat the command, check with `cluster status` whether it took effect".to_owned()
         }
         _ => format!(
-            "repeat the command with --request-id {request_id}; it reports the outcome and \
-             never applies twice"
+            "repeat the command with --request-id {request_id}; the registry then reports the \
+             outcome, and never applies the request twice"
         ),
     }
 }
@@ -124,8 +128,8 @@ impl AdviceContext {
         self.may(&["registry", "exchange", "operator", "auditor"])
     }
 
-    /// Returns `advice` for a caller that may have one of these roles, and `other` for any other
-    /// caller.
+    /// Returns `advice` if the caller's role is one of `roles` or is unknown. Otherwise returns
+    /// `other`.
     fn either(&self, roles: &[&str], advice: &'static str, other: &'static str) -> &'static str {
         if self.may(roles) { advice } else { other }
     }
@@ -153,11 +157,11 @@ pub(crate) fn for_reason(
         "NOT_BOOTSTRAPPED" => "an operator must bootstrap the cluster first",
         "ALREADY_BOOTSTRAPPED" => "nothing to do: the cluster exists",
         "UNKNOWN_ACCOUNT" | "ACCOUNT_EXISTS" => {
-            asked.either(ACCOUNTS, "look it up: `account find`, `account list`", ASK_REGISTRY)
+            asked.either(ACCOUNTS, "look up the account with `account find` or `account list`", ASK_REGISTRY)
         }
-        "UNKNOWN_BANK" | "BANK_EXISTS" => "look it up: `bank list`",
+        "UNKNOWN_BANK" | "BANK_EXISTS" => "look up the bank with `bank list`",
         "WRONG_INSTRUMENT" | "INSTRUMENT_EXISTS" => {
-            asked.either(DAYS, "look it up: `instrument list`", ASK_REGISTRY)
+            asked.either(DAYS, "look up the instrument with `instrument list`", ASK_REGISTRY)
         }
         "INSUFFICIENT_HOLDING" => asked.either(
             &["registry", "auditor", "firm"],
@@ -167,24 +171,27 @@ pub(crate) fn for_reason(
         "GOODS_SHORT" | "CASH_SHORT" => short(reason, asked),
         "NOT_TRADING_DAY" => "choose a trading day; `day holidays` sets the calendar",
         "PREVIOUS_DAY_UNRESOLVED" => {
-            "finish the previous day: `day show`, `day finalize`; a carry-over cannot name a \
-             later day"
+            "finish the previous settlement day first (`day show`, `day finalize`); for a \
+             carry-over, the sales period cannot end on a day that is not final"
         }
         "FUTURE_DAY" | "DAY_ORDER" => {
             "settlement days must be opened in order, and not before their date"
         }
         "UNKNOWN_DAY" if asked.task == Task::Prices => {
-            "no settlement day; `price list` shows the days that have a price"
+            "there is no settlement day on that date; `price list` shows the days that have a \
+             price"
         }
         "UNKNOWN_DAY" if asked.task.is_read() => "list the settlement days: `day list`",
-        "UNKNOWN_DAY" => asked.either(REGISTRY, "open it first: `day open`", ASK_REGISTRY_TO_DO_IT),
+        "UNKNOWN_DAY" => asked.either(REGISTRY, "open the settlement day first: `day open`", ASK_REGISTRY_TO_DO_IT),
         "DAY_STATE" | "DAY_CLOSED" => {
             asked.either(DAYS, "check the state of the day: `day show`", ASK_REGISTRY)
         }
-        "CHUNK_GAP" => "`day show` shows the last chunk; continue with the next one: --first-chunk",
+        "CHUNK_GAP" => "find the last accepted chunk with `day show`, then continue from the next chunk \
+             with --first-chunk",
         "CHUNK_CONFLICT" => {
-            "a different chunk with this number was already accepted: continue with the same \
-             file and --chunk-trades, or after the last chunk that `day show` shows"
+            "a different chunk with this number was already accepted. Either use the same file \
+             and --chunk-trades as before, or continue after the last chunk that `day show` \
+             shows"
         }
         "TRADE_CONFLICT" | "TRADE_DUPLICATE" => "trade numbers are unique per day; check the file",
         "TICK" | "PRICE_LIMIT" | "TRADE_SIZE" | "SELF_TRADE" | "TRADE_TIME" => {
@@ -197,11 +204,13 @@ pub(crate) fn for_reason(
         "UNKNOWN_TRADE" => "list the day's trades: `day trades`",
         "TRADE_NOT_HELD" => "see which trades are held: `day held`",
         "TOPUP_OPEN" => "wait for the top-up deadline that `day show` shows",
-        "TOPUP_DEADLINE" => "the top-up deadline has passed: `day fail-held`",
-        "TRADES_HELD" => "`day held`, then `day retry-held` or `day fail-held`",
-        "STATEMENTS_MISSING" => "issue them: `day statements`",
+        "TOPUP_DEADLINE" => "the top-up deadline has passed; record the held trades as failed with `day \
+             fail-held`",
+        "TRADES_HELD" => "list the held trades with `day held`, then retry them with `day retry-held` or \
+             fail them with `day fail-held`",
+        "STATEMENTS_MISSING" => "issue the day's statements first: `day statements`",
         "OBJECTION_OPEN" => "resolve the objection: `day objection resolve`",
-        "SELF_APPROVAL" => "the second officer must be another person",
+        "SELF_APPROVAL" => "the checker must be a different person from the maker",
         "INSUFFICIENT_CASH" => asked.either(
             &["registry", "auditor", "firm"],
             "check the available cash: `account get`",
@@ -211,7 +220,8 @@ pub(crate) fn for_reason(
             "list the open withdrawals: `cash withdrawals`"
         }
         "PAYMENT_BOOKED" => {
-            "nothing to do if it is the same payment: the message says how it was booked"
+            "if this is the payment that was already booked, there is nothing to do: the error \
+             message says how it was booked"
         }
         "UNKNOWN_PAYMENT" => "list the payments received: `events list --bank`",
         "CLAIM_EXCEEDED" if asked.role == "firm" => {
@@ -224,8 +234,8 @@ pub(crate) fn for_reason(
             ASK_REGISTRY,
         ),
         "NOT_KNOWN_HERE" => {
-            "the record may still exist: retry without --stale-ok, with the nodes of both \
-             cities in --endpoints, and do not rely on this result"
+            "do not rely on this result, because the record may still exist. Retry without \
+             --stale-ok, and list the nodes of both cities in --endpoints"
         }
         "UNKNOWN_PLEDGE" => "list the pledges: `pledge list`",
         "STALE_VERSION"
@@ -237,8 +247,8 @@ pub(crate) fn for_reason(
         | "OVER_DISPOSAL" => "check the pledge's status and version: `pledge verify`",
         "PRICE_STALE" => asked.either(
             DAYS,
-            "see the last settled close: `instrument list`",
-            "see the last settled close: `price list`",
+            "check the latest settled closing price: `instrument list`",
+            "check the latest settled closing price: `price list`",
         ),
         "COURT_STAY" | "ACCOUNT_FROZEN" | "UNKNOWN_FREEZE" => asked.either(
             &["registry", "auditor", "firm"],
@@ -246,7 +256,7 @@ pub(crate) fn for_reason(
             ASK_REGISTRY,
         ),
         "RESERVE_EXHAUSTED" => "add funds to the reserve: `cash reserve fund`",
-        "RESERVE_NOT_NEEDED" => "the cash is sufficient: `day retry-held`",
+        "RESERVE_NOT_NEEDED" => "the buyer has enough cash without the reserve; retry the trade with `day retry-held`",
         "UNKNOWN_PROVINCE" | "OTHER_PROVINCE" | "PROVINCE_TAKEN" | "PROVINCE_MISSING" => asked
             .either(
                 &["registry", "auditor", "province"],
@@ -264,28 +274,31 @@ pub(crate) fn for_reason(
             "list the pending surrenders: `compliance surrenders`"
         }
         "VINTAGE_NOT_ALLOWED" => {
-            "check which vintages the year accepts: `compliance obligation`; a carry-over must \
-             go into a later vintage"
+            "check with `compliance obligation` which vintages can be surrendered for that \
+             year; for a carry-over, choose a later vintage as the target"
         }
         "HELP_NOT_GIVEN" => {
-            "wait until the helper has provided the allowances: `compliance surrenders`"
+            "wait until the firm that was asked for help has provided the allowances; \
+             `compliance surrenders` shows the state"
         }
         "TOO_MANY_REQUESTS" => {
             "list the pending requests with `compliance surrenders`, and withdraw some: \
              `compliance decline-help`"
         }
         "OBLIGATION_OPEN" => {
-            "check the remaining obligation: `compliance obligation`; until it is fulfilled, \
-             use `compliance notice`"
+            "check the remaining obligation with `compliance obligation`; until it is \
+             fulfilled, you can get only a notice (`compliance notice`), not a certificate"
         }
         "PRE_ALLOCATION_LIMIT" => {
-            "check the allocations with `compliance allocations`, and allocate the rest as a \
-             true-up"
+            "check the earlier allocations with `compliance allocations`, and allocate the rest \
+             as a true-up after the emissions are verified"
         }
         "PARAMETER_IN_USE" => {
-            "propose it again, with the date in the message as --from, or without --from"
+            "propose the change again, and either set --from to the date in the error message \
+             or omit --from"
         }
-        "SWITCHED_OFF" => "check when and by which notice it was switched off: `parameter list`",
+        "SWITCHED_OFF" => "`parameter list` shows when this feature was switched off, and by which official \
+             notice",
         "CARRY_OVER_LIMIT" => {
             "check the remaining limit and earlier carry-overs: `carry-over limit`, `compliance carry-overs`"
         }
@@ -295,10 +308,11 @@ pub(crate) fn for_reason(
         }
         "FIGURES_DIFFER" => "compare the figures with `carry-over limit`, and propose again",
         "UNKNOWN_LOCK" | "LOCK_STATE" => "check the state of the locks: `lock list`",
-        "RESERVE_OWED" => "repay it first: `cash reserve repay`, `cash return-tonnes`",
+        "RESERVE_OWED" => "first repay the debt to the reserve: `cash reserve repay` for money, `cash \
+             return-tonnes` for allowances",
         "PERIOD_REVERSED" => "swap the start and the end of the period",
         "POSITION_AHEAD" | "POSITION_BEFORE_RECORDS" => {
-            "choose a position between the registry's first event and now"
+            "choose an event or a time between the registry's first event and now"
         }
         "MESSAGE_TOO_LARGE" => match asked.task {
             Task::Submit | Task::SettleDay => "send smaller chunks: --chunk-trades",
@@ -313,10 +327,10 @@ pub(crate) fn for_reason(
         "UNKNOWN_REPO" | "NOT_REPO_PARTY" | "REPO_STATE" | "REPO_EXPIRED" | "RETURN_NOT_DUE"
         | "TOO_MANY_REPOS" => "check the repo's state: `repo list`",
         "RETURN_DATE_PASSED" => "propose a repo with a later return date: `repo propose`",
-        // Loading the person with grams would credit them, and repeating the rejected file would
-        // credit them a second time.
+        // The advice insists on 0 grams. If the user opened the account with the rejected file's
+        // grams and then repeated that file, the person would be credited twice.
         "UNKNOWN_INCLUSIVE_ACCOUNT" => {
-            "open the account without grams: run `inclusive load` with a file that lists the \
+            "open the personal account first: run `inclusive load` with a file that lists the \
              person with 0 grams"
         }
         "INSUFFICIENT_GRAMS" => "check the balance: `inclusive get`",
@@ -333,15 +347,16 @@ pub(crate) fn for_reason(
 fn about_accounts(reason: &str, asked: &AdviceContext) -> Option<&'static str> {
     let of_account = |advice| asked.either(&["registry", "auditor", "firm"], advice, ASK_REGISTRY);
     Some(match reason {
-        // An earlier attempt at this same operation may have used up the limit.
+        // The advice begins with a check, because an earlier attempt at this same operation may be
+        // what used up the daily limit.
         "SECOND_PERSON_NEEDED" => {
-            "first see whether it was already applied or proposed (`events list`, `control \
-             list`); if not, add --propose and use a new request id, so that a second person \
-             can approve it"
+            "first see whether the operation was already applied or proposed (`events list`, \
+             `control list`); if not, add --propose and use a new request id, so that a second \
+             person can approve it"
         }
         "WRONG_DECIDERS" => {
-            "the people that the message names must decide; before proposing again, the maker \
-             must withdraw this proposal: `control withdraw`"
+            "only the people named in the error message may propose and approve this; before it \
+             is proposed again, the maker must withdraw this proposal with `control withdraw`"
         }
         "ACCOUNT_RESTRICTED" => {
             of_account("check who restricted the account, and why: `account get`")
@@ -360,21 +375,21 @@ fn about_accounts(reason: &str, asked: &AdviceContext) -> Option<&'static str> {
 
 fn malformed(task: Task, refused: RejectionPoint) -> &'static str {
     match (task, refused) {
-        (Task::Read | Task::Prices | Task::Deliver | Task::Import, _) => "correct the named field",
+        (Task::Read | Task::Prices | Task::Deliver | Task::Import, _) => "correct the field that the error names",
         (Task::Submit | Task::Load | Task::SettleDay, RejectionPoint::BeforeTheLog) => {
             "correct the file and repeat the command with the same --run"
         }
         (Task::Submit | Task::Load | Task::SettleDay, RejectionPoint::ByTheLog) => {
-            "correct the file and choose another --run: this run will always return the same \
+            "correct the file and choose another --run: the same --run will always return this \
              rejection"
         }
         (Task::Write | Task::SettleTrade, RejectionPoint::BeforeTheLog) => {
-            "correct the named field and repeat the command, with the same --request-id if it had \
-             one"
+            "correct the field that the error names and repeat the command, with the same \
+             --request-id if you gave one"
         }
         (Task::Write | Task::SettleTrade, RejectionPoint::ByTheLog) => {
-            "correct the named field and send again under a new request id: this id will always \
-             return the same rejection"
+            "correct the field that the error names and send again under a new request id: the \
+             same request id will always return this rejection"
         }
     }
 }
@@ -384,39 +399,39 @@ fn malformed(task: Task, refused: RejectionPoint) -> &'static str {
 fn reused(asked: &AdviceContext) -> &'static str {
     match asked.task {
         Task::Load => {
-            "this --run was used with another file or other flags: continue with those; for a \
-             different file, first see the existing data (`account list`, `inclusive \
-             platforms`), then choose a --run of its own"
+            "this --run was already used with another file or other flags. To continue that \
+             run, use its file and flags. To load a different file, first see what is already \
+             loaded (`account list`, `inclusive platforms`), then choose another --run"
         }
         Task::Submit | Task::SettleDay => {
-            "this --run was used with other content: continue with the same file and \
-             --chunk-trades, or see the last accepted chunk (`day show`) and continue after it \
-             with --first-chunk"
+            "this --run was already used with different trades. Either use the same file and \
+             --chunk-trades as before, or find the last accepted chunk (`day show`) and \
+             continue after it with --first-chunk"
         }
         _ if asked.may(&["registry", "auditor", "bank", "firm"]) => {
-            "the message gives the outcome of the request that used this id; check whether yours \
-             was already applied (`events list`), and only if it was \
-             not, send it under a new id"
+            "an earlier request used this request id, and the error message gives its outcome. \
+             First see whether your operation was already applied (`events list`). Only if it \
+             was not, send it under a new id"
         }
         _ if asked.may(&["exchange"]) => {
-            "the message gives the outcome of the request that used this id; check whether yours \
-             was already applied (`day show`, `day trades`), and only if it was \
-             not, send it under a new id"
+            "an earlier request used this request id, and the error message gives its outcome. \
+             First see whether your operation was already applied (`day show`, `day trades`). \
+             Only if it was not, send it under a new id"
         }
         _ if asked.may(&["platform"]) => {
-            "the message gives the outcome of the request that used this id; check whether yours \
-             was already applied (`inclusive vouchers`), and only if it was \
-             not, send it under a new id"
+            "an earlier request used this request id, and the error message gives its outcome. \
+             First see whether your operation was already applied (`inclusive vouchers`). Only \
+             if it was not, send it under a new id"
         }
         _ if asked.may(&["province"]) => {
-            "the message gives the outcome of the request that used this id; check whether yours \
-             was already applied (`compliance surrenders`, `compliance emissions`), and only if \
-             it was not, send it under a new id"
+            "an earlier request used this request id, and the error message gives its outcome. \
+             First see whether your operation was already applied (`compliance surrenders`, \
+             `compliance emissions`). Only if it was not, send it under a new id"
         }
         _ => {
-            "the message gives the outcome of the request that used this id; check whether yours \
-             was already applied (`cluster record`), and only if it was \
-             not, send it under a new id"
+            "an earlier request used this request id, and the error message gives its outcome. \
+             First see whether your operation was already applied (`cluster record`). Only if \
+             it was not, send it under a new id"
         }
     }
 }
@@ -427,17 +442,18 @@ fn short(reason: &str, asked: &AdviceContext) -> &'static str {
     let goods = reason == "GOODS_SHORT";
     match (asked.task == Task::SettleTrade, goods, asked.may(REGISTRY)) {
         (true, true, _) => {
-            "nothing moved and the trade is not held: have the registry or the seller top up the \
-             trading position, then send the trade again under a new request id"
+            "the trade was not settled and will not be retried: have the registry or the seller \
+             top up the trading position, then send the trade again under a new request id"
         }
         (true, false, _) => {
-            "nothing moved and the trade is not held: have the registry book a deposit for the \
-             buyer, then send the trade again under a new request id"
+            "the trade was not settled and will not be retried: have the registry book a \
+             deposit for the buyer, then send the trade again under a new request id"
         }
-        (false, true, true) => "top up the seller: `account move`, then `day retry-held`",
-        (false, false, true) => "top up the buyer: `cash deposit`, then `day retry-held`",
-        (false, true, false) => "the seller must top up; the registry then retries held trades",
-        (false, false, false) => "the buyer must top up; the registry then retries held trades",
+        (false, true, true) => "add allowances to the seller's trading position with `account move`, then run `day \
+             retry-held`",
+        (false, false, true) => "book a deposit for the buyer with `cash deposit`, then run `day retry-held`",
+        (false, true, false) => "the seller must top up its allowances; the registry then retries the held trades",
+        (false, false, false) => "the buyer must top up its cash; the registry then retries the held trades",
     }
 }
 
@@ -504,8 +520,9 @@ mod tests {
         anew.iter().filter_map(|words| hint.find(words)).min()
     }
 
-    /// An earlier attempt may have been applied, and only a rejection through the log rules that
-    /// out. In all other cases the hint must first name a command with which to check.
+    /// A hint that suggests a new request id must first name a command that shows whether an
+    /// earlier attempt was applied. The exception is a rejection that went through the Raft log,
+    /// which proves that no attempt was applied.
     #[test]
     fn no_hint_leads_to_booking_twice() {
         let is_safe = |hint: &str, reason: &str, refused: RejectionPoint| {
@@ -524,7 +541,8 @@ mod tests {
                     assert!(is_safe(hint, reason, refused), "{told}");
                 }
             }
-            // The reference page cannot know where a request was rejected.
+            // The remedy in errors.md is the same wherever a request was rejected, so it must be
+            // safe in the stricter case.
             let remedy = reasons::remedy(reason).unwrap_or_default();
             assert!(
                 is_safe(remedy, reason, RejectionPoint::BeforeTheLog),

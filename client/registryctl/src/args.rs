@@ -75,8 +75,9 @@ pub(crate) struct Global {
     /// Request id of a write: 1 to 64 letters, digits and . _ : - characters. A write is never
     /// applied twice under the same id.
     ///
-    /// After an unknown outcome, give the id from the error message. You can also choose the id in
-    /// advance, for example the number of the document behind the command.
+    /// To retry a write whose outcome is unknown, give the id from the error message. You can also
+    /// choose the id in advance, for example the number of the document that authorises the
+    /// operation.
     #[arg(long, global = true, value_parser = request_id)]
     pub(crate) request_id: Option<String>,
     /// Allow a node to respond from its local state, even if it cannot reach a quorum.
@@ -87,7 +88,8 @@ pub(crate) struct Global {
     /// Show all columns and do not wrap text, regardless of the terminal's width.
     #[arg(long, global = true)]
     pub(crate) wide: bool,
-    /// Skip the confirmation of irreversible operations. It is only requested at a terminal.
+    /// Do not ask for confirmation before an irreversible operation. The prompt appears only at a
+    /// terminal.
     #[arg(long, global = true)]
     pub(crate) yes: bool,
     /// Output format.
@@ -102,7 +104,7 @@ pub(crate) struct Global {
     /// Language of messages and tables. Default: the system's language. JSON is always English.
     #[arg(long, global = true, value_enum, value_name = "LANGUAGE")]
     pub(crate) lang: Option<Language>,
-    /// An open connector that several commands share, as in the console.
+    /// An open connection to the cluster that is reused across commands. The console sets it.
     #[arg(skip)]
     pub(crate) held: Option<Connector>,
 }
@@ -143,10 +145,10 @@ pub(crate) enum Command {
     /// Show the cluster's status and leader, and manage its nodes (operator).
     #[command(subcommand)]
     Cluster(ClusterCommand),
-    /// Move the leader, take a city out, or fail over after losing one (operator).
+    /// Move the leader, take a city out of the quorum, or fail over (operator).
     #[command(subcommand)]
     Failover(FailoverCommand),
-    /// Back up the registry, archive its log, verify and restore both (operator).
+    /// Back up the registry, archive its log, and verify or restore (operator).
     #[command(subcommand)]
     Backup(BackupCommand),
     /// Relay messages between this registry and the CCER registry (bridge).
@@ -167,13 +169,14 @@ pub(crate) enum Command {
     Cash(CashCommand),
     /// Review, approve or decline proposals (registry, operator).
     ///
-    /// Commands that say "propose", and commands run with --propose, only create a proposal.
-    /// --request-id then identifies the proposal's request. A second person reviews it with
-    /// `control show`, which computes the hash from the content received, and executes it with
-    /// `control approve`.
+    /// A command whose help says "propose", or that is run with --propose, only creates a proposal.
+    /// Its --request-id covers only the creation of the proposal. A second person reviews the
+    /// proposal with `control show`, which computes the hash from the content that it receives.
+    /// That person then executes the proposal with `control approve`.
     ///
-    /// If the rules reject a proposal at approval, it stays open. Commands with --checker-identity
-    /// act for both officers, and withdraw a proposal that the rules reject.
+    /// If the rules reject a proposal when it is approved, the proposal stays open. A command that
+    /// is run with --checker-identity acts as both maker and checker, and withdraws its proposal
+    /// after such a rejection.
     #[command(subcommand)]
     Control(ControlCommand),
     /// Pledge allowances to a bank, verify or release them (firm, bank, registry).
@@ -205,7 +208,7 @@ pub(crate) enum Command {
     /// Show public data: the daily report, composite index and surrender status.
     #[command(subcommand)]
     Publish(PublishCommand),
-    /// Query an account's balances and history, holders, and the history of a trade.
+    /// Query account balances and history, instrument holders and trade history.
     #[command(subcommand)]
     Query(QueryCommand),
     /// Show the journal's hash, export the journal, and publish the public log.
@@ -213,7 +216,7 @@ pub(crate) enum Command {
     Journal(JournalCommand),
     /// Issue proof certificates: compliance, cancellation, surrender, statement.
     ///
-    /// Anyone can verify them. For a pledge, use `pledge certificate`.
+    /// Anyone can verify a proof certificate. For a pledge, use `pledge certificate`.
     #[command(subcommand)]
     Certificate(CertificateCommand),
     Verify(Verify),
@@ -302,10 +305,10 @@ pub(crate) enum Command {
     /// Manage CCER offsets that are frozen for a surrender (firm, registry).
     #[command(subcommand)]
     Offset(OffsetCommand),
-    /// Carry old vintages over into a later one, within a limit (firm, registry).
+    /// Carry allowances over into a later vintage, within a limit (firm, registry).
     #[command(subcommand)]
     CarryOver(CarryOverCommand),
-    /// Lock allowances as margin, release or take them (firm, clearing house).
+    /// Lock allowances as margin, and release or seize them (firm, clearing house).
     #[command(subcommand)]
     Lock(LockCommand),
     /// Let a bank see a firm's emissions and shortfall (firm, bank).
@@ -339,16 +342,18 @@ pub(crate) enum Command {
     LoadPopulation(LoadPopulation),
     /// Settle a whole day from a file of its trades (registry and exchange).
     ///
-    /// It runs all steps of `day` in order. If you run it again, it continues from the day's
-    /// current state.
+    /// The command runs all steps of `day` in order. If you run it again, it continues from the
+    /// day's current state.
     ///
-    /// It never confirms a clearing that differs from the file's. Without --cover-shortfall, held
-    /// trades stay held and the day stays DELIVERED.
+    /// It confirms the registry's clearing only if that matches the clearing computed from the
+    /// file. Without --cover-shortfall, held trades stay held and the day stays in the state
+    /// DELIVERED.
     ///
-    /// For auction trades, it creates a notice whose reference is `from-trades:` plus the
-    /// instrument. The side with fewer accounts is the applicant, and the notice covers the whole
-    /// day and exactly the traded quantities and prices. Such a notice validates nothing. To
-    /// prevent this for an instrument, first enter its published notice with `auction announce`.
+    /// An auction trade needs an auction notice. If an instrument has none, the command derives a
+    /// notice from the trades, with the reference `from-trades:` plus the instrument. That notice
+    /// names the side with fewer accounts as the applicant, and allows exactly the traded
+    /// quantities and prices for the whole day. It therefore cannot catch a wrong trade. To have
+    /// the trades checked, first enter the published notice with `auction announce`.
     SettleDay(SettleDay),
     Explain(Explain),
     Runbook(Runbook),

@@ -51,8 +51,8 @@ impl FromStr for DaySelector {
 fn read(text: &str, today: Date) -> Result<Day, Malformed> {
     let text: String = text.trim().chars().map(narrow).collect();
     let named = match text.to_ascii_lowercase().as_str() {
-        // Pass an empty value on, as from a script's unset variable. The node rejects it unless the
-        // date is optional.
+        // Accept an empty value, which a script's unset variable produces. The node rejects it
+        // unless the date is optional.
         "" => return Ok(Day::default()),
         "today" | "今天" => Some(today),
         "yesterday" | "昨天" => today.previous_day(),
@@ -83,7 +83,8 @@ fn date(text: &str) -> Result<Date, String> {
     }
 }
 
-/// Parses `YYYYMMDD`. This is unambiguous: if the year came last, the month would be 19 or 20.
+/// Parses `YYYYMMDD` with a year that starts with 19 or 20. A date that ends with such a year, like
+/// `07212021`, is never misread: its fifth and sixth digits are not a valid month.
 fn packed(text: &str) -> Option<(i32, u8, u8)> {
     let is_year = text.starts_with("19") || text.starts_with("20");
     let parts = (text.get(..4)?, text.get(4..6)?, text.get(6..)?);
@@ -153,13 +154,13 @@ impl DaySelector {
         self.latest_that(global, |_| true).await
     }
 
-    /// Returns the date. The default is the latest day that has a clearing.
+    /// Returns the given date, or else the latest settlement day that has been cleared.
     pub(crate) async fn cleared(&self, global: &Global) -> Result<String> {
         let has_none = [DayState::Open, DayState::Closed, DayState::Disputed];
         self.latest_that(global, |state| !has_none.contains(&state)).await
     }
 
-    /// Returns the date. The default is the latest day that was delivered.
+    /// Returns the given date, or else the latest settlement day that has been delivered.
     pub(crate) async fn delivered(&self, global: &Global) -> Result<String> {
         let is_delivered = |state| matches!(state, DayState::Delivered | DayState::Final);
         self.latest_that(global, is_delivered).await
@@ -171,7 +172,8 @@ impl DaySelector {
         suits: impl Fn(DayState) -> bool,
     ) -> Result<String> {
         let Self::Named(day) = self else {
-            // Two days are enough, because every day before the last is final.
+            // Fetching the last two settlement days is enough, because only the last day can be
+            // unfinished.
             let days = last_two(global).await?;
             let suiting = days.iter().find(|day| suits(day.state())).or(days.first());
             return Ok(suiting.map(|day| day.date.clone()).ok_or_else(no_day)?);
@@ -205,7 +207,7 @@ fn no_day() -> ClientError {
     ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_DAY".to_owned(),
         field: "date".to_owned(),
-        message: "the registry has had no settlement day yet".to_owned(),
+        message: "the registry has not opened a settlement day yet".to_owned(),
         code: tonic::Code::NotFound,
         metadata: Default::default(),
     }))
@@ -239,7 +241,8 @@ mod tests {
             ("today", "2024-03-01"),
             ("Yesterday", "2024-02-29"),
             ("今天", "2024-03-01"),
-            // A script's empty variable, which the node rejects.
+            // An empty value, as from a script's unset variable, is passed on for the node to
+            // reject.
             ("", ""),
         ];
         for (text, expected) in rows {

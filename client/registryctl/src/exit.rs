@@ -32,7 +32,8 @@ pub(crate) struct Malformed {
     pub(crate) text: String,
 }
 
-/// A problem that needs attention, found by a command that printed its complete result.
+/// A problem that a command found and reports after printing its complete result, such as a cluster
+/// without a quorum. It sets the exit code.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
 pub(crate) struct Alarm {
@@ -77,9 +78,10 @@ pub(crate) const OTHER: u8 = 1;
 const USAGE: u8 = 2;
 /// The rules rejected the request.
 pub(crate) const REJECTED: u8 = 3;
-/// The deadline passed. This attempt was not applied, but an earlier attempt may still be.
+/// The exit code when the timeout expired and this attempt was not applied. An earlier attempt with
+/// the same request id may still take effect.
 pub(crate) const UNAVAILABLE: u8 = 4;
-/// The deadline passed, and the write may have been applied.
+/// The exit code when the timeout expired and the write may or may not have been applied.
 const UNKNOWN: u8 = 5;
 /// The caller's certificate does not permit the call.
 const DENIED: u8 = 6;
@@ -90,19 +92,19 @@ pub(crate) const BROKEN: u8 = 7;
 pub(crate) const CERTIFICATE_REFUSED: &str = "CERTIFICATE_REFUSED";
 pub(crate) const LOG_BROKEN: &str = "LOG_BROKEN";
 
-const OTHER_ROOT_HINT: &str = "compare --checkpoint with its source digit by digit; if it is correct, the whole journal \
-     was rewritten: stop all settlement, preserve the disks of all nodes and a `journal \
-     export`, and audit another node: --endpoints";
+const OTHER_ROOT_HINT: &str = "compare --checkpoint with its source digit by digit. If it is correct, the journal was \
+     rewritten. In that case stop all settlement, preserve the disks of all nodes and a \
+     `journal export`, and audit another node with --endpoints";
 
-const BROKEN_REPORT_HINT: &str = "check that --peer-ca is the CA of the nodes' peer port; if it is, do not rely on this \
-     file: the approved plan is in `failover recover --report` of the same recovery, and in \
-     each survivor's recovery.epoch";
+const BROKEN_REPORT_HINT: &str = "check that --peer-ca is the CA of the nodes' peer port. If it is, do not rely on this \
+     report. The approved recovery plan is also in the file that `failover recover --report` \
+     wrote, and in the file recovery.epoch on each surviving node";
 
 const BROKEN_OVERRIDE_HINT: &str = "check that --peer-ca is the CA of the nodes' peer port; if it is, issue another override \
      while both cities are up: `failover override`, then `failover seal`";
 
 const BROKEN_HINT: &str = "stop all settlement; preserve the disks of all nodes and a `journal export`, and audit \
-     another node: --endpoints";
+     another node with --endpoints";
 
 /// Prints an error to standard error and returns its exit code.
 pub(crate) fn report(error: &anyhow::Error, format: Format, asked: &AdviceContext) -> ExitCode {
@@ -340,23 +342,23 @@ fn backup_hint(error: &BackupError) -> String {
             "check that the folder exists and that you can read and write it"
         }
         BackupError::Broken { .. } => {
-            "do not restore from it; use another copy, or create a new one: `backup create`, \
-             `backup follow --from-backup`"
+            "do not restore from this copy; use another copy, or create a new backup and \
+             archive with `backup create` and `backup follow --from-backup`"
         }
         BackupError::Signed { .. } => {
             "check that --peer-ca is the CA of the nodes' peer port; if it is, do not restore \
              from this backup"
         }
-        BackupError::OtherFormat { .. } => "use the version of this program that wrote it",
+        BackupError::OtherFormat { .. } => "use the release of registryctl that wrote the file",
         BackupError::Gap { .. } => {
-            "look for the missing segments; lost segments cannot be fetched again: create a new \
-             backup and start a new archive from it: `backup create`, `backup follow \
-             --from-backup`"
+            "look for the missing segments of the archive. If they are lost, they cannot be \
+             fetched again: create a new backup with `backup create`, and start a new archive \
+             with `backup follow --from-backup`"
         }
         BackupError::Recovered { .. } => {
-            "create a new backup and start a new archive from it: `backup create`, `backup \
-             follow --from-backup`; keep the old ones, which hold the registry up to the \
-             recovery"
+            "create a new backup with `backup create`, and start a new archive with `backup \
+             follow --from-backup`; keep the old backup and archive, which hold the data from \
+             before the recovery"
         }
         BackupError::OtherCluster { .. } => "use a backup and an archive from the same cluster",
     };
@@ -384,15 +386,15 @@ fn restore_hint(reason: &str) -> &'static str {
             "check that --peer-ca is the peer CA of the cluster that was backed up; if it is, \
              use another copy of the backup and its archive, or an earlier backup"
         }
-        "OTHER_FORMAT" => "restore with the version of registry-node that wrote it",
+        "OTHER_FORMAT" => "restore with the release of registry-node that wrote the backup",
         "ARCHIVE_GAP" => {
             "look for the archive's missing segments, or use --to-position to restore up to the \
              entry before the gap"
         }
         "OTHER_CLUSTER" => "use the archive of the backup's own cluster and recovery epoch",
         "POSITION_NOT_HELD" => {
-            "use an earlier backup for a position before this backup, or a longer archive for a \
-             position after it"
+            "to restore to a log position before this backup, use an earlier backup; for a \
+             later position, use an archive that reaches that position"
         }
         "SAME_CLUSTER" => {
             "in every node's configuration, set a cluster_id that this registry has never used"

@@ -41,7 +41,9 @@ fn all_sources() -> Vec<(String, String)> {
 fn said(source: &str) -> impl Iterator<Item = &str> {
     let own = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
     let is_silent = |line: &str| {
-        ["//", "#[doc = include_str!"].iter().any(|begin| line.trim_start().starts_with(begin))
+        ["//", "#[doc = include_str!", "include_str!"]
+            .iter()
+            .any(|begin| line.trim_start().starts_with(begin))
             || line.contains("reason = ")
             || line.contains("= include_str!")
     };

@@ -1,4 +1,5 @@
-//! Parses an instrument argument, given by its wire name or its published code.
+//! Parses an instrument argument, given by its name in the API (`CEA-2025`) or by the exchange's
+//! published code (`CEA25`).
 
 use std::convert::Infallible;
 
@@ -6,8 +7,8 @@ use registry_client::sample::instrument_on_wire;
 
 use crate::date::narrow;
 
-/// Converts a published code to the wire name. Any other text is passed on unchanged for the node
-/// to validate.
+/// Converts an instrument code as the exchange publishes it, such as `CEA25`, to its name in the
+/// API, `CEA-2025`. Any other text is passed on unchanged for the node to validate.
 pub(crate) fn on_wire(typed: &str) -> String {
     let code = typed.trim().chars().map(narrow).collect::<String>().to_ascii_uppercase();
     let on_wire = instrument_on_wire(&code);

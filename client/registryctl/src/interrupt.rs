@@ -16,7 +16,8 @@ use crate::args::Global;
 use crate::output::{self, Format};
 use crate::{exit, write_outcome};
 
-/// How long the report may wait for a blocked standard error before the process ends without it.
+/// How long an interrupted command may try to print its report. If standard error is still blocked
+/// after that, the process ends without the report.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 
 static RESUME_ADVICE: Mutex<Option<String>> = Mutex::new(None);
@@ -51,10 +52,11 @@ impl Signal {
         mask.is_some_and(|mask| mask & (1 << (self as u8 - 1)) != 0)
     }
 
-    /// Ends the process by this signal. After a normal exit, a shell would continue its loop with
-    /// the next payment although the user pressed Ctrl-C.
+    /// Ends the process by raising this signal again. After a normal exit, a shell loop would
+    /// continue with its next command, such as the next payment, although the user pressed Ctrl-C.
     fn end_process(self) -> ! {
-        // Safe Rust cannot restore a signal's default action, but `exec` does.
+        // The signal's default action must be restored first. Safe Rust cannot do that, but `exec`
+        // does, so replace the process with a shell that kills itself.
         let (name, code) = (self.name().trim_start_matches("SIG"), self.exit_code());
         let mut shell = std::process::Command::new("/bin/sh");
         shell.args(["-c", r#"kill -s "$0" $$; exit "$1""#, name, &code.to_string()]);
@@ -92,18 +94,19 @@ impl Signals {
     }
 }
 
-/// Says how to continue the running command, where the usual advice for its kind would be wrong.
+/// Sets the advice on how to resume the running command after an interruption. It replaces the
+/// usual advice for that kind of command.
 pub(crate) fn set_resume_advice(advice: String) {
     *lock(&RESUME_ADVICE) = Some(advice);
 }
 
-/// The advice that the running command has set.
+/// Returns the advice that the running command gave to `set_resume_advice`, if any.
 pub(crate) fn resume_advice() -> Option<String> {
     lock(&RESUME_ADVICE).clone()
 }
 
-/// Reports a signal until it is dropped. Dropping it waits for a report that has begun, so the
-/// command and the report never both end the process.
+/// A guard that keeps signal reporting active until it is dropped. If a report is being printed,
+/// the drop waits for it, so the command and the signal handler never both end the process.
 pub(crate) struct SignalReporter {
     has_command_ended: Arc<Mutex<bool>>,
 }
@@ -114,8 +117,9 @@ impl Drop for SignalReporter {
     }
 }
 
-/// Makes a signal report the command's writes and then end the process. The handler runs on a
-/// worker thread, because the command may be blocked at a prompt or reading a large file.
+/// Installs a signal handler that prints the outcome of the command's writes and then ends the
+/// process. It runs on a worker thread, because the command may be blocked at a prompt or on a
+/// large file.
 pub(crate) fn report_signals(
     runtime: &Runtime,
     global: &Global,
@@ -145,7 +149,7 @@ fn report_within_timeout(error: anyhow::Error, format: Format, asked: AdviceCont
     let (done, finished) = mpsc::channel();
     std::thread::spawn(move || {
         if io::stderr().is_terminal() {
-            // The current line has "^C", a prompt or a progress bar.
+            // Start a new line, because the current line contains "^C", a prompt or a progress bar.
             output::tell("");
         }
         let _ = done.send(exit::report(&error, format, &asked));

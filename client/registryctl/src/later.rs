@@ -21,11 +21,12 @@ pub(crate) const PUBLIC: &[&str] = &[
 ];
 /// The roles that may see a firm's obligations.
 pub(crate) const OBLIGATIONS: &[&str] = &["registry", "auditor", "firm", "province"];
-/// The roles that may act for a holder: its representatives, and officers on its request.
+/// The roles that may act for an account holder: the firm's own representatives, and registry
+/// officers at the firm's request.
 pub(crate) const HOLDERS: &[&str] = &["registry", "firm"];
 
-/// Adds `advice` to the error if it shows that the node runs an older release: the call was denied
-/// although the caller has one of the permitted `roles`.
+/// Adds `advice` to an error that reveals an older node. That is the case if the node denied or did
+/// not know the call, although the caller has one of the permitted `roles`.
 pub(crate) fn explained(
     error: ClientError,
     global: &Global,
@@ -40,7 +41,7 @@ pub(crate) fn explained(
     }
 }
 
-/// Adds advice to use an upgraded node, for a call that has no alternative.
+/// Adds advice to use an upgraded node, if the error shows that the node is too old for the call.
 ///
 /// A caller that names another party's account or province is denied with a different message. That
 /// error gets no advice, because an upgrade would not help.

@@ -50,11 +50,13 @@ fn main() -> ExitCode {
         .with_env_filter(tracing_subscriber::EnvFilter::from_env("REGISTRYCTL_LOG"))
         .with_ansi(output::may_colour_notes())
         .with_writer(std::io::stderr)
-        // The subscriber would report a failed write to standard error on standard error again.
+        // Otherwise the subscriber would report a failed write to standard error by writing to
+        // standard error again.
         .log_internal_errors(false)
         .init();
     let task = Task::of(&cli.command);
-    // Lookups before a write, such as of an account by credit code, must not be stale.
+    // Ignore --stale-ok for a write. Its lookups, such as finding an account by credit code, must
+    // not use stale data.
     cli.global.stale_ok &= task.is_read();
     // `settle-day` uses two identities of its own, so the caller's role is irrelevant.
     let role = if task == Task::SettleDay { None } else { task::role(&cli.global) };

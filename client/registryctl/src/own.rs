@@ -1,4 +1,5 @@
-//! Defaults for `--account` and `--bank`: a firm means its own account, and a bank means itself.
+//! Defaults for `--account` and `--bank`. If the flag is omitted, a firm acts on its own account,
+//! and a bank acts as itself.
 
 use anyhow::Result;
 
@@ -11,12 +12,12 @@ pub(crate) async fn account(named: Option<&AccountArg>, global: &Global) -> Resu
     if let Some(named) = named {
         return named.number(global).await;
     }
-    let refused = || Usage("give --account: only a firm has an account of its own".to_owned());
+    let refused = || Usage("give --account: only a firm can omit it, to mean its own account".to_owned());
     Ok(global.holder()?.as_ref().and_then(own_account).ok_or_else(refused)?)
 }
 
-/// Returns the given account, or else the caller's own account. Returns 0, meaning all accounts,
-/// for a caller without one.
+/// Returns the given account, or else the caller's own account. If the caller has no account
+/// either, returns 0, which means all accounts.
 pub(crate) async fn account_or_all(named: Option<&AccountArg>, global: &Global) -> Result<u64> {
     match named {
         Some(named) => named.number(global).await,

@@ -12,11 +12,11 @@ const PAGE_ZH: &str = include_str!("../../../docs/zh/reference/errors.md");
 /// The documentation of one reason code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Explained {
-    /// The gRPC code, or `None` for a reason that no node returns.
+    /// The gRPC status code, or `None` for a reason code that only the client programs produce.
     pub(crate) code: Option<&'static str>,
     pub(crate) meaning: String,
-    /// The remedy. It is empty for a reason that no node returns, whose meaning includes the
-    /// remedy.
+    /// The remedy. It is empty for a reason code that only the client programs produce, because
+    /// `meaning` then includes the remedy.
     pub(crate) remedy: String,
 }
 
@@ -39,8 +39,8 @@ fn given_by_nodes(page: &'static str) -> impl Iterator<Item = (&'static str, Exp
     })
 }
 
-/// Parses the lists of reasons that the client library and this program produce. If a node returns
-/// the same reason, its table row takes precedence.
+/// Parses the bulleted lists of reason codes that the client library and this program produce. A
+/// code that nodes also return is skipped, because its table row takes precedence.
 fn given_by_programs(page: &'static str) -> impl Iterator<Item = (&'static str, Explained)> {
     let is_given_by_nodes = |reason: &str| page.contains(&format!("\n| `{reason}` | "));
     page.lines().filter_map(move |line| {

@@ -169,7 +169,7 @@ impl Task {
         matches!(self, Self::Read | Self::Prices)
     }
 
-    /// Whether the job consists of several writes, so that a failure can leave it half done.
+    /// Returns whether the command makes several writes, so that a failure can leave it half done.
     pub(crate) fn has_several_steps(self) -> bool {
         matches!(self, Self::Submit | Self::Deliver | Self::Load | Self::SettleDay | Self::Import)
     }
@@ -187,14 +187,15 @@ impl Task {
             }
             Self::Deliver => "delivery needs no request id; nothing is delivered twice",
             Self::Import => bank_import::NEEDS_NO_REQUEST_ID,
-            Self::Read | Self::Prices => "this command sends no write",
+            Self::Read | Self::Prices => "this command sends no write that takes a request id",
         };
         Err(Usage(format!("--request-id cannot be used here: {why}")))
     }
 }
 
-/// Whether a command changes the ledger or a node and then ends, so that an interruption must be
-/// reported. Services and drills handle signals themselves.
+/// Returns whether an interruption of the command must be reported, which is the case if it changes
+/// the ledger or a node. Long-running services and drills are excluded, because they handle signals
+/// themselves.
 pub(crate) fn changes_cluster(command: &Command) -> bool {
     let has_effect_without_request_id = matches!(
         command,

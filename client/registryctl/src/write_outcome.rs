@@ -1,5 +1,6 @@
-//! Describes the outcome of a command's writes when the command fails or is interrupted. A user who
-//! believes that a write was not applied repeats it under a new request id and books it twice.
+//! Tells the user whether the writes of a failed or interrupted command were applied. A user who
+//! wrongly believed that they were not would repeat them under a new request id and book them
+//! twice.
 
 use std::fmt;
 
@@ -22,8 +23,8 @@ pub(crate) struct Interrupted {
     text: String,
 }
 
-/// Error context with the known outcome of a request id, for errors that alone would suggest that
-/// nothing happened. It is printed on its own line.
+/// Error context that says what is known about the write with a request id. It is added to errors
+/// that would otherwise suggest that nothing was applied, and is printed on its own line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RequestOutcome {
     pub(crate) request_id: String,
@@ -36,7 +37,8 @@ impl fmt::Display for RequestOutcome {
     }
 }
 
-/// The error that reports an interruption. `given_id` is the value of `--request-id`.
+/// Builds the error that reports an interruption by a signal. `given_id` is the value of
+/// `--request-id`.
 pub(crate) fn interrupted(
     signal: Signal,
     asked: &AdviceContext,
@@ -60,7 +62,7 @@ pub(crate) fn interrupted(
             request_ids.push(id.clone());
             format!("interrupted by {name} after the write with request id {id} was applied")
         }
-        ([], _) if is_single_write => format!("interrupted by {name}; this run applied no write"),
+        ([], _) if is_single_write => format!("interrupted by {name}; this attempt changed nothing"),
         ([], _) => format!("interrupted by {name}; some steps may have been applied"),
     };
     let advice = interrupt::resume_advice().unwrap_or_else(|| match request_ids.first() {
@@ -74,7 +76,8 @@ pub(crate) fn interrupted(
     if names_a_write { error } else { annotate(error, asked.task, given_id, writes) }
 }
 
-/// Adds the outcome of the command's request id to an error that does not decide it.
+/// Adds a line that says whether the command's write was applied, unless the error already makes
+/// that clear.
 pub(crate) fn annotate(
     error: Error,
     task: Task,
@@ -86,8 +89,9 @@ pub(crate) fn annotate(
         return error;
     }
     let (id, text) = match (writes.last_applied.as_deref(), given_id) {
-        // An alarm follows the printed result, and a command with its own advice continues
-        // in another way.
+        // Add nothing in two cases. An alarm is printed after the result, so the user already knows
+        // that the write was applied. A command that set its own resume advice is not resumed with
+        // --request-id.
         (Some(_), _) if error.is::<Alarm>() || interrupt::resume_advice().is_some() => {
             return error;
         }
@@ -102,7 +106,8 @@ pub(crate) fn annotate(
             id,
             format!(
                 "this attempt was not applied, but an earlier attempt with request id {id} may \
-                 have been applied or may still be; keep this request id when you retry"
+                 have been applied, or may still take effect; keep this request id when you \
+                 retry"
             ),
         ),
         (None, None) => return error,
@@ -172,7 +177,7 @@ mod tests {
             exit::as_json(&error, &asked(Task::Write))
         };
         let repeated = failure(Some("a1"), &writes(&[], None));
-        assert!(has(&repeated, "request_outcome", "may still be"), "{repeated}");
+        assert!(has(&repeated, "request_outcome", "may still take effect"), "{repeated}");
         assert_eq!((&repeated["exit_code"], &repeated["request_id"]), (&json!(4), &json!("a1")));
 
         let applied = failure(None, &writes(&[], Some("b2")));

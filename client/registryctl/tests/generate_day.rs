@@ -35,8 +35,8 @@ fn the_instrument_is_the_files_unless_it_must_be_chosen() {
         ("2025-10-16", ["CEA-2024", ",40.00,"]),
         ("2025-10-17 --instrument CEA-2023", ["CEA-2023", ",50.00,"]),
         ("2025-10-17 --instrument CEA-2024", ["CEA-2024", ",41.00,"]),
-        ("2025-10-17", ["figures of CEA-2023, CEA-2024;", "--instrument"]),
-        ("2025-10-16 --instrument CEA-2023", ["figures of CEA-2024;", "--instrument"]),
+        ("2025-10-17", ["figures for CEA-2023, CEA-2024:", "--instrument"]),
+        ("2025-10-16 --instrument CEA-2023", ["figures for CEA-2024:", "--instrument"]),
     ];
     for (options, expected) in cases {
         let files = "--figures figures.csv --population firms.csv --out trades.csv";

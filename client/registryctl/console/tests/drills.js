@@ -23,7 +23,7 @@ export function drills() {
     const file = join(folder, readdirSync(folder).find((name) => name.endsWith('leader-kill-dual-city.json')));
     const written = readFileSync(file, 'utf8');
     await sees(page, '.huge', JSON.parse(written).measures[0].rto_ms_p99.toLocaleString('en'));
-    await sees(page, '.chain', 'The chain holds');
+    await sees(page, '.chain', 'The hash chain is intact');
     assert.equal(await page.locator('.report .probe:has(.gap)').count(), 2);
     const chinese = await look(t, site, 'drills', { locale: 'zh', colorScheme: 'dark' });
     await sees(chinese, '.huge', '最长中断');
@@ -38,7 +38,7 @@ export function drills() {
 
     writeFileSync(file, written.replace('"rpo_entries": 0', '"rpo_entries": 1'));
     await page.reload();
-    await sees(page, '.reports .fault', /The chain is broken.*was changed/);
+    await sees(page, '.reports .fault', /The hash chain of the reports is broken.*was changed/);
     assert.equal(await page.locator('.report, .reports td').count(), 0);
   });
 }

@@ -42,7 +42,7 @@ export function guards() {
     await sees(page, '.day', 'Settlement day');
     assert.equal(page.url(), `${site.origin}/`);
     const stranger = await look(t, { ...site, link: site.origin }, null, { expected: /status of 401/ });
-    await sees(stranger, '.band', 'no valid key');
+    await sees(stranger, '.band', 'no valid access key');
   });
 
   it('opens the browser by a file that only its user reads, and removes it', async (t) => {

@@ -53,7 +53,7 @@ async function showsTheAuction(t) {
 async function showsTonnesOwed(t) {
   const site = await serve(t, 'auditor-1');
   const tabs = [];
-  for (const [locale, colorScheme, title] of [['en', 'light', 'Tonnes owed to the risk reserve'], ['zh', 'dark', '应归还风险准备金的配额']]) {
+  for (const [locale, colorScheme, title] of [['en', 'light', 'Allowances owed to the risk reserve'], ['zh', 'dark', '应归还风险准备金的配额']]) {
     const page = await look(t, site, `account?account=${market.DEFAULTER}`, { locale, colorScheme });
     const owed = `[aria-label="${title}"]`;
     await seesRow(page, owed, [INSTRUMENT, '1,234']);
@@ -72,7 +72,7 @@ export function live() {
   it('follows a day from its opening to its end, held trades first', async (t) => {
     const site = await serve(t, 'registry-officer-1');
     const page = await look(t, site, 'settlement');
-    await sees(page, '.when', 'is not opened');
+    await sees(page, '.when', 'has not opened a settlement day for today');
     const { DAY, BUYER, SELLER_BANK } = market;
     const file = `--date ${DAY} --trades day.csv`;
     const times = [];
@@ -92,14 +92,14 @@ export function live() {
     await officer(`day clear --date ${DAY}`);
     await shows('.clearing tfoot td:last-child', /^0\.00$/);
     await assert.rejects(exchange(`day confirm --date ${DAY} --sha256 ${'0'.repeat(64)}`), { code: 3 });
-    await shows('.day .fault', 'hash of the clearing differs');
+    await shows('.day .fault', 'clearing hash differs');
     await exchange(`day manifest ${file}`);
     await officer(`day clear --date ${DAY}`);
     await exchange(`day confirm ${file}`);
     await exchange(`day deliver --date ${DAY}`);
-    await shows('.held tbody', /short of tonnes.*20000.*short of cash/);
+    await shows('.held tbody', /insufficient allowances.*20000.*insufficient cash/);
     t.diagnostic(`all 20,000 trades are read anew after that, ms: ${Math.round(await took(() => sees(page, '.trades tbody', 'delivered')))}`);
-    await sees(page, '.held .told', `account ${BUYER} lacks`);
+    await sees(page, '.held .told', `account ${BUYER} is short of`);
     await sees(page, '.trades .count', '20,000 of 20,000');
     await picture(page, 'settlement-held-en-1280');
     measured(t, '20,000 trades, longest pause, ms', await longestPause(page, '.trades', '19999'), 100);

@@ -14,12 +14,12 @@ const RECORD_DAY = '2021-12-16';
 const shown = () => ({
   'registry-officer-2': [
     ['prices', 'Daily candles', '日 K 线'],
-    [`settlement?date=${RECORD_DAY}&trade=7`, /817.22 million CNY.*taken as number 7/s, /8.17 亿元.*账户 \d+/s],
-    [`pledges?pledge=${market.PLEDGE}`, /Recognised in both cities.*priority over other creditors is not assured/s, /两城均已认可.*不保证优先于其他债权人/s],
-    [`account?account=${market.SELLER}`, /Daily limit for one person.*7,000,000.*Pending in.*Restrictions.*inquiry/s, /单人每日限额.*7,000,000.*待入账.*使用限制.*inquiry/s],
-    ['compliance', /Firms that are short.*2021-12-31, in arrears.*the deadline of surrender/s, /有缺口的单位.*2021-12-31，欠缴.*清缴截止日/s],
+    [`settlement?date=${RECORD_DAY}&trade=7`, /817.22 million CNY.*accepted as number 7/s, /8.17 亿元.*账户 \d+/s],
+    [`pledges?pledge=${market.PLEDGE}`, /In force in both cities.*priority over other creditors is not assured/s, /质押登记已生效（上海、武汉互认）.*不保证优先于其他债权人/s],
+    [`account?account=${market.SELLER}`, /Daily limit for one person.*7,000,000.*Pending in.*Restrictions.*inquiry/s, /单人每日限额.*7,000,000.*待入账.*账户限制.*inquiry/s],
+    ['compliance', /Firms with a shortfall.*2021-12-31, in arrears.*the deadline of surrender/s, /有缺口的单位.*2021-12-31，欠缴.*清缴截止日/s],
     ['approvals', `--sha256 ${market.PROPOSAL.content_sha256.slice(0, 16)}`, '内容哈希'],
-    ['events', 'The last event is number', '最新事件'],
+    ['events', 'The latest event is number', '最新事件'],
     ['cluster', 'Serving', '正常服务'],
   ],
   [`bank-${market.BUYER_BANK}`]: [[`bank?date=${RECORD_DAY}`, '1,200.50', '资金划付']],
@@ -110,11 +110,11 @@ export function pages() {
     await sees(page, '.verdict', 'There is no pledge 999999');
 
     await turn(page, `pledges?pledge=${await offer()}`);
-    await sees(page, '.verdict', /Not recognised.*proposed/);
+    await sees(page, '.verdict', /Not in force.*proposed/);
     await page.locator('.command button').first().press('Enter');
     await sees(page, '.command button', 'Copied');
     await ctl('bank-102', (await page.evaluate(() => navigator.clipboard.readText())).replace('registryctl ', ''));
-    await sees(page, '.verdict', /Not recognised.*accepted/);
+    await sees(page, '.verdict', /Not in force.*accepted/);
 
     const province = `province-${market.PROVINCE}`;
     const compliance = await look(t, await serve(t, province));

@@ -13,7 +13,7 @@ const PAGE_ROWS = 1_000;
 
 /** Where, and what it must show in English and in Chinese. */
 const SHOWN = [
-  ['report?date=2026-10-14', /Average price.*90\.27.*Composite index.*98\.14.*two figures.*CEA25.*auction.*258,301,176\.60/s, /成交均价.*90\.27.*综合价格.*98\.14.*两个不同的数.*CEA25.*258,301,176\.60/s],
+  ['report?date=2026-10-14', /Average price.*90\.27.*Composite index.*98\.14.*two figures.*CEA25.*auction.*258,301,176\.60/s, /成交均价.*90\.27.*综合价格.*98\.14.*两者口径不同.*CEA25.*258,301,176\.60/s],
   ['index?year=2026', /2026-10-14\s*98\.14\s*2025=100/, /权重.*2026-10-14\s*98\.14/s],
   ['status?year=2020', /at least 10 firms.*2021-12-31.*in arrears/s, /不少于 10 家.*2021-12-31.*欠缴/s],
   ['cancellations', MARKUP, MARKUP],
@@ -44,7 +44,7 @@ export function publicWall() {
   it('serves the public under the role display alone, and takes no key', async (t) => {
     writeFileSync(join(WORK, 'public.key'), 'a1'.repeat(16));
     await assert.rejects(serve(t, 'auditor-1', wall('public')), /role display, not auditor/);
-    await assert.rejects(serve(t, 'display-web', wall('public', '--wall-key', 'public.key')), /serves anybody/);
+    await assert.rejects(serve(t, 'display-web', wall('public', '--wall-key', 'public.key')), /open to everyone/);
   });
 
   for (const [locale, colorScheme, column] of [['en', 'light', 1], ['zh', 'dark', 2]]) {
@@ -74,7 +74,7 @@ export function publicWall() {
     assert.match(readFileSync(await saved.path(), 'utf8'), /^\uFEFFcancellation_id,.*,7,'=1\+2,test,/s);
     const status = await (await page.request.get(`${site.origin}/v1/status.json?year=2020`)).json();
     assert.deepEqual({ ...status, stamp: null }, { ...(await officer('publish status --year 2020 --page-size 1000')), stamp: null });
-    for (const [date, told] of [['2021-12-18', 'Nothing is published'], ['soon', 'Write a day as']]) {
+    for (const [date, told] of [['2021-12-18', 'Nothing is published'], ['soon', 'Enter a date like']]) {
       await turn(page, `report?date=${date}`);
       await sees(page, '.fault', told);
     }

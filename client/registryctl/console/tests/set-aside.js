@@ -69,7 +69,7 @@ export function setAside() {
     const { surrender_id: surrender } = await apply(`--offset ${offset} --quantity 3000`);
     await ctl(province, `compliance approve ${own} --surrender ${surrender}`);
 
-    const en = { confirming: 'confirming', approved: 'approved', giver: `registry of CCER: offset ${offset}`, note: 'Confirming: the province has approved' };
+    const en = { confirming: 'confirming', approved: 'approved', giver: `CCER registry: offset ${offset}`, note: 'Confirming means that the province has approved' };
     const zh = { confirming: '待注销确认', approved: '已批准', giver: `CCER 注册登记系统：抵销项 ${offset}`, note: '省级主管部门已批准' };
     const row = (state, { giver }) => [surrender, state, account, 2020, 'CCER', '3,000', giver, MOMENT, /.*/];
     const firm = await serve(t, `firm-${account}`);
@@ -94,7 +94,7 @@ export function setAside() {
     await turn(first, 'account');
     await seesRow(first, '.overview', row(en.confirming, en).slice(0, -2));
     await fits(first, 'account-confirming-en');
-    assert.equal(await first.getByRole('group', { name: 'Surrenders that wait' }).evaluate((of) => of.scrollWidth - of.clientWidth), 0, 'the offset is in sight');
+    assert.equal(await first.getByRole('group', { name: 'Pending surrenders' }).evaluate((of) => of.scrollWidth - of.clientWidth), 0, 'the offset is in sight');
     await turn(first, 'compliance');
 
     const { instructions: [{ instruction_id: instruction }] } = await officer('offset instructions --open');

@@ -12,7 +12,7 @@ const NO_CONSOLE = /ERR_CONNECTION_(REFUSED|RESET)|ERR_EMPTY_RESPONSE|ERR_SOCKET
 async function verifiesNothing(page, kind) {
   await band(page, kind).waitFor();
   await sees(page, '.verdict', 'Cannot be verified now');
-  assert.doesNotMatch(await page.locator('main').innerText(), /recognised|active|Tonnes/i);
+  assert.doesNotMatch(await page.locator('main').innerText(), /in force|active|Tonnes/i);
 }
 
 export function truth() {
@@ -27,7 +27,7 @@ export function truth() {
     measured(t, 'a dead city shows, ms', await took(() => Promise.all([band(bank, 'no-quorum').waitFor(), dead.waitFor()])), 1_500);
     await verifiesNothing(bank, 'no-quorum');
     assert.equal((await band(bank, 'no-quorum').boundingBox()).width, bank.viewportSize().width);
-    assert.match(await dead.innerText(), /wh-3.*no answer.*last seen \d{4}/s);
+    assert.match(await dead.innerText(), /wh-3.*no response.*last seen \d{4}/s);
     await sees(operator, '.verdict', 'NO QUORUM IN wuhan');
     await picture(operator, 'cluster-city-dead-en-1280');
     await picture(bank, 'pledges-city-dead-en-1280');
@@ -37,7 +37,7 @@ export function truth() {
 
     // Who comes now gets what a node knows, and is told so; but no file of it.
     const late = await look(t, ofBank, 'bank?date=2021-12-16', { locale: 'zh', viewport: PHONE });
-    await sees(late, '.band', '两城多数不成立');
+    await sees(late, '.band', '集群未达到法定多数');
     await sees(late, '.payments .stamp', '未确认');
     await late.getByRole('button', { name: '保存 CSV' }).click();
     await sees(late, '.payments', '未保存');
@@ -62,7 +62,7 @@ export function truth() {
 
     site.child.kill('SIGKILL');
     await verifiesNothing(page, 'stopped');
-    await sees(board, '.band', /The console does not answer\. Figures as of \d{4}-\d\d-\d\d \d\d:/);
+    await sees(board, '.band', /The console is not responding\. Figures as of \d{4}-\d\d-\d\d \d\d:/);
     assert.equal(await board.locator('.close').innerText(), close);
   });
 
@@ -96,13 +96,13 @@ export function truth() {
     const renew = (days) => officer(`pki renew --dir pki --role auditor --name ending --days ${days}`);
     await renew(13);
     const page = await look(t, await serve(t, 'auditor-ending'), `pledges?pledge=${market.PLEDGE}`);
-    await sees(page, '.band', 'Your certificate ends on');
+    await sees(page, '.band', 'Your TLS certificate expires on');
     await isYes(page);
 
     const file = 'pki/users/auditor-ending';
     await run('sh', ['-c', `openssl req -new -key ${file}.key -subj /CN=ending -addext subjectAltName=URI:spiffe://carbon-registry/auditor/ending `
       + `| openssl x509 -req -copy_extensions copy -CA pki/client-ca.pem -CAkey pki/client-ca.key -days 0 -out ended.pem && mv ended.pem ${file}.pem`]);
-    await sees(page, '.band', 'Your certificate ended on');
+    await sees(page, '.band', 'Your TLS certificate expired on');
     await verifiesNothing(page, 'unreachable');
 
     await renew(15);
@@ -119,8 +119,8 @@ export function truth() {
     await approve('operator-2', proposal);
     await sees(operator, '.band', 'shanghai is out (maintenance)');
     await band(bank, 'one-city').waitFor();
-    await sees(bank, '.verdict', 'Recognised; one city is out');
+    await sees(bank, '.verdict', 'In force, but one city is out');
     await approve('operator-2', await ctl('operator-1', 'failover return --city shanghai --document done'));
-    await sees(bank, '.verdict', 'Recognised in both cities');
+    await sees(bank, '.verdict', 'In force in both cities');
   });
 }

@@ -32,7 +32,8 @@ function usePage(page) {
 function App() {
   const route = useRoute();
   const [, redraw] = useState({});
-  // A console that restarts on the same port may run under another identity.
+  // Track the identity, because a console that restarts on the same port may use a different role or name. A change
+  // reloads the page's data.
   const who = useLine(({ now }) => now && `${now.role}/${now.name}`);
   const { now } = present();
   const page = now ? pageOf(now, route.page) : undefined;

@@ -13,7 +13,7 @@ const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 function asOf(now) {
   if (!now?.stamp) return '';
   const told = t('Figures as of {time}.', { time: moment(now.stamp.as_of_ms) });
-  return now.stamp.stale_ms === -1 ? `${told} ${t('Later changes are unknown.')}` : told;
+  return now.stamp.stale_ms === -1 ? `${told} ${t('The ledger may have changed since then.')}` : told;
 }
 
 /** Returns the banner that explains why the figures are not current. @param {Line} line @returns {Band | undefined} */
@@ -31,7 +31,7 @@ function ofLine({ now, state }) {
     const more = `${now.error.hint} (${now.error.reason})`;
     return { kind: 'unreachable', says: `${t('No node is responding.')} ${asOf(now)}`, more };
   }
-  const more = t('Nothing can be verified until the quorum is restored.');
+  const more = t('Pledges cannot be verified until the quorum is restored.');
   return { kind: 'no-quorum', says: `${t('The cluster has no quorum.')} ${asOf(now)}`, more };
 }
 
@@ -45,8 +45,8 @@ function ofCities({ stamp, one_city }) {
 function ofCertificate({ expires_at_ms: end }) {
   if (end - Date.now() > CERTIFICATE_WARNING_MS) return undefined;
   const time = moment(end);
-  const says = end > Date.now() ? t('Your certificate expires on {time}.', { time }) : t('Your certificate expired on {time}.', { time });
-  return { kind: 'certificate', says, more: t('Have it renewed. The console loads the new file automatically.') };
+  const says = end > Date.now() ? t('Your TLS certificate expires on {time}.', { time }) : t('Your TLS certificate expired on {time}.', { time });
+  return { kind: 'certificate', says, more: t('Have the certificate renewed. The console loads the new certificate file automatically.') };
 }
 
 export function Bands() {

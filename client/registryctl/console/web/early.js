@@ -3,7 +3,8 @@
   const takeKey = () => {
     const key = /^#key=(\w+)$/.exec(location.hash)?.[1];
     if (!key) return;
-    // Walls behind one proxy share their storage, so each path has its own item.
+    // Wall displays that one proxy serves share the browser's storage, so each URL path stores its key in a separate
+    // item.
     localStorage.setItem(location.pathname === '/' ? 'key' : `key:${location.pathname}`, key);
     history.replaceState(null, '', location.pathname);
   };

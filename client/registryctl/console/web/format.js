@@ -25,7 +25,7 @@ export function hundredths(count) {
   return grouped(`${count < 0n ? '-' : ''}${digits.slice(0, -2)}.${digits.slice(-2)}`);
 }
 
-/** @param {bigint} count of hundredths */
+/** @param {bigint} count the value in hundredths */
 export const signed = (count) => `${count > 0n ? '+' : ''}${hundredths(count)}`;
 
 /**
@@ -39,8 +39,8 @@ export const share = (part, whole) => (2n * part + (part < 0n ? -whole : whole))
 export const perCent = (part, whole) => (whole > 0n ? share(part * 10_000n, whole) : 0n);
 
 /**
- * Returns a headline figure and its unit, such as 8.17 亿元, 817.22 million CNY.
- * @param {bigint} count of hundredths
+ * Abbreviates a large figure and returns it with its unit, such as 8.17 亿元 or 817.22 million CNY.
+ * @param {bigint} count the value in hundredths
  * @param {string} unit
  * @param {string} exact the text for a figure that is too small to abbreviate
  * @returns {[string, string]}

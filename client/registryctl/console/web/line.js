@@ -1,5 +1,5 @@
-// Polls the console's server for the state of the connection to the registry. That state decides whether the figures on
-// a page are current.
+// Polls the console's server to learn whether the registry is reachable and has a quorum. The result decides whether a
+// page shows its figures as current.
 import { useEffect, useState } from './vendor/ui.js';
 import { dateOf } from './format.js';
 import { language } from './words.js';
@@ -16,8 +16,8 @@ import { language } from './words.js';
  * @property {string | null} account the firm's account, also when the caller is its representative
  * @property {string[]} pages
  * @property {number} expires_at_ms
- * @property {boolean} is_current a quorum confirmed the ledger a moment ago
- * @property {number} changes a counter that differs after every change to the ledger
+ * @property {boolean} is_current whether a quorum confirmed the ledger within about the last second
+ * @property {number} changes a counter that changes whenever the ledger changes
  * @property {Row | null} stamp
  * @property {Row | null} error the error if no node responds
  * @property {Row[] | null} nodes
@@ -31,13 +31,13 @@ import { language } from './words.js';
  */
 
 const EVERY_MS = 300;
-/** A poll that takes longer means that the console has stopped: it responds within 1.1 s even if no node does. */
+/** The console counts as stopped if a poll takes longer than this. It responds within 1.1 s even if no node does. */
 const SILENT_MS = 1_300;
 const GIVE_UP_MS = 5_000;
 /** The storage item in which early.js saves the key. */
 const KEY_ITEM = location.pathname === '/' ? 'key' : `key:${location.pathname}`;
 
-/** The console does not know this browser's key. */
+/** The error for a request that the console refused because this browser's access key is missing or wrong. */
 class Refused extends Error {}
 
 /** @type {Line} */
@@ -91,7 +91,7 @@ let askedAt = null;
 
 async function look() {
   const time = Date.now();
-  // A response from before the tab was hidden or the machine slept is out of date.
+  // If the tab was hidden or the machine slept, the status from the previous poll is out of date.
   const wasAway = document.hidden || Math.abs(time - lookedAt) > SILENT_MS + EVERY_MS;
   lookedAt = time;
   if (wasAway && line.state === 'heard') tell('asking');
@@ -104,7 +104,7 @@ async function look() {
   try {
     const reply = await ask('now', {}, AbortSignal.timeout(GIVE_UP_MS));
     const now = await reply.json();
-    // A slow response is already stale. So is a response to a hidden tab, which stops polling.
+    // Do not treat the response as current if it arrived late, or if the tab is hidden and has stopped polling.
     const isLate = Math.abs(Date.now() - time) > SILENT_MS;
     tell(document.hidden ? 'asking' : isLate ? 'stopped' : 'heard', now);
   } catch (error) {
@@ -145,7 +145,8 @@ export function useLine(take) {
 export const isBroken = (of) => of.state !== 'asking' && of.currentSince === null;
 
 /**
- * Returns today's date in Beijing by the latest of three clocks, because a screen's own clock may be wrong.
+ * Returns today's date in Beijing. A screen's own clock may be wrong, so the latest of three clocks is used:
+ * the browser's, the console's and the ledger's.
  * @param {Line} of
  */
 export const today = ({ now }) => dateOf(Math.max(Date.now(), now?.stamp?.as_of_ms ?? 0, now?.stamp?.ledger_time_ms ?? 0));

@@ -15,19 +15,19 @@ export function Stamp({ stamp }) {
   const at = stamp.as_of_ms;
   const values = { time: dateOf(at) === date ? clock(at) : moment(at), index: grouped(stamp.log_index) };
   return stamp.stale
-    ? html`<span class="stamp attention">${t('not confirmed, as of {time}, entry {index}', values)}</span>`
-    : html`<span class="stamp">${t('confirmed as of {time}, entry {index}', values)}</span>`;
+    ? html`<span class="stamp attention">${t('not confirmed, as of {time}, log index {index}', values)}</span>`
+    : html`<span class="stamp">${t('confirmed as of {time}, log index {index}', values)}</span>`;
 }
 
 /** Shows an error with its remedy and reason code. @param {{ fault?: Row }} props */
 export function Fault({ fault }) {
   if (!fault) return null;
-  const message = fault.message?.replace(/^[A-Z_]+( \(\w+\))?: /, '') ?? t('This could not be read.');
+  const message = fault.message?.replace(/^[A-Z_]+( \(\w+\))?: /, '') ?? t('The data could not be loaded.');
   return html`<p class="fault"><strong>${message}</strong> ${fault.hint} <small>${fault.reason}</small></p>`;
 }
 
 /**
- * A section of a page that shows one response, with its stamp and any error.
+ * A section of a page that shows one response, how fresh the response is, and any error.
  * @param {{ title: string, got: Got, tools?: unknown, show: (data: Row) => unknown, name?: string }} props
  */
 export function Section({ title, got: { data, fault }, tools, show, name }) {
@@ -72,7 +72,7 @@ export function Command({ line }) {
 }
 
 /**
- * Shows sentences from the command line. A sentence that is a command gets a copy button.
+ * Shows the sentences that a registryctl command returned. A line that is itself a command gets a copy button.
  * @param {{ told: string[] }} props
  */
 export const Told = ({ told }) =>
@@ -121,7 +121,7 @@ export function DayChoice({ date, days, onChosen }) {
   /** @type {string[]} */
   const latest = days?.days.map((/** @type {Row} */ of) => of.date) ?? [];
   const options = [...new Set([...latest, date])].map((of) => [of, of]);
-  // Choosing the latest day clears the date, so the page moves to the next day when it opens.
+  // Choosing the latest day removes the date from the URL, so the page follows each new settlement day as it opens.
   return html`<${Choice} label=${t('Date')} value=${date} options=${options} onChosen=${(/** @type {string} */ to) => onChosen(to === latest[0] ? '' : to)} />
     <${Ask} label=${t('Another day')} action=${t('Show')} hint="2021-12-16" onTyped=${onChosen} />`;
 }

@@ -1,4 +1,4 @@
-// Hooks that read a view, and read it again when the registry changes.
+// Hooks that fetch a view (one route of the console's API), and fetch it again whenever the ledger changes.
 import { useEffect, useRef, useState } from './vendor/ui.js';
 import { ask, listen, present, useLine } from './line.js';
 import { t } from './words.js';
@@ -20,7 +20,7 @@ import { t } from './words.js';
 
 /** The maximum number of rows that a page loads for one list. */
 export const MOST_ROWS = 100_000;
-/** A slower read of a long list is followed by a pause, so that such lists do not keep a node busy. */
+/** If reading a long list takes longer than this, the next read is delayed, so that it does not keep a node busy. */
 const LONG_MS = 300;
 const LONGEST_REST_MS = 5_000;
 const RETRY_MS = 1_000;
@@ -28,11 +28,11 @@ const GIVE_UP_MS = 120_000;
 const UNAVAILABLE = 4;
 
 /**
- * Reports a failure between the page and the console like an unavailable registry.
+ * Converts a failed request to the console into the error that an unavailable registry would give.
  * @param {Error} error
  * @returns {Row}
  */
-const unread = (error) => ({ error: { message: t('This could not be read.'), hint: '', reason: error.name, exit_code: UNAVAILABLE } });
+const unread = (error) => ({ error: { message: t('The data could not be loaded.'), hint: '', reason: error.name, exit_code: UNAVAILABLE } });
 
 /**
  * @param {string | null} key identifies the data, or null to skip the read
@@ -102,7 +102,8 @@ export function useView(view, asked, when) {
 }
 
 /**
- * Reads all pages of a list into `rows`, with the stamp of the oldest page. `is_cut` means that more rows exist.
+ * Reads all pages of a list into `rows`. The result is only as fresh as its oldest page, so it carries that
+ * page's stamp. `is_cut` is set if more rows exist.
  * @param {string} view
  * @param {string} list the list's key in the response
  * @param {Asked | null} asked

@@ -10,7 +10,7 @@ import { t } from './words.js';
  * @property {string} title
  * @property {(row: Row) => unknown} cell
  * @property {boolean} [isFigure] whether the column is right-aligned
- * @property {number} [width] in rem, because a long table does not render all its cells
+ * @property {number} [width] the width in rem. A long table renders only some rows, so it cannot size itself
  */
 
 /** The row height, which must match style.css. */
@@ -69,8 +69,8 @@ export function Table({ title, columns, rows, empty, sum, isChosen, isWhole, fil
 }
 
 /**
- * Returns the rows that match every typed word in one of `keys`. A number must equal a value or an item of a
- * list. Any other word may be part of a value.
+ * Returns the rows in which every typed word matches one of the fields in `keys`. A number must equal the
+ * field, or an item of it if the field is a list. Any other word matches as a substring.
  * @param {Row[]} rows
  * @param {string} typed
  * @param {string[]} keys

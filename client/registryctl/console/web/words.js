@@ -54,13 +54,13 @@ export function heldFor(code) {
 }
 
 /**
- * Describes the source of a surrender, or returns '' for the firm's own holdings.
+ * Says where the allowances or offsets of a surrender come from, or returns '' for the firm's own holdings.
  * @param {import('./line.js').Row} surrender
  */
 export function giver({ helper_account_id: account, entrusted, offset_id: offset }) {
   if (offset) return t('CCER registry: offset {offset}', { offset });
-  if (entrusted) return t('entrusted by the province');
-  return account ? t('helper: account {account}', { account }) : '';
+  if (entrusted) return t('by the province, for the firm');
+  return account ? t('provided by account {account}', { account }) : '';
 }
 
 /** @param {import('./line.js').Row} obligation */
@@ -68,7 +68,7 @@ export function deadline({ deadline_date: date, deadline_passed: isPassed, short
   return isPassed && shortfall !== '0' ? t('{date}, in arrears', { date }) : date;
 }
 
-/** @param {string} state of a node, in a status or a drill */
+/** @param {string} state a node's state, from the cluster status or a drill report */
 export function nodeState(state) {
   if (state === 'unreachable' || state === 'down') return t('no response');
   if (state === 'superseded') return t('superseded');

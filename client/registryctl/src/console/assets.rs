@@ -1,5 +1,5 @@
-//! The console's static files, embedded exactly as committed. They need no build step, so every way
-//! of installing the program includes them.
+//! The console's static files, embedded in the program exactly as committed. They need no build
+//! step, so even `cargo install` includes them.
 
 use axum::body::Bytes;
 use serde_json::json;

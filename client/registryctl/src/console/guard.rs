@@ -5,9 +5,9 @@
 //!
 //! - The console listens on 127.0.0.1, and `Host` must be exactly `127.0.0.1:PORT` or
 //!   `localhost:PORT` (otherwise 421). This stops other machines and DNS rebinding.
-//! - Data needs a random key that is generated at each start (otherwise 401). The key arrives in
-//!   the link's fragment, is stored in `localStorage` and is sent as `Authorization`. This stops
-//!   other users of the machine, and servers on other ports, which would receive a cookie.
+//! - A request for data needs a random key that is generated at each start (otherwise 401). The key
+//!   arrives in the link's fragment, is stored in `localStorage` and is sent as `Authorization`.
+//!   This stops other users of the machine. A cookie would also be sent to servers on other ports.
 //! - The browser is opened through a file that only its user can read, because other users can read
 //!   command lines.
 //! - Only GET and HEAD are served, without CORS headers, on fixed routes with fixed parameters.
@@ -16,10 +16,11 @@
 //!   `no-referrer`, COOP and CORP. This stops markup in names, external resources and framing.
 //! - Invisible and bidirectional characters are shown as escape codes, so that one name cannot pass
 //!   for another.
-//! - A wall display has only the routes of its page, offers no downloads, and shows only the reason
-//!   and remedy of an error. This limits the damage from a compromised screen.
-//! - The public wall is open to anyone. It has only `/v1/` and its pages, offers only public data
-//!   for download, and shows only the reason of an error.
+//! - A wall display (a screen in a hall) has only the routes of its page, offers no downloads, and
+//!   shows only the reason and remedy of an error. This limits the damage from a compromised
+//!   screen.
+//! - The public site (`--wall public`) is open to anyone. It has only `/v1/` and its pages, offers
+//!   only public data for download, and shows only the reason of an error.
 
 use std::sync::Arc;
 
@@ -76,8 +77,8 @@ impl Key {
 }
 
 pub(super) struct Guard {
-    /// The accepted `Host` headers, against DNS rebinding. `None` with TLS, because a browser
-    /// rejects the certificate for any other site's name.
+    /// The accepted `Host` headers, which prevent DNS rebinding. With TLS this is `None`, because
+    /// the browser already rejects the certificate under any other host name.
     hosts: Option<[String; 2]>,
     key: Option<Key>,
 }

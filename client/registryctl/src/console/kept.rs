@@ -6,7 +6,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 pub(super) const CACHE_TTL: Duration = Duration::from_secs(5);
-/// The maximum number of cached responses, and therefore of reads within `CACHE_TTL`.
+/// The maximum number of cached responses. It also limits how many reads reach the nodes in each
+/// `CACHE_TTL`.
 const MAX_CACHED_RESPONSES: usize = 100;
 
 pub(super) struct ResponseCache<T> {
@@ -18,11 +19,11 @@ impl<T: Clone> ResponseCache<T> {
         Self { answers: Mutex::default() }
     }
 
-    /// Returns the cached response for a URL, or calls `read`. Returns `None` while the cache is
-    /// full.
+    /// Returns the cached response for a URL, or else calls `read` and caches its result. Returns
+    /// `None` if the cache is full.
     ///
-    /// The few URLs without parameters are exempt from the limit, so that a client that requests
-    /// many other URLs cannot block the latest report.
+    /// The few URLs without parameters are cached even then, so that a client that requests many
+    /// other URLs cannot block access to the latest report.
     pub(super) fn answer(
         &self,
         address: &str,

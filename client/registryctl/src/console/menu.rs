@@ -1,5 +1,5 @@
-//! The pages of each role, and the views that each page reads. This only spares users from denied
-//! calls: the nodes enforce access.
+//! The pages that each role sees, and the API routes (views) that each page reads. The menu only
+//! hides pages whose calls would be denied. The nodes enforce access.
 
 use anyhow::{Result, bail};
 
@@ -72,7 +72,8 @@ pub(super) const PAGES: &[Entry] = &[
 const SETTLEMENT_WALL: Entry =
     Entry { name: "settlement", roles: &[], views: &["days", "day", "held", "clearing"] };
 
-/// The public wall's page. Its code is in the folder `public`, which no other console serves.
+/// The page of the public site (`--wall public`). Its code is in the folder `public`, which is
+/// served only in that mode.
 pub(super) const PUBLIC_WALL: Entry = Entry {
     name: "public",
     roles: &[],
@@ -94,8 +95,8 @@ impl Menu {
         Ok(Self { pages, is_wall: false })
     }
 
-    /// Returns the menu of a wall display. It requires the least privileged role that can read the
-    /// page, because the machine is in a public place.
+    /// Returns the menu of a wall display. Fails unless `role` is the least privileged role that
+    /// can read the page, because the machine is in a public place.
     pub(super) fn of_wall(wall: WallKind, role: &str) -> Result<Self> {
         let (page, needed) = match wall {
             WallKind::Prices => (&PRICES, "display"),
@@ -104,8 +105,8 @@ impl Menu {
         };
         if role != needed {
             bail!(Usage(format!(
-                "this wall needs a certificate with the role {needed}, not {role}: give one \
-                 with --identity"
+                "this wall display needs a certificate with the role {needed}, not {role}: give \
+                 that certificate with --identity"
             )));
         }
         Ok(Self { pages: vec![page], is_wall: true })

@@ -73,8 +73,8 @@ pub(crate) struct Console {
     /// Folder in which `drill` stores its reports.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]
     reports: PathBuf,
-    /// For a registry with sample data: file that lists the days with published figures. The price
-    /// board labels all other days as generated.
+    /// Only for a registry with sample data: file that lists the days whose figures the exchange
+    /// really published. The price board labels all other days as generated.
     #[arg(long, value_name = "FILE")]
     published_days: Option<PathBuf>,
     #[command(flatten)]
@@ -90,14 +90,15 @@ struct Site {
     pulse: StatusPoller,
     reports: PathBuf,
     published_days: Option<PathBuf>,
-    /// The language until the user chooses one. `None` means the browser's language.
+    /// The language of the pages until the user chooses another. `None` means the browser's
+    /// language.
     language: Option<Language>,
 }
 
-/// The listening socket, its access rules and its link.
+/// The listening socket, the checks for its requests, and the link that the user opens.
 struct Frontend {
     listener: TcpListener,
-    /// A wall has a TLS certificate. The console on the loopback interface has none.
+    /// The TLS certificate of a wall display. `None` for a console on the loopback interface.
     certificate: Option<Arc<ServerCertificate>>,
     guard: Guard,
     link: String,
@@ -114,7 +115,7 @@ impl Console {
         let tls = door.certificate.clone().map(ServerCertificate::acceptor).transpose()?;
         output::answer(Page::default().verbatim("link", format!("{}\n", door.link)), cli)?;
         let Holder { role, name, .. } = &site.holder;
-        output::note(&format!("the console reads as {role}/{name}; press Ctrl-C to stop it"));
+        output::note(&format!("the console is running with the identity {role}/{name}; press Ctrl-C to stop it"));
         let is_opened = tls.is_none() && !self.no_browser;
         // The redirect file is deleted when the console stops.
         let _redirect = is_opened.then(|| open_browser(&door.link)).transpose()?;
@@ -178,7 +179,7 @@ fn open_browser(link: &str) -> Result<NamedTempFile> {
     browser.arg(file.path()).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     tokio::spawn(async move {
         if !browser.status().await.is_ok_and(|ended| ended.success()) {
-            output::note("cannot open a browser: copy the link into one");
+            output::note("cannot open a browser: copy the link into your browser's address bar");
         }
     });
     Ok(file)

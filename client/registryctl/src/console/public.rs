@@ -1,5 +1,5 @@
-//! The routes of the public wall. Unlike `/api/`, they are a stable interface for third parties.
-//! Each returns its command's output in English, with a matching HTTP status.
+//! The `/v1/` routes of the public site. Unlike `/api/`, they are a stable interface for third
+//! parties. Each route returns the output of one command, in English, with a matching HTTP status.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -95,8 +95,9 @@ impl PublicRequest {
         }
     }
 
-    /// Starts the read. If no permit is free, a request with parameters fails instead of queueing,
-    /// because reads would pile up while the nodes are slow.
+    /// Starts reading the view from the nodes. If the limit of concurrent reads is reached, a
+    /// request with parameters fails instead of waiting, because waiting reads would pile up while
+    /// the nodes are slow.
     fn begin(self, site: Arc<Site>) -> SharedRead {
         let busy = || PublicResponse::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE");
         let turn = match self.asked.is_empty() {
@@ -122,7 +123,7 @@ impl PublicRequest {
                 let json = told::for_people(self.view.json(site, &self.asked).await?);
                 (PublicResponse::json(StatusCode::OK, &json), self.next(&json))
             }
-            // A CSV file has no freshness stamp, so a quorum must confirm the data.
+            // A CSV file cannot say that its data is stale, so a quorum must confirm the data.
             Form::Csv => {
                 let page = self.view.confirmed(site, &self.asked).await?;
                 let next = self.next(&page.clone().into_json());
@@ -138,8 +139,8 @@ impl PublicRequest {
         })
     }
 
-    /// Returns the address of the next page. It is relative, because a proxy may serve the wall
-    /// under a path.
+    /// Returns the URL of the next page. The URL is relative, because a proxy may serve the site
+    /// under a path prefix.
     fn next(&self, answer: &Value) -> Option<String> {
         let (name, from) = answer["next"].as_str()?.strip_prefix("--")?.split_once(' ')?;
         let mut next = self.clone();
@@ -157,8 +158,8 @@ impl PublicResponse {
         Self::of(status, "application/json", json.to_string())
     }
 
-    /// Returns an error with only its reason code. A remedy names commands that the public cannot
-    /// run.
+    /// Returns an error with only its reason code. The remedy is omitted, because it names commands
+    /// that the public cannot run.
     fn refusal(status: StatusCode, reason: &str) -> Self {
         Self::json(status, &json!({ "error": { "reason": reason } }))
     }
@@ -170,7 +171,7 @@ impl PublicResponse {
                 _ => StatusCode::BAD_REQUEST,
             },
             None if error.is::<Usage>() => StatusCode::BAD_REQUEST,
-            // Errors between the wall and the nodes are not disclosed to the public.
+            // Do not disclose connection errors between this server and the nodes to the public.
             _ => return Self::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE"),
         };
         let fault = told::fault(error, site);

@@ -1,8 +1,8 @@
-//! Polls whether a quorum confirms the ledger, whether it has changed, and the status of the nodes.
-//! One poll serves all tabs, and runs only while a tab is open.
+//! Polls the cluster for three facts: whether it has a quorum, whether the ledger has changed, and
+//! the status of each node. All browser tabs share the poll, which runs only while a tab is open.
 //!
-//! A confirmation is timed by the console's clock, because ledger time does not advance while
-//! nothing is booked.
+//! The age of a result is measured with the console's clock, because ledger time does not advance
+//! while nothing is booked.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -23,8 +23,8 @@ use crate::commands::cluster::drill::now_ms;
 use crate::views::stamp;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(400);
-/// How long after its start a confirmed read counts as current. Pages poll every 0.3 s, so a lost
-/// quorum shows within 1.5 s.
+/// How long a read that a quorum confirmed counts as current, measured from its start. Pages poll
+/// every 0.3 s, so they show a lost quorum within 1.5 s.
 const FRESHNESS_TIMEOUT: Duration = Duration::from_millis(1_100);
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// The longest that an unresponsive node can delay the status of the other nodes.
@@ -35,12 +35,13 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The result of the latest poll of the ledger.
 #[derive(Clone, Default)]
 pub(super) struct LedgerStatus {
-    /// The start of the last read, if a quorum confirmed it. It is not an `Instant`, which does not
-    /// advance while a laptop sleeps.
+    /// The time when the last read started, or `None` if no quorum confirmed that read. The type is
+    /// not `Instant`, because that clock stops while a laptop sleeps.
     confirmed_at: Option<SystemTime>,
-    /// The response's stamp with `as_of_ms` added, or null before the first response.
+    /// The metadata (stamp) of the last response with `as_of_ms` added, or null before the first
+    /// response.
     pub(super) stamp: Value,
-    /// A counter that differs after every change that the caller can see.
+    /// A counter that changes whenever the ledger changes in a way that the caller can see.
     pub(super) changes: u64,
     /// The error, if no node responds.
     pub(super) fault: Option<Arc<anyhow::Error>>,
@@ -71,7 +72,8 @@ impl StatusPoller {
         }
     }
 
-    /// Returns the latest poll result. After an idle period, it first waits for a fresh one.
+    /// Returns the latest poll result. If polling had stopped because no page was open, it first
+    /// waits for a fresh result.
     pub(super) async fn look(&self) -> LedgerStatus {
         let mut ledger = self.ledger.subscribe();
         let now = Instant::now();
@@ -85,7 +87,7 @@ impl StatusPoller {
         self.ledger.borrow().clone()
     }
 
-    /// Waits until a quorum fails to confirm the ledger.
+    /// Waits until a poll shows that the cluster has no quorum or cannot be reached.
     pub(super) async fn lost(&self) {
         while self.look().await.is_current() {
             sleep(POLL_INTERVAL / 4).await;
@@ -166,7 +168,8 @@ impl PageActivity {
     }
 }
 
-/// Returns the stamp and a change counter, using the cheapest read that the role may make.
+/// Returns the response metadata (stamp) and a counter that changes with the ledger. It uses the
+/// cheapest read that `role` may make.
 async fn position(
     global: &Global,
     role: &str,
@@ -174,7 +177,7 @@ async fn position(
 ) -> Result<(Option<Stamp>, u64)> {
     let reads = ReadClient::new(global.connector()?.with_timeout(READ_TIMEOUT));
     let consistency = consistency.into();
-    // These roles may not read the number of events.
+    // These roles may not read the number of events, so use the log index as the change counter.
     if ["operator", "display"].contains(&role) {
         let reply =
             reads.list_instrument_totals(ListInstrumentTotalsRequest { consistency }).await?;

@@ -1,5 +1,5 @@
-//! Loads renewed certificates while the console runs, because a wall outlives its certificates.
-//! The files are checked whether or not a browser is connected.
+//! Loads renewed TLS certificates while the console runs, because a wall display runs for longer
+//! than its certificates are valid. The files are checked even if no browser is connected.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -32,13 +32,15 @@ pub(super) async fn watch(
     }
 }
 
-/// Returns whether the identity's certificate, key or CA file has changed and is now in use.
+/// Reloads the identity's certificate, key and CA files. Returns `true` if they had changed and the
+/// new files are now in use.
 fn reload_identity(site: &Site, current: &mut Identity) -> Result<bool> {
     let found = site.global.own_identity()?;
     if found.has_same_tls_files(current) {
         return Ok(false);
     }
-    // The pages and routes were chosen for the role that the console started with.
+    // Refuse a different role or name, because the pages and routes were chosen for the identity
+    // that the console started with.
     let Holder { role, name, expires_at_ms, .. } = found.holder()?;
     if (&role, &name) != (&site.holder.role, &site.holder.name) {
         bail!("the new certificate belongs to another holder, {role}/{name}");

@@ -39,8 +39,9 @@ fn api(views: impl Iterator<Item = &'static View>) -> Router<Arc<Site>> {
     })
 }
 
-/// Returns the status that pages poll several times a second. It is not a stream, because a browser
-/// opens only six connections to a host and the sixth tab would hang.
+/// Returns the status that pages poll several times a second. Pages poll instead of holding a
+/// stream open, because a browser allows only six connections per host, and six tabs would use them
+/// all.
 async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<QueryParams>) -> Response {
     let beat = site.pulse.look().await;
     let cluster = site.pulse.cluster();
@@ -82,7 +83,7 @@ async fn read(view: &'static View, site: Arc<Site>, mut asked: QueryParams) -> R
 async fn answer(view: &View, site: &Site, mut asked: QueryParams) -> Result<Response> {
     let list = if site.menu.is_wall { None } else { asked.remove("csv") };
     let Some(list) = list else { return Ok(json(view.json(site, &asked).await?)) };
-    // A CSV file has no freshness stamp and will be trusted, so a quorum must confirm the data.
+    // A CSV file cannot say that its data is stale, so a quorum must confirm the data.
     let page = view.confirmed(site, &asked).await?;
     let sheet = page.into_sheet(Some(&list))?;
     Ok(([(header::CONTENT_TYPE, assets::CSV)], sheet).into_response())

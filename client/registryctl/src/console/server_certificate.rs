@@ -1,4 +1,5 @@
-//! The TLS certificate that a wall presents to browsers. It can be replaced while the wall runs.
+//! The TLS certificate that a wall display's server presents to browsers. The certificate can be
+//! replaced without a restart.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -59,5 +60,5 @@ fn read(cert: &Path, key: &Path) -> Result<CertifiedKey> {
     let key = PrivateKeyDer::from_pem_file(key)
         .with_context(|| format!("--tls-key {}", key.display()))?;
     CertifiedKey::from_der(chain, key, &default_provider())
-        .context("--tls-cert and --tls-key are not a certificate and its key")
+        .context("the key in --tls-key does not match the certificate in --tls-cert")
 }

@@ -10,8 +10,8 @@ use crate::language::say;
 use crate::output;
 use crate::task::Task;
 
-/// The keys whose values are the programs' own sentences. Other values may come from users and are
-/// not translated.
+/// The JSON keys whose values are sentences written by registryctl or a node, and are translated.
+/// Other values may come from users and are not translated.
 const SENTENCES: [&str; 11] = [
     "verdict", "told", "alarm", "alarms", "one_city", "does", "hint", "purpose", "what",
     "failures", "meaning",
@@ -22,8 +22,8 @@ pub(super) fn for_people(mut answer: Value) -> Value {
     answer
 }
 
-/// Converts an error to a JSON result with its remedy. A rejection by the registry is not an HTTP
-/// error of the console.
+/// Converts an error to a JSON result that includes its remedy. The caller sends it with HTTP
+/// status 200, because a rejection by the registry is not a failure of the console.
 pub(super) fn fault(error: &anyhow::Error, site: &Site) -> Value {
     let asked = AdviceContext { task: Task::Read, role: site.holder.role.clone() };
     let mut told = exit::as_json(error, &asked);
@@ -37,8 +37,9 @@ pub(super) fn fault(error: &anyhow::Error, site: &Site) -> Value {
     json!({ "error": told })
 }
 
-/// Adds `as_of_ms` to a stamp: the latest time at which the response was certainly true. Ledger
-/// time cannot serve for this, because it does not advance while nothing is booked.
+/// Adds `as_of_ms` to a response's metadata. It is the latest time at which the response was
+/// certainly up to date. Ledger time is unsuitable for this, because it does not advance while
+/// nothing is booked.
 pub(super) fn date(stamp: &mut Value, asked_at_ms: i64) {
     stamp["as_of_ms"] = match stamp["stale_ms"].as_i64() {
         None => asked_at_ms.into(),

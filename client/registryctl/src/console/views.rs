@@ -1,5 +1,5 @@
-//! The views that pages read, with one row for each route under `/api/` or `/v1/`. Most run a
-//! command of this program, so a page and `--output json` cannot disagree.
+//! The table of views. A view is one route under `/api/` or `/v1/` from which pages read data. Most
+//! views run a registryctl command, so a page always agrees with `--output json`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -31,10 +31,11 @@ pub(super) struct View {
     /// The parameters that a page may send. Each is a flag of the command, except `text`, which is
     /// its positional argument.
     asks: &'static [&'static str],
-    /// The flags with which a bank, firm or province must identify itself. The console fills them
-    /// in.
+    /// The flags that name the caller's own bank, account or province. The console fills them in
+    /// from the caller's certificate.
     own: &'static [&'static str],
-    /// Whether the view fails without a quorum, because a stale result is harmful or unavailable.
+    /// Whether the view fails when there is no quorum, instead of falling back to a stale read. It
+    /// is set where a stale result would mislead, or where the command has no stale mode.
     is_never_stale: bool,
 }
 
@@ -141,8 +142,8 @@ impl View {
         }
     }
 
-    /// Reads the view. Without a quorum it falls back to a stale read, if the view allows that, and
-    /// the stamp says so.
+    /// Reads the view. Without a quorum it falls back to a stale read, unless `is_never_stale` is
+    /// set. The response's metadata then marks the result as stale.
     async fn page(&self, site: &Site, asked: &QueryParams) -> Result<Page> {
         match self.confirmed(site, asked).await {
             Err(error) if is_unavailable(&error) && !self.is_never_stale => {
@@ -239,7 +240,8 @@ fn report(site: &Site, asked: &QueryParams) -> Result<Value> {
     drill::shown::one(&site.reports, asked.get("sha256").map_or("", String::as_str))
 }
 
-/// Returns the days with published figures, or null if all of the registry's days are real.
+/// Returns the days of a sample registry whose figures the exchange really published. `days` is
+/// null for a registry without sample data.
 fn published(site: &Site, _: &QueryParams) -> Result<Value> {
     Ok(json!({ "days": site.published_days.as_deref().map(published_days).transpose()? }))
 }

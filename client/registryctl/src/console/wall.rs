@@ -16,11 +16,12 @@ use crate::exit::Usage;
 #[derive(Debug, Args)]
 #[group(id = "of_a_wall")]
 pub(super) struct Wall {
-    /// Serve one page to wall displays, instead of all pages to this machine.
+    /// Serve a single page to wall displays, instead of serving all pages to this machine.
     ///
-    /// A wall requires exactly the role named below. It accepts at most 512 connections, and loads
-    /// renewed certificates without a restart. It labels a day as today only if the clocks of the
-    /// screen, the console and the ledger show no later date.
+    /// Each page needs a certificate with exactly the role listed below. The server accepts at most
+    /// 512 connections, and loads renewed certificates without a restart. A page labels a day as
+    /// "today" only if none of three clocks shows a later date: the screen's, the console's and the
+    /// ledger's.
     #[arg(long, value_enum, requires_all = ["listen", "tls_cert", "tls_key"])]
     wall: Option<WallKind>,
     /// With --wall: address and port to listen on, such as 0.0.0.0:7443.
@@ -29,11 +30,11 @@ pub(super) struct Wall {
     /// With --wall: PEM file of the certificate that the screens' browsers trust.
     #[arg(long, value_name = "FILE", requires = "wall")]
     tls_cert: Option<PathBuf>,
-    /// With --wall: PEM file of that certificate's key.
+    /// With --wall: PEM file of the private key for --tls-cert.
     #[arg(long, value_name = "FILE", requires = "wall")]
     tls_key: Option<PathBuf>,
-    /// With --wall: file with the secret that screens must have in their link, 32 to 128 letters
-    /// and digits. Required for the settlement wall.
+    /// With --wall: file with a secret of 32 to 128 letters and digits. Each screen must include
+    /// the secret in its link. Required for --wall settlement.
     #[arg(long, value_name = "FILE", requires = "wall", required_if_eq("wall", "settlement"))]
     wall_key: Option<PathBuf>,
 }
@@ -61,7 +62,7 @@ impl Wall {
             return Ok(None);
         };
         if self.wall == Some(WallKind::Public) && self.wall_key.is_some() {
-            bail!(Usage("the public wall is open to everyone: remove --wall-key".to_owned()));
+            bail!(Usage("--wall public is open to everyone and takes no key: remove --wall-key".to_owned()));
         }
         let certificate = Arc::new(ServerCertificate::load(cert, tls_key)?);
         let key = self.wall_key.as_deref().map(key_in).transpose()?;

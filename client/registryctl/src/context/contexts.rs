@@ -108,8 +108,8 @@ impl Contexts {
             let names = names.join(", ");
             bail!(Usage(match names.is_empty() {
                 true => format!(
-                    "there is no context {name:?}, nor any other: create it with `registryctl \
-                     context add`"
+                    "there is no context {name:?}, and no contexts are saved yet: create one \
+                     with `registryctl context add`"
                 ),
                 false => format!("there is no context {name:?}; the contexts are: {names}"),
             }));
@@ -123,7 +123,7 @@ impl Contexts {
         match self.all.get(name) {
             Some(settings) => Ok(Some((name, settings))),
             None => Err(Unreadable {
-                why: format!("`current` is {name:?}, and there is no such context"),
+                why: format!("the key `current` names the context {name:?}, which does not exist"),
                 place: self.path.display().to_string(),
             }
             .into()),
@@ -138,8 +138,8 @@ impl Contexts {
     pub(crate) fn change(edit: impl FnOnce(&Self, &mut DocumentMut) -> Result<()>) -> Result<Self> {
         let Some(path) = path() else {
             bail!(Usage(format!(
-                "cannot find your home folder, where contexts are stored: set {VARIABLE} to a \
-                 file for them"
+                "cannot find your home folder, where contexts are stored: set {VARIABLE} to the \
+                 path of a contexts file"
             )));
         };
         Self::change_at(&path, edit)
@@ -154,8 +154,8 @@ impl Contexts {
         let written = || format!("cannot write {}", path.display());
         let folder = path.parent().with_context(written)?;
         fs::create_dir_all(folder).with_context(written)?;
-        // Without the lock, concurrent commands would overwrite each other's changes. That is rare
-        // enough to continue if the folder cannot be locked.
+        // Lock the folder, so that concurrent commands do not overwrite each other's changes.
+        // Concurrent commands are rare, so continue even if the lock fails.
         let folder_lock = File::open(folder).with_context(written)?;
         let _ = folder_lock.lock();
         let text = text(&path)?;

@@ -22,8 +22,8 @@ use crate::args::Global;
 use crate::exit::{Advice, Usage, client_error};
 use crate::language::Language;
 
-/// Returns the language of the context `typed`, or else of the current context. Returns `None` if
-/// the contexts file cannot be read.
+/// Returns the language of the context named `typed`, or of the current context if `typed` is
+/// `None`. Returns `None` if the contexts file cannot be read.
 pub(crate) fn language(typed: Option<&str>) -> Option<Language> {
     let contexts = Contexts::read().ok()?;
     match typed {
@@ -65,7 +65,8 @@ impl Global {
         Ok(ReadClient::new(self.connector()?))
     }
 
-    /// Returns the given request id, or an empty string to have a new one generated.
+    /// Returns the value of `--request-id`. Without that flag it returns an empty string, which
+    /// makes the client library generate an id.
     pub(crate) fn write_id(&self) -> String {
         self.request_id.clone().unwrap_or_default()
     }
@@ -117,8 +118,8 @@ impl Global {
     pub(crate) fn endpoints(&self) -> Result<Vec<String>> {
         let Some((_, endpoints)) = self.connection.endpoints()? else {
             bail!(Usage(
-                "no endpoint: give --endpoints, set REGISTRY_ENDPOINTS, or choose a context: \
-                 `registryctl context list`"
+                "no node address is configured: give --endpoints, set REGISTRY_ENDPOINTS, or \
+                 choose a context from `registryctl context list`"
                     .to_owned()
             ));
         };
@@ -131,7 +132,8 @@ impl Global {
         self.checking_revocation(caller.identity()?)
     }
 
-    /// Applies `--crl` to an identity.
+    /// Makes the identity refuse nodes that the revocation list in `--crl` revokes, if a list is
+    /// given.
     fn checking_revocation(&self, identity: Identity) -> Result<Identity> {
         Ok(match self.connection.crl()? {
             Some((_, crl)) => identity.checking_revocation(&crl)?,
@@ -139,8 +141,8 @@ impl Global {
         })
     }
 
-    /// Returns the holder of the caller's certificate. A certificate without a role gives `None`,
-    /// and the node denies it.
+    /// Returns the role and name in the caller's certificate. Returns `None` for a certificate
+    /// without a role, whose calls the node will deny.
     pub(crate) fn holder(&self) -> Result<Option<Holder>> {
         Ok(self.own_identity()?.holder().ok())
     }
@@ -151,8 +153,8 @@ impl Global {
         self.checking_revocation(Caller::User(self.connection.in_folder(identity)?).identity()?)
     }
 
-    /// Adds advice to an `OTHER_CLUSTER` rejection that names the source of the expected cluster
-    /// id. The user may not know that a context or the environment set it.
+    /// Adds advice to an `OTHER_CLUSTER` rejection, saying where the expected cluster id came from.
+    /// The user may not know that a context or an environment variable set the id.
     pub(crate) fn explain_cluster_mismatch(&self, error: anyhow::Error) -> anyhow::Error {
         let Some(ClientError::Rejected(refused)) = client_error(&error) else { return error };
         let Ok(Some((source, meant))) = self.connection.cluster_id() else { return error };
@@ -163,12 +165,14 @@ impl Global {
         let advice = match source {
             Source::Typed => return error,
             Source::Environment => format!(
-                "REGISTRY_CLUSTER_ID says {meant}, but the nodes belong to {of}: check which \
-                 cluster you mean; for {of}, give its --cluster-id or a --context"
+                "REGISTRY_CLUSTER_ID is {meant}, but the nodes belong to cluster {of}: check \
+                 which cluster you mean. To use {of}, give its id with --cluster-id, or choose \
+                 a --context for it"
             ),
             Source::Context(name) | Source::Current(name) => format!(
-                "context {name} says {meant}, but the nodes belong to {of}: check which cluster \
-                 you mean; for {of}, give its --cluster-id or another --context"
+                "context {name} expects cluster {meant}, but the nodes belong to cluster {of}: \
+                 check which cluster you mean. To use {of}, give its id with --cluster-id, or \
+                 choose a --context for it"
             ),
         };
         error.context(Advice(advice))
@@ -208,8 +212,8 @@ fn parts(identity: &Path) -> Result<(&Path, &str), Usage> {
     dir.zip(user).ok_or_else(|| {
         let identity = identity.display();
         Usage(format!(
-            "identity {identity}: must be DIR/USER, a folder made by `pki init` and a user's \
-             name in it, e.g. pki/exchange-sh"
+            "identity {identity}: must be DIR/USER, where DIR is a folder made by `pki init` \
+             and USER is a user's name, e.g. pki/exchange-sh"
         ))
     })
 }

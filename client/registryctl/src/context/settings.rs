@@ -35,7 +35,8 @@ pub(crate) struct Settings {
     /// PEM file of the caller's key.
     #[arg(long, global = true, env = "REGISTRY_KEY")]
     pub(crate) key: Option<PathBuf>,
-    /// Revocation list of the client CA, in PEM or DER. Nodes that it revokes are refused.
+    /// Revocation list of the client CA, in PEM or DER. No connection is made to a node whose
+    /// certificate is on the list.
     #[arg(long, global = true, env = "REGISTRY_CRL", value_name = "FILE")]
     pub(crate) crl: Option<PathBuf>,
     /// Id of the expected cluster. Nodes of any other cluster, such as a restored registry, reject
@@ -52,7 +53,7 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
-    /// Clears every flag whose name `kept` does not accept.
+    /// Returns these settings with only the flags for whose names `kept` returns `true`.
     pub(super) fn only(self, kept: impl Fn(&str) -> bool) -> Self {
         Self {
             endpoints: if kept("endpoints") { self.endpoints } else { Vec::new() },

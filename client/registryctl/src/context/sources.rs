@@ -1,8 +1,9 @@
 //! The precedence of connection settings: flags, then the context that `--context` names, then the
 //! environment, then the current context.
 //!
-//! The endpoints, the cluster id and the caller each come from a single source. Mixing one source's
-//! key with another's certificate could record a command under the wrong person.
+//! The endpoints, the cluster id and the caller's identity are each taken whole from one source.
+//! Combining the key from one source with the certificate from another could record a command under
+//! the wrong person.
 
 use std::path::{Component, Path, PathBuf};
 use std::sync::OnceLock;
@@ -44,7 +45,7 @@ impl Source {
     pub(crate) fn words(&self) -> String {
         match self {
             Self::Typed => worded("typed"),
-            Self::Context(name) => format!("context {name}, which was typed"),
+            Self::Context(name) => format!("context {name}, given with --context"),
             Self::Environment => worded("environment"),
             Self::Current(name) => format!("current context {name}"),
         }
@@ -91,8 +92,8 @@ impl FromArgMatches for Connection {
     }
 
     fn from_arg_matches_mut(matches: &mut ArgMatches) -> Result<Self, clap::Error> {
-        // Record the sources first: they are unavailable once the values are removed from
-        // `matches`.
+        // First note which flags were typed on the command line. Parsing removes the values from
+        // `matches`, and their sources with them.
         let was_typed =
             |id: &&clap::Id| matches.value_source(id.as_str()) == Some(ValueSource::CommandLine);
         let typed: Vec<String> = matches.ids().filter(was_typed).map(ToString::to_string).collect();
@@ -131,8 +132,8 @@ impl Connection {
         })
     }
 
-    /// Returns the expected cluster id. It also applies when endpoints are given as flags, so nodes
-    /// outside the current context's cluster reject the call.
+    /// Returns the expected cluster id. The current context's id applies even when `--endpoints` is
+    /// given, so nodes of a different cluster reject the call.
     pub(crate) fn cluster_id(&self) -> Result<Option<(Source, String)>> {
         let found = self.first(|settings| settings.cluster_id.clone());
         match found {
@@ -146,7 +147,8 @@ impl Connection {
     /// The revocation list against which nodes are checked, if any source names one.
     pub(crate) fn crl(&self) -> Result<Option<(Source, PathBuf)>> {
         match self.first(|settings| settings.crl.clone()) {
-            // As for the cluster id, a command that needs nothing else from a broken file runs.
+            // Ignore a broken contexts file here, so that a command that needs no settings from the
+            // file still runs.
             Err(_) if self.context.is_none() => Ok(None),
             found => found,
         }
@@ -162,9 +164,10 @@ impl Connection {
                     .to_owned()
             ));
         };
-        // The CA may come from another source than the caller, because it only selects which nodes
-        // are trusted. A wrong CA fails the handshake before any request is sent. So --ca applies
-        // to any caller, and a CA in the environment completes --cert and --key.
+        // The CA may come from a different source than the certificate and key. That is safe,
+        // because the CA only selects which nodes are trusted, and a wrong CA fails the handshake
+        // before any request is sent. So --ca overrides the CA of any source, and REGISTRY_CA can
+        // be combined with --cert and --key.
         let typed = self.typed.ca.clone();
         let caller = match settings.identity {
             Some(identity) => {
@@ -201,9 +204,9 @@ impl Connection {
         let Some(folder) = own else {
             let user = user.display();
             bail!(Usage(format!(
-                "identity {user}: must be DIR/USER, a folder made by `pki init` and a user's \
-                 name in it, e.g. pki/{user}; a bare name works only with a context that has an \
-                 identity"
+                "identity {user}: must be DIR/USER, where DIR is a folder made by `pki init` \
+                 and USER is a user's name, e.g. pki/{user}; you can omit DIR only if your \
+                 context has an identity"
             )));
         };
         Ok(folder.join(user))
@@ -222,8 +225,8 @@ impl Connection {
         self.context().ok()??.1.language
     }
 
-    /// Returns the published-days file of the context that supplies the endpoints. Another
-    /// context's file would describe another registry.
+    /// Returns the file that lists a sample registry's real trading days. It is taken only from the
+    /// context that supplies the endpoints, because another context describes a different registry.
     pub(crate) fn published_days(&self) -> Result<Option<PathBuf>> {
         Ok(match self.endpoints()? {
             Some((Source::Context(name) | Source::Current(name), _)) => {
@@ -266,7 +269,7 @@ impl Connection {
         if let Some(found) = of(&self.environment) {
             return Ok(Some((Source::Environment, found)));
         }
-        // `--context` replaces the current context entirely, because that may belong to another
+        // With `--context`, never fall back to the current context, which may belong to a different
         // cluster.
         if self.context.is_some() {
             return Ok(None);
@@ -282,8 +285,8 @@ fn given(file: Option<PathBuf>, key: &str, source: &Source) -> Result<PathBuf, U
     file.ok_or_else(|| {
         Usage(match source {
             Source::Typed => format!(
-                "no --{key}: --ca, --cert and --key must come from the same source; give it \
-                 too, or use --identity DIR/USER"
+                "no --{key} was given: --ca, --cert and --key must be given together; add the \
+                 missing flag, or use --identity DIR/USER"
             ),
             Source::Environment => {
                 let variable = format!("REGISTRY_{}", key.to_uppercase());

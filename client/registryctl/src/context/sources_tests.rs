@@ -141,7 +141,7 @@ fn an_authority_may_be_typed_for_whoever_calls() {
     let typed = connection("--ca new.pem", Settings::default(), FILE);
     assert_eq!(caller(&typed), (Source::Current("test".to_owned()), of_officer("/test/pki")));
     let error = refused(&connection("--ca new.pem", Settings::default(), ""));
-    assert!(error.contains("nobody is named"), "{error}");
+    assert!(error.contains("no identity"), "{error}");
 }
 
 #[test]
@@ -170,5 +170,5 @@ fn a_broken_file_ends_only_who_needs_it() {
     }
     let unknown = connection("--context gone --identity pki/bank-102", Settings::default(), FILE);
     let error = unknown.cluster_id().expect_err("no such context");
-    assert!(error.to_string().contains("there are: test, work"), "{error}");
+    assert!(error.to_string().contains("the contexts are: test, work"), "{error}");
 }

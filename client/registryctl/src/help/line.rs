@@ -1,4 +1,4 @@
-//! Finds the deepest command that a command line reaches.
+//! Finds the command that the user was trying to run on an invalid command line.
 
 use std::ffi::OsString;
 
@@ -27,7 +27,7 @@ impl<'a> Line<'a> {
             }
             match line.command.find_subcommand(&word).filter(|_| line.words.is_empty()) {
                 Some(inner) => line.enter(inner),
-                // `help account` is about `account`.
+                // Skip the word `help`, so that `help account` resolves to the command `account`.
                 None if word == "help" && line.words.is_empty() => {}
                 None => line.words.push(word),
             }

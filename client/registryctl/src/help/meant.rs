@@ -15,7 +15,8 @@ const FILE: &str = include_str!("said.txt");
 const MAX_SUGGESTIONS: usize = 3;
 /// The minimum similarity at which a word counts as a typo of a name. Identical words score 1.
 const MIN_SIMILARITY: f64 = 0.7;
-/// Verbs that users try for a kind of command, and the names that such commands have here.
+/// Synonyms for "show": first the verbs that a user might type, then the names that such commands
+/// have in registryctl. `LIST` and `MAKE` have the same layout.
 const SHOW: (&[&str], &[&str]) = (
     &[
         "get", "show", "describe", "view", "info", "detail", "details", "status", "state", "find",
@@ -88,13 +89,15 @@ fn said(words: &str) -> Vec<String> {
     meant.iter().map(|meant| (*meant).to_owned()).collect()
 }
 
-/// Looks up the longest known Chinese word within the input, because Chinese has no spaces.
+/// Finds the longest known Chinese word that occurs inside the input, and returns its suggestions.
+/// Chinese is typed without spaces, so the input may be a whole phrase.
 fn within(typed: &str) -> Vec<String> {
     let parts = SYNONYMS.keys().filter(|said| !said.is_ascii() && typed.contains(**said));
     parts.max_by_key(|said| said.chars().count()).map(|part| said(part)).unwrap_or_default()
 }
 
-/// Returns suggestions for `VERB NOUN` when the command is `NOUN VERB`.
+/// Returns suggestions for a user who typed the verb first, such as `account get` for `get
+/// account`.
 fn turned(tree: &Command, verb: &str, noun: &str) -> Vec<String> {
     let singular = noun.strip_suffix('s').unwrap_or(noun);
     let group = [noun, singular].into_iter().find_map(|name| tree.find_subcommand(name));
@@ -119,7 +122,8 @@ fn is_verb(word: &str) -> bool {
     shows(word) || MAKE.0.contains(&word)
 }
 
-/// Returns the group's commands that correspond to a verb from other programs.
+/// Returns the commands of `group` that match a verb that the user guessed, such as `show` for
+/// `describe`.
 fn equivalent_commands(command: &Command, group: &str, verb: &str) -> Vec<String> {
     let kind = [LIST, SHOW, MAKE].into_iter().find(|(said, _)| said.contains(&verb));
     let names = kind.map(|(_, names)| names).unwrap_or_default();

@@ -77,8 +77,11 @@ fn command_in(language: Language) -> Command {
     without_repeated_globals(with_help(command.max_term_width(WIDTH), &[], language))
 }
 
-/// Lists the global flags in the root's help only. Each group gets its own hidden copy of a global
-/// flag, which clap then passes to the group's commands instead of the root's flag.
+/// Hides the global flags from the help of every subcommand, so that only the root's help lists
+/// them.
+///
+/// Each group gets a hidden copy of every global flag. The group's commands then inherit that copy
+/// from clap, instead of the root's visible flag.
 fn without_repeated_globals(root: Command) -> Command {
     let globals = root.get_arguments().filter(|argument| argument.is_global_set());
     let globals: Vec<Arg> = globals.map(|flag| flag.clone().hide_long_help(true)).collect();
@@ -101,8 +104,8 @@ pub(crate) fn purposes() -> impl Iterator<Item = (&'static str, &'static str)> {
 pub(crate) fn parse<T: Into<OsString>>(line: impl IntoIterator<Item = T>) -> Result<Cli, Refusal> {
     let line: Vec<OsString> = line.into_iter().map(Into::into).collect();
     let parsed = read(command(), &line).or_else(|error| match error.kind() {
-        // A group without a subcommand should print its help, but clap counts environment variables
-        // as arguments. Parse again without them.
+        // A group without a subcommand should print its help. If an environment variable sets a
+        // flag, clap reports an error instead, so parse again without the environment.
         ErrorKind::MissingSubcommand => {
             let without_env =
                 |command: Command| command.mut_args(|flag| flag.env(Resettable::Reset));
@@ -153,8 +156,8 @@ fn with_help(command: Command, path: &[&str], language: Language) -> Command {
     })
 }
 
-/// Leaves only `-V` for the program's version on commands that have their own `--version`, such as
-/// pledge commands.
+/// If a command has its own `--version` flag, as pledge commands do, frees that name and keeps only
+/// `-V` for printing the program's version.
 fn with_own_version(command: Command) -> Command {
     if !command.get_arguments().any(|argument| argument.get_id() == "version") {
         return command;

@@ -97,7 +97,8 @@ impl InvalidLine<'_> {
             ErrorKind::UnknownArgument if flag.starts_with('-') => self.no_flag(&name, &flag),
             ErrorKind::UnknownArgument => {
                 let message =
-                    format!("`{name}` got the unexpected argument {flag:?}: values need a flag");
+                    format!("`{name}` got the unexpected argument {flag:?}: put the name of a flag \
+                         before each value");
                 (message, self.example())
             }
             ErrorKind::MissingRequiredArgument => {
@@ -132,8 +133,8 @@ impl InvalidLine<'_> {
         }
     }
 
-    /// Builds the rejection that a node would return for this value, because scripts rely on that
-    /// form.
+    /// Builds the rejection that a node would return for this invalid value. Scripts then get the
+    /// same reason code and exit code, whether registryctl or a node finds the error.
     fn as_node_rejection(&self, malformed: &Malformed, message: String) -> ClientError {
         ClientError::Rejected(Box::new(RejectedError {
             reason: malformed.reason.to_owned(),
@@ -173,7 +174,7 @@ impl InvalidLine<'_> {
         let message = format!("{flag} cannot be {value:?}: it must be one of {values}");
         let name = self.line.name();
         let advice = match self.text(ContextKind::SuggestedValue) {
-            meant if meant.is_empty() => format!("`{name} --help` says what each of them means"),
+            meant if meant.is_empty() => format!("`{name} --help` says what each value means"),
             meant => format!("did you mean {meant}? `{name} --help` says what each value means"),
         };
         (message, advice)
@@ -274,7 +275,8 @@ fn example_of(command: &str) -> Option<&'static str> {
     let line: Vec<OsString> = example.split(' ').map(OsString::from).collect();
     let asked = super::read(super::command(), &line).ok()?;
     let changes_nothing = match &asked.command {
-        // These commands send no request id, but they move leaders and wipe nodes.
+        // These commands are classed as reads because they send no request id. They can still move
+        // the leader or wipe a node, so only a dry run is safe.
         args::Command::Failover(_) | args::Command::Cluster(ClusterCommand::Bootstrap(_)) => {
             example.ends_with("--dry-run")
         }

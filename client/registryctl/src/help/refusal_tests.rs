@@ -25,14 +25,14 @@ fn told(line: &str) -> (String, String) {
 #[test]
 fn a_value_that_nodes_refuse_ends_as_their_refusal() {
     let cases = [
-        ("day show --date 2021-02-30", "BAD_DATE", "date", "the calendar has no day"),
+        ("day show --date 2021-02-30", "BAD_DATE", "date", "2021-02-30 does not exist"),
         (
             "query candles --instrument CEA-2020 --from 01/02/2024",
             "BAD_DATE",
             "from",
             "write the year first",
         ),
-        ("day open --date soon", "BAD_DATE", "date", "is no day"),
+        ("day open --date soon", "BAD_DATE", "date", "is not a date"),
         ("account get --account 914403001922038217", "CHECK_CHARACTER", "account", "check"),
         ("account get --account 91440300192203821O", "BAD_CHARACTER", "account", "'O'"),
     ];
@@ -60,22 +60,22 @@ fn a_line_that_cannot_be_meant_says_what_is_wrong_and_how_it_is_right() {
         ("day open", "also needs --date <DATE>", "--date: Trading day to open, YYYY-MM-DD"),
         ("release", "no command \"release\"", "`registryctl pledge release --help` has examples"),
         ("day open --day 2021-12-16", "has no flag \"--day\"", "did you mean `--date`?"),
-        ("account get 17", "cannot tell what \"17\" is", "`registryctl account get --account 17`"),
+        ("account get 17", "unexpected argument \"17\"", "`registryctl account get --account 17`"),
         (
             "account get --account one",
-            "one is neither an account's number nor a credit code",
+            "one is neither an account number nor an 18-character credit code",
             "Number of the account",
         ),
         ("account get --account", "--account needs a value", "Number of the account"),
         ("pledge verify --pledge 99999999999999999999", "is too large", "`pledge list`"),
-        ("bank list --timeout 0", "--timeout \"0\": 0 is not in 1..=3600", "Seconds"),
+        ("bank list --timeout 0", "--timeout \"0\": 0 is not in 1..=3600", "in seconds"),
         ("day trades --date 2021-12-16 --status hold", "one of accepted, ", "did you mean held?"),
         ("account get --account 1 --account 2", "--account can be given once", "for example"),
         ("audit --file a --state b", "cannot be given together with --", "for example"),
-        ("account get --account 1 --wide=yes", "--wide takes no value, and \"yes\"", "columns"),
+        ("account get --account 1 --wide=yes", "--wide takes no value, but got \"yes\"", "columns"),
         ("inclusive load", "also needs ", "`registryctl inclusive load --help` explains"),
         ("drill nothing", "<DRILL> cannot be \"nothing\"", "--help"),
-        ("bank list --request-id a/b", "--request-id \"a/b\": must be", "Id of a write"),
+        ("bank list --request-id a/b", "--request-id \"a/b\": must be", "Request id of a write"),
     ];
     for (line, message, advice) in cases {
         // Without a table's help for a group that is named alone.
@@ -148,6 +148,6 @@ fn a_short_question_means_what_the_long_one_does() {
     for (short, long) in cases {
         assert_eq!(meant(short), meant(long));
     }
-    assert!(meant("pledge verify 7").contains("Verify { pledge: Asked { number: Some(7)"));
+    assert!(meant("pledge verify 7").contains("Verify { pledge: PledgeNumber { number: Some(7)"));
     assert!(told("day shw").0.contains("has no command \"shw\""));
 }

@@ -99,7 +99,8 @@ pub(super) fn print(shown: &clap::Error) -> io::Result<()> {
     for (en, zh) in CLAPS {
         text = text.replace(en, zh);
     }
-    // The catalogue has spaces after these marks only because clap wraps lines at spaces.
+    // Remove the spaces after Chinese punctuation. The catalogue has them only because clap needs
+    // spaces to wrap lines.
     for sign in ['，', '。', '：', '；', '？', '）'] {
         text = text.replace(&format!("{sign} "), &sign.to_string());
     }

@@ -24,7 +24,8 @@ pub(super) const SENTENCES: [(&str, &str); 7] = [
 ];
 /// The titles of fields by key, and the names of enum values by wire name.
 pub(super) const FIELDS: &str = include_str!("../../zh/fields.po");
-/// Sentences of the console's pages, which fill in their arguments themselves.
+/// The catalogue for the console's pages. The pages substitute the arguments themselves, in the
+/// browser.
 pub(super) const PAGES: &str = include_str!("../../zh/console.po");
 
 /// The maximum nesting depth of translated arguments.
@@ -79,7 +80,8 @@ impl Catalogue {
         let end = ENDS.into_iter().find(|end| text.contains(end))?;
         let (mut parts, mut is_known, mut rest) = (Vec::new(), false, Some(text));
         while let Some(text) = rest {
-            // The rest may be a single sentence that itself contains the separator.
+            // Try to translate the remaining text as a whole first, because one sentence can itself
+            // contain the separator.
             let whole = (!parts.is_empty()).then(|| self.one(text, depth)).flatten();
             let split = text.split_once(end).filter(|_| whole.is_none());
             let part = split.map_or(text, |(part, _)| part);
@@ -125,7 +127,8 @@ fn after_reason(text: &str) -> Option<(&str, &str)> {
     is_code.then(|| text.split_at(reason.len() + 2))
 }
 
-/// Undoes the doubling of braces, which also applies to texts without arguments.
+/// Turns `{{` and `}}` into single braces. The catalogue doubles braces as `format!` does, even in
+/// texts without arguments.
 fn unescaped(text: &str) -> String {
     text.replace("{{", "{").replace("}}", "}")
 }

@@ -72,7 +72,8 @@ pub(super) fn keys_in_folder(root: &Path, folder: &str, found: &mut Found) {
     });
 }
 
-/// Collects the texts that the console's pages pass to `t`. Each is a literal in single quotes.
+/// Collects the texts that the console's pages pass to the translation function `t`. Each text is a
+/// literal in single quotes.
 pub(super) fn in_pages(root: &Path, folder: &str, found: &mut Found) {
     const APOSTROPHE: &str = "\0";
     each_source(root, folder, ".js", &mut |path, source| {
@@ -119,14 +120,15 @@ fn in_source(source: &str) -> Vec<String> {
     texts
 }
 
-/// Collects the texts in `tokens`. `is_said` is set inside `say` and `worded`, where even a single
-/// word counts.
+/// Collects the texts in `tokens`. `is_said` is set inside a call to `say` or `worded`, where even
+/// a single word must be translated.
 fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
     let mut name = String::new();
     let (mut is_macro, mut is_attribute) = (false, false);
     // Set from `#[cfg(test)]` to the end of that item.
     let mut is_test = false;
-    // Set after `const WHAT`, which holds the name of a check.
+    // Set after `const WHAT`. That constant names one of the auditor's checks, and is collected
+    // even if it is a single word.
     let mut is_what = false;
     for token in tokens {
         match token {

@@ -77,7 +77,8 @@ impl Language {
         if language.eq_ignore_ascii_case("zh") { Self::Zh } else { Self::En }
     }
 
-    /// Returns the language for an unparsed command line. `--output json` always selects English.
+    /// Returns the language that the raw command-line arguments select, before clap parses them.
+    /// `--output json` always selects English.
     pub(crate) fn of_arguments(typed: impl Iterator<Item = OsString>) -> Self {
         let typed: Vec<String> = typed.filter_map(|word| word.into_string().ok()).collect();
         let given = |flag: &str| {
@@ -126,14 +127,14 @@ pub(crate) fn say(text: &str) -> Cow<'_, str> {
     chosen().say(text)
 }
 
-/// Marks a single word for translation when it is printed. The test for missing translations finds
-/// sentences automatically, but needs this marker for a word.
+/// Marks a single word as needing a translation. The test for missing translations finds sentences
+/// automatically, but finds a single word only inside a call to this function.
 pub(crate) fn worded(word: &'static str) -> String {
     word.to_owned()
 }
 
-/// Marks a key that reaches its record through a variable, so that the test for missing titles
-/// finds it.
+/// Marks a field key as needing a translated title. The test for missing titles finds a key that is
+/// passed to a record as a literal, but needs this marker for a key that is passed in a variable.
 pub(crate) const fn titled(key: &'static str) -> &'static str {
     key
 }

@@ -93,9 +93,8 @@ impl Template {
         (is_short && matched(&self.0, text, &mut found)).then_some(found)
     }
 
-    /// Returns whether these arguments are plausible for this template and its translation.
-    /// `is_known` says whether the catalogue has a text, which distinguishes our sentences from
-    /// foreign prose.
+    /// Returns whether the matched arguments are plausible, so that a short template does not
+    /// mistranslate an unrelated text. `is_known` returns whether a text is in the catalogue.
     pub(super) fn admits(
         &self,
         zh: &Self,
@@ -107,7 +106,8 @@ impl Template {
                 |part: &Part| matches!(part, Part::Argument(of) if of.name == name && of.is_text);
             zh.0.iter().any(is_it)
         };
-        // Only a translated argument may contain a sentence separator.
+        // An argument may contain "; " or ": " only if it is itself translated. Otherwise the match
+        // has run across two sentences.
         let ends = |value: &str| ENDS.iter().any(|end| value.contains(end));
         if arguments.iter().any(|(name, value)| ends(value) && !is_text(name)) {
             return false;
@@ -123,8 +123,8 @@ impl Template {
         arguments.iter().all(|(name, value)| is_value(value) || (is_text(name) && is_known(value)))
     }
 
-    /// Returns whether the text starts distinctively: with a label (`next: …`), or with a number
-    /// between literal words (`line 6 of …`).
+    /// Returns whether the text starts in a way that makes a false match unlikely: with a label
+    /// (`next: …`), or with a number between literal words (`line 6 of …`).
     fn has_sure_beginning(&self, arguments: &[(&str, &str)]) -> bool {
         let is_number = |value: &str| value.parse::<u64>().is_ok();
         match &self.0[..] {
@@ -196,7 +196,8 @@ fn matched<'p, 't>(parts: &'p [Part], text: &'t str, found: &mut Vec<(&'p str, &
         Part::Argument(argument) => argument,
     };
     let begun = found.len();
-    // Adjacent arguments cannot be separated, so the first one gets the whole text.
+    // In a template like `{a}{b}` the boundary between the arguments is unknown. Give the whole
+    // text to the first argument, and leave the others empty.
     let beside = rest.iter().map_while(Part::name);
     let beside: Vec<(&str, &str)> = beside.map(|name| (name, "")).collect();
     let rest = &rest[beside.len()..];

@@ -232,12 +232,12 @@ fn composed_texts_are_told_sentence_by_sentence() {
     let cases = [
         (
             "the cluster does not serve: NO QUORUM IN wuhan; the cluster does not serve: NO LEADER",
-            "集群不提供服务：wuhan 没有法定多数（NO QUORUM IN wuhan）; 集群不提供服务：没有主节点（NO LEADER）",
+            "集群无法提供服务：wuhan 没有法定多数（NO QUORUM IN wuhan）; 集群无法提供服务：没有主节点（NO LEADER）",
         ),
-        ("UNKNOWN_PLEDGE (pledge_id): no pledge 3", "UNKNOWN_PLEDGE (pledge_id): 没有质押 3"),
+        ("UNKNOWN_PLEDGE (pledge_id): no pledge 3", "UNKNOWN_PLEDGE (pledge_id): 质押 3 不存在"),
         (
             "deposit to account 17: UNKNOWN_BANK (bank_id): no settlement bank 102",
-            "为账户 17 入金: UNKNOWN_BANK (bank_id): 没有结算银行 102",
+            "为账户 17 入金: UNKNOWN_BANK (bank_id): 结算银行 102 不存在",
         ),
         (
             "firm may not call registry.v1.BackupService/BeginBackup",

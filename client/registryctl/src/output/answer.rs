@@ -49,8 +49,8 @@ fn text(page: Page, cli: &Cli) -> Result<String> {
     }
 }
 
-/// Returns the notes that a CSV list cannot carry: the headline, the notice, stamp warnings and the
-/// next page.
+/// Returns the lines that do not fit in a CSV file and go to standard error instead: the headline,
+/// the legal notice, warnings about stale or one-city data, and the command for the next page.
 fn beside(page: &Page, format: Format) -> Vec<String> {
     if format != Format::Csv {
         return Vec::new();

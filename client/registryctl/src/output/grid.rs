@@ -45,13 +45,14 @@ pub(super) fn longest_piece(text: &str) -> usize {
     pieces(text).into_iter().map(|piece| width(piece.trim_end())).max().unwrap_or(0)
 }
 
-/// Wraps a text to `room` columns, as far as its pieces allow.
+/// Wraps a text to `room` columns. A longer piece that cannot be broken, such as a hash, overflows
+/// its line.
 fn wrapped(text: &str, room: usize) -> Vec<String> {
     filled(pieces(text), room, room)
 }
 
-/// Fills lines with pieces. The first line has the width `room`, and later lines the width
-/// `further`.
+/// Joins unbreakable pieces of text into lines. The first line is at most `room` columns wide, and
+/// later lines at most `further`.
 fn filled(pieces: Vec<&str>, mut room: usize, further: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     let mut taken = 0;
@@ -68,8 +69,8 @@ fn filled(pieces: Vec<&str>, mut room: usize, further: usize) -> Vec<String> {
     lines
 }
 
-/// Splits like [`pieces`], but keeps commands intact. A command is between backticks, or runs from
-/// the program's name to the end.
+/// Splits like [`pieces`], but never breaks a command. A command is any text between backticks, or
+/// everything from the word `registryctl` to the end.
 fn pieces_with_commands(text: &str) -> Vec<&str> {
     let (mut all, mut begun, mut end, mut is_quoted) = (Vec::new(), 0, 0, false);
     for piece in pieces(text) {

@@ -62,8 +62,8 @@ impl Lines {
         })
     }
 
-    /// Ends a page of the list. If more events exist, `goes_on` is the event after which they
-    /// start.
+    /// Ends a page of the event list. If more events exist, `goes_on` is the number of the event
+    /// after which the next page starts.
     pub(crate) fn end(&mut self, goes_on: Option<u64>) -> Result<()> {
         if self.format == Format::Csv {
             // An empty list still has its header.
@@ -98,7 +98,7 @@ pub(crate) fn stale_end(stamp: &Stamp, format: Format) -> String {
         }
         (_, ..0) => format!(
             "this is the local state of node {node} up to log index {log_index}; it may be out \
-             of date by an unknown time"
+             of date, and the node cannot tell by how much"
         ),
         (_, ms) => format!(
             "this is the local state of node {node} up to log index {log_index}; changes of the \

@@ -1,5 +1,5 @@
 //! Pagination. A cell whose key begins with `next_after`, `next_before` or `next_from` holds the
-//! start of the next page.
+//! value at which the next page starts.
 
 use std::ffi::OsString;
 

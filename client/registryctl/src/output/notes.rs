@@ -11,10 +11,10 @@ use super::{Format, Look, words};
 use crate::args::Global;
 use crate::language::say;
 
-/// The format of standard error and whether it uses colour, set once per process.
+/// The output format, and whether standard error uses colour. Both are set once per process.
 static READER: OnceLock<(Format, bool)> = OnceLock::new();
 
-/// The width of standard output, for streams that print before their command ends.
+/// The width of standard output in columns, for commands that print records as they arrive.
 static ROOM: OnceLock<usize> = OnceLock::new();
 
 /// Sets the format, colours and width for all later output.

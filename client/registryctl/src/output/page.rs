@@ -1,4 +1,4 @@
-//! A command's result: values, lists, and the stamp that gives its ledger position and freshness.
+//! A command's result: values, lists, and the stamp (the response's ledger position and freshness).
 
 use serde_json::Value;
 
@@ -49,7 +49,8 @@ impl Page {
         self.with_list(Many { name, records, columns: Record::default(), is_told: false })
     }
 
-    /// Adds a named list that table output prints as sentences, taken from the records' texts.
+    /// Adds a named list. Table output prints each record's sentences (see `Record::with_text`)
+    /// instead of a table.
     pub(crate) fn told(self, name: &'static str, records: Vec<Record>) -> Self {
         self.with_list(Many { name, records, columns: Record::default(), is_told: true })
     }
@@ -65,8 +66,8 @@ impl Page {
         self.one(Record::default().with_detail("warning", text.as_str())).note(text)
     }
 
-    /// Adds a notice that must accompany the result in every format. It is printed before the
-    /// stamp.
+    /// Adds a legal notice that must accompany the result in every format. It is printed before the
+    /// ledger position (the stamp).
     pub(crate) fn with_notice(mut self, notice: &'static str) -> Self {
         if self.notice.replace(notice).is_none() {
             let stamp = self.sections.iter().position(|of| matches!(of, Section::Stamp(_)));

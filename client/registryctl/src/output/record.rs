@@ -21,9 +21,10 @@ pub(super) struct Cell {
     text: Option<String>,
     /// Whether the column is among the first to be dropped when a list is too wide.
     pub(super) wide: bool,
-    /// Whether a price is above or below its reference price.
+    /// For a price: whether it is above or below its reference price, which decides its colour.
     pub(super) trend: Option<Ordering>,
-    /// Whether the column follows the details in CSV.
+    /// Whether the cell goes at the end of a CSV row, after the values that tables do not show. See
+    /// `followed_by`.
     is_last: bool,
 }
 
@@ -53,7 +54,7 @@ pub(crate) struct Record {
     pub(super) shown: Vec<Cell>,
     /// Values that appear only in JSON and CSV.
     pub(super) details: Vec<(Key, Value)>,
-    /// Short texts that represent the details in table output.
+    /// Sentences or summaries that table output prints in place of `details`.
     pub(super) texts: Vec<String>,
 }
 
@@ -140,7 +141,8 @@ impl Record {
         self
     }
 
-    /// Adds a text that follows the values in line output, or a sentence of a list of sentences.
+    /// Adds a text for table output. In a stream it follows the record's values. In a list added
+    /// with `Page::told` it is one of the record's sentences.
     pub(crate) fn with_text(mut self, text: String) -> Self {
         self.texts.push(text);
         self
@@ -159,8 +161,8 @@ impl Record {
         self
     }
 
-    /// Appends values that were added after a release. They come last in CSV, after the details, so
-    /// that existing columns keep their positions.
+    /// Appends values that a later release added. They become the last CSV columns, so that
+    /// existing columns keep their positions.
     pub(crate) fn followed_by(self, mut later: Self) -> Self {
         for cell in &mut later.shown {
             cell.is_last = true;

@@ -14,7 +14,7 @@ use crate::language::say;
 enum Kind {
     Values,
     List,
-    /// Empty lists, one line each.
+    /// A line saying that a list is empty. Consecutive lines of this kind form one block.
     Nothing,
     Stamp,
 }
@@ -66,7 +66,7 @@ pub(super) fn text(page: &Page, look: Look) -> String {
         }
     }
     told.add_values(&mut values, look);
-    // A stamp already names the time zone.
+    // Name the time zone, unless the line with the ledger position (the stamp) already does.
     if page.stamped().is_none() && told.has_moments {
         told.add(Kind::Stamp, &format!("{}\n", say("times are Beijing time")));
     }
@@ -154,8 +154,8 @@ pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
     let position = match (&*time, &*log_index) {
         ("", "0" | "") => String::new(),
         ("", _) => format!("log index {log_index}, term {term}, answered by node {node}"),
-        // Ledger time does not advance while nothing is written, so it is not the age of the
-        // result.
+        // Label the time as that of the last entry. Ledger time does not advance while nothing is
+        // written, so it does not show how fresh the result is.
         _ => format!(
             "last entry {time} Beijing time, log index {log_index}, term {term}, node {node}"
         ),
@@ -178,8 +178,8 @@ pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
             }
             None => {
                 format!(
-                    "node {node} answered from its local state: it may be out of date by an \
-                     unknown time"
+                    "node {node} answered from its local state: the result may be out of date, \
+                     and the node cannot tell by how much"
                 )
             }
         });

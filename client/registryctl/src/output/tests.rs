@@ -87,9 +87,9 @@ fn an_empty_list_says_so() {
     let stale = Stamp { stale: true, stale_ms: 7, log_index: 9, ..Default::default() };
     let page = Page::default().many("pledges", vec![]).stamp(crate::views::stamp(Some(stale)));
     let told = table(&page, 80);
-    assert!(told.starts_with("this node has heard of no pledges\n"), "{told}");
-    assert!(told.contains("more of the last 7 ms"), "{told}");
-    assert!(stale_end(&stale, Format::Table).contains("more of the last 7 ms"));
+    assert!(told.starts_with("this node knows of no pledges\n"), "{told}");
+    assert!(told.contains("changes of the last 7 ms"), "{told}");
+    assert!(stale_end(&stale, Format::Table).contains("changes of the last 7 ms"));
 }
 
 #[test]
@@ -168,8 +168,8 @@ fn one_of_several_lists_is_chosen() {
     assert_eq!(sheet(both(), Some("claims")), "claim_yuan\n1.00\n");
     for (page, list, told) in [
         (both(), None, "choose with --list from banks, claims"),
-        (both(), Some("trades"), "no such list, it has banks, claims"),
-        (Page::default().one(Record::default()), Some("trades"), "leave --list out"),
+        (both(), Some("trades"), "no such list, only banks, claims"),
+        (Page::default().one(Record::default()), Some("trades"), "remove --list"),
     ] {
         let error = page.into_sheet(list).expect_err(told);
         assert!(error.to_string().contains(told), "{error}");

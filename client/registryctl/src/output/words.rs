@@ -43,8 +43,8 @@ const SENTENCE_KEYS: [&str; 9] =
 /// The keys whose values are state words.
 const STATES: [&str; 2] = ["raft_state", "standing"];
 
-/// The reasons for holding a trade. Chinese tables show a description next to the code, which
-/// `explain` accepts.
+/// The reason codes for holding a trade. Chinese tables show a description but keep the code too,
+/// so that the user can pass the code to `registryctl explain`.
 pub(crate) const HELD_FOR: [&str; 3] = ["CASH_SHORT", "GOODS_SHORT", "ACCOUNT_FROZEN"];
 
 const HOUR_MS: i64 = 3_600_000;
@@ -57,7 +57,8 @@ pub(super) fn is_figure(key: &str) -> bool {
     has_end(key, &FIGURES)
 }
 
-/// Returns whether the key holds a timestamp. JSON has milliseconds, and tables show Beijing time.
+/// Returns whether the key holds a timestamp. JSON gives it in milliseconds, and tables show it in
+/// Beijing time.
 pub(super) fn is_moment(key: &str) -> bool {
     has_end(key, &["_at_ms", "deadline_ms", "_time_ms"])
 }

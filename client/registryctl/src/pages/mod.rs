@@ -111,7 +111,8 @@ impl Page {
     /// Returns the page's text, with links replaced by the commands that print their targets.
     pub(crate) fn text(self) -> String {
         let text = plain(self.told());
-        // HTML comments record the source of a translation, which only maintainers need.
+        // Drop HTML comments. They record which English version a page was translated from, which
+        // only maintainers need.
         let lines = text.lines().filter(|line| !line.starts_with("<!--"));
         lines.flat_map(|line| [line, "\n"]).collect()
     }

@@ -29,8 +29,8 @@ pub(crate) fn limit(limit: &CarryOverLimit) -> Record {
         ])
 }
 
-/// Returns a firm's figures from the registry's records, and the remainder of its limit if one is
-/// fixed.
+/// Returns a firm's carry-over figures from the registry's records. If the firm's limit has been
+/// set, the record also shows how much of it is left.
 pub(crate) fn standing(reply: &GetCarryOverLimitReply) -> Record {
     let limit = reply.fixed.as_ref().map(|fixed| fixed.limit_tco2e);
     // A limit may have been lowered below the quantity already used.

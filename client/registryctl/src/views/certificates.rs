@@ -9,7 +9,8 @@ use crate::output::Record;
 /// The number of hash digits that are shown to distinguish certificates.
 const SHORT: usize = 8;
 
-/// Returns the columns for the certificates in use, which can differ from the files on disk.
+/// Returns the columns that describe the TLS certificates that a node is using. These can differ
+/// from the certificate files on disk.
 pub(crate) fn served(status: &GetStatusReply) -> Record {
     let each = |tell: fn(&ServedCertificate) -> String| {
         let told = status.certificates.iter().map(|of| format!("{} {}", of.port, tell(of)));
@@ -39,7 +40,7 @@ fn as_json(of: &ServedCertificate) -> Value {
     })
 }
 
-/// Returns the certificate columns, empty, for a node that does not respond.
+/// Returns empty certificate columns, for a node that does not respond.
 pub(crate) fn unknown() -> Record {
     Record::default()
         .with_wide("certificate_expires_at_ms", Value::Null)

@@ -10,17 +10,19 @@ pub(crate) fn topology(topology: &Topology) -> Record {
     topology_with_unreachable(topology, &[])
 }
 
-/// Returns the topology, naming the voters in `silent` that do not respond. An occupied voter slot
-/// does not imply that its node is up.
+/// Returns the topology as a record. The table output also names the unresponsive voters in
+/// `silent`, because a node can hold a voter slot while it is down.
 pub(crate) fn topology_with_unreachable(topology: &Topology, silent: &[&NodeRecord]) -> Record {
     let city = |of: &CityRecord| {
-        let witness = if of.is_witness { ", third place" } else { "" };
+        // Each pair holds the wording for JSON, which scripts may compare, and that for tables.
+        let (json_witness, witness) =
+            if of.is_witness { (", third place", ", witness site") } else { ("", "") };
         let is_out = topology.one_city.as_ref().is_some_and(|one| one.city_out == of.city);
-        let out = match part(topology) {
-            _ if !is_out => "",
-            CityPhase::Leaving => ", on its way out",
-            CityPhase::Out => ", out",
-            CityPhase::Returning => ", out, on its way back",
+        let (json_out, out) = match part(topology) {
+            _ if !is_out => ("", ""),
+            CityPhase::Leaving => (", on its way out", ", leaving the quorum"),
+            CityPhase::Out => (", out", ", out of the quorum"),
+            CityPhase::Returning => (", out, on its way back", ", rejoining the quorum"),
         };
         let (taken, seats) = (of.voters, of.seats);
         let names = silent.iter().filter(|node| node.city == of.city);
@@ -29,8 +31,9 @@ pub(crate) fn topology_with_unreachable(topology: &Topology, silent: &[&NodeReco
             true => String::new(),
             false => format!(", no answer from {}", names.join(" and ")),
         };
-        let told = format!("{} ({taken} of {seats} voters{witness}{out})", of.city);
-        let words = format!("{} ({taken} of {seats} seats taken{silent}{witness}{out})", of.city);
+        let told = format!("{} ({taken} of {seats} voters{json_witness}{json_out})", of.city);
+        let words =
+            format!("{} ({taken} of {seats} voter slots filled{silent}{witness}{out})", of.city);
         (told, words)
     };
     let (cities, words): (Vec<String>, Vec<String>) = topology.cities.iter().map(city).unzip();
@@ -48,7 +51,7 @@ pub(crate) fn topology_with_unreachable(topology: &Topology, silent: &[&NodeReco
         .with("rules_version", topology.rules_version)
 }
 
-/// Returns the source cluster and position of a restored registry.
+/// Returns the cluster and the log position from which a registry was restored.
 pub(crate) fn restoration(of: &Restoration) -> Record {
     Record::default()
         .with("restored_from", of.source_cluster_id.as_str())
@@ -139,7 +142,8 @@ pub(crate) fn nodes(topology: &Topology) -> Vec<Record> {
 fn node(node: &NodeRecord, topology: &Topology) -> Record {
     let in_force = topology.in_force.iter().any(|set| set.node_ids.contains(&node.node_id));
     let of_city = topology.one_city.as_ref().is_some_and(|one| one.city_out == node.city);
-    // A city that is out of the quorum keeps its voter slots.
+    // The nodes of a city that is out of the quorum are still recorded as voters, so show the
+    // city's phase instead.
     let shown = match part(topology) {
         _ if !of_city || node.standing != "voter" => node.standing.as_str(),
         CityPhase::Leaving => "voter, leaving",
@@ -223,7 +227,8 @@ mod tests {
         assert!(!next_step(&back).contains("failover prefer"));
         assert_eq!(standings(&back), ["out, rejoining", "voter"]);
 
-        // A cancelled return is shown like the original departure, however far it had progressed.
+        // If a city's return is cancelled, the city is shown as leaving again, however far the
+        // return had progressed.
         let mut taken_back = leaving.clone();
         taken_back.one_city.as_mut().expect("out").document = "change 9".to_owned();
         let told = one_city(&taken_back);
@@ -232,14 +237,17 @@ mod tests {
         let (city, seats, voters) = ("shanghai".to_owned(), 1, 1);
         taken_back.cities = vec![CityRecord { city, seats, voters, is_witness: false }];
         let cities = topology(&taken_back).words("cities");
-        assert_eq!(cities, "shanghai (1 of 1 seats taken, on its way out)");
+        assert_eq!(cities, "shanghai (1 of 1 voter slots filled, leaving the quorum)");
 
         // An occupied voter slot does not imply that the voter responds.
         let mut dead = taken_back.nodes[0].clone();
         dead.node_name = "sh-1".to_owned();
         let beside = topology_with_unreachable(&taken_back, &[&dead]);
         let cities = beside.words("cities");
-        assert_eq!(cities, "shanghai (1 of 1 seats taken, no answer from sh-1, on its way out)");
+        assert_eq!(
+            cities,
+            "shanghai (1 of 1 voter slots filled, no answer from sh-1, leaving the quorum)"
+        );
         let for_programs = "shanghai (1 of 1 voters, on its way out)";
         assert_eq!(beside.into_json()["cities"], for_programs);
 

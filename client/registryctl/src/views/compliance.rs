@@ -75,7 +75,8 @@ pub(crate) fn surrender(entry: &Surrender) -> Record {
             "helper_account_id",
         ],
     );
-    // Entrusted surrenders are rare, and a column of "no" would only widen the list.
+    // Leave the cell blank unless the province surrendered on the firm's behalf. That is rare, and
+    // a column full of "no" would only widen the list.
     let record = match entry.entrusted {
         true => record.with("entrusted", true),
         false => record.with_nothing("entrusted", false),

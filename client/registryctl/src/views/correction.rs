@@ -1,4 +1,5 @@
-//! Describes corrections and officers' orders, as phrases that follow "it would".
+//! Describes corrections and officers' orders for the checker. Each description completes the
+//! sentence "it would …".
 
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
@@ -10,7 +11,8 @@ use super::{message, word};
 use crate::output::Record;
 use crate::words::{grouped, moment};
 
-/// The order's kind and all of its fields, or `None` for an order of a newer release.
+/// Returns the order's kind and all of its fields, or `None` for a kind of order that only a newer
+/// release knows.
 pub(super) fn order_content(order: &OfficerOrder) -> Option<Record> {
     let (kind, fields) = message::alternative(order, "order")?;
     let fields = fields.into_iter().filter(|(name, _)| name != "request_id");

@@ -9,8 +9,8 @@ use super::message::columns;
 use super::stamp;
 use crate::output::{Page, Record};
 
-/// The fields that a node omits, together with the amount, for a caller that may not see market
-/// figures.
+/// The fields that a node leaves at zero if the caller may not see market figures. The node then
+/// also sends an empty `amount_yuan`.
 const FIGURES: [&str; 8] = [
     "trade_count",
     "delivered_count",
@@ -94,7 +94,7 @@ pub(crate) fn bank(bank: &BankClearing) -> Record {
     columns(bank, &["bank_id", "receives_yuan", "pays_yuan", "net_yuan"])
 }
 
-/// The columns that a list of trades drops last.
+/// The columns that a list of trades keeps when the terminal is too narrow for all columns.
 const NARROW: [&str; 8] = [
     "trade_number",
     "instrument",

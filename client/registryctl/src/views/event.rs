@@ -11,7 +11,7 @@ use crate::output::{Record, moment};
 /// summary.
 pub(crate) fn event(event: &Event) -> Record {
     let (kind, content) = what(event);
-    // A party that the caller may not see has the number 0.
+    // Omit parties that the caller may not see. The node sends their account number as 0.
     let known = content.iter().filter(|(key, value)| !(key.ends_with("_account") && **value == 0));
     let shown: Vec<String> = known.map(|(key, value)| one(key, value)).collect();
     let postings: Vec<Value> = event.postings.iter().map(posting).collect();
@@ -33,7 +33,8 @@ fn one(key: &str, value: &Value) -> String {
         return format!("{}={moment:?}", key.trim_end_matches("_ms"));
     }
     match value {
-        // Quote user text, so that it cannot look like the next value.
+        // Quote text that contains spaces or quotation marks, so that a user's text cannot pass for
+        // the next key and value.
         Value::String(text) if text.contains(|c: char| c.is_whitespace() || c == '"') => {
             format!("{key}={text:?}")
         }
@@ -80,7 +81,7 @@ pub(crate) fn posting(posting: &Posting) -> Value {
 /// Returns the wire name of the event's kind, and its fields.
 pub(crate) fn what(event: &Event) -> (String, Map<String, Value>) {
     let unknown = || ("unknown".to_owned(), Vec::new());
-    // Leave out the postings and canonical bytes, to avoid converting them.
+    // Copy only the `what` field, to avoid converting the postings and the canonical bytes.
     let event = Event { what: event.what.clone(), ..Event::default() };
     let (kind, fields) = message::alternative(&event, "what").unwrap_or_else(unknown);
     (kind, Map::from_iter(fields))

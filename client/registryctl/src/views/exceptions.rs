@@ -43,8 +43,8 @@ pub(crate) fn summary(date: &str, report: &Report, is_over: bool) -> Page {
     Page::default().with_headline(format!("{found}; {controls}")).one(record)
 }
 
-/// Adds the list of exceptions. People read it as paragraphs, because a terminal has no room for
-/// a sentence beside all columns.
+/// Adds the list of exceptions. Table output prints each exception as a paragraph, because its
+/// description does not fit in a row with all the other columns.
 pub(crate) fn with_lines(page: Page, report: &Report) -> Page {
     if report.lines.is_empty() {
         // An empty spreadsheet still has its header.
@@ -67,8 +67,9 @@ fn with_paragraph(line: &Exception) -> Record {
     texts.into_iter().fold(record, Record::with_text)
 }
 
-/// Codes are the same in every language. The title and the description are translated here, so
-/// that CSV files and the console have them in the reader's language too.
+/// Returns the record of one exception, or an empty record that supplies the column names. The
+/// title and the description are translated here, so that CSV files and the console also get them
+/// in the user's language.
 fn record(line: Option<&Exception>) -> Record {
     let text = |field: fn(&Exception) -> &str| line.map_or("", field);
     let kind_title = say(text(|line| line.kind.title())).into_owned();

@@ -20,8 +20,8 @@ pub(crate) fn with_standing(page: Page, account: &Account) -> Page {
     }
 }
 
-/// Returns an account's limits and closure. Few accounts have them, so JSON has null and tables
-/// omit the lines.
+/// Returns an account's daily limits and closure. Most accounts have neither. The fields are then
+/// null in JSON, and omitted from tables.
 pub(super) fn standing(account: &Account) -> Record {
     let (limits, used) = (account.limits.as_ref(), account.used_today.as_ref());
     let closure = account.closure.as_ref();

@@ -22,7 +22,8 @@ pub(crate) fn price(price: &DailyPrice) -> Record {
             "block_yuan",
         ],
     )
-    // The close is fixed once the manifest matches. This says nothing about delivery.
+    // `settled` only means that the closing price is fixed, which happens once the exchange's
+    // manifest matches the trades. The trades may not be delivered yet.
     .with("close_fixed", price.settled)
     .with_detail("settled", price.settled)
     .followed_by(columns(
@@ -51,7 +52,8 @@ pub(crate) fn price(price: &DailyPrice) -> Record {
     ])
 }
 
-/// Returns a row for a list of one day's prices, which shows the instrument instead of the date.
+/// Returns a row for the list of all instruments' prices on one day. The row shows the instrument
+/// instead of the date.
 pub(crate) fn price_of_a_day(line: &DailyPrice) -> Record {
     let kept = [
         "instrument",

@@ -53,8 +53,8 @@ pub(crate) fn columns(message: &impl Name, columns: &[&'static str]) -> Record {
     columns.iter().fold(Record::default(), column)
 }
 
-/// Returns whether a message is a default that stands in for one that the node did not send. Every
-/// real message has a non-empty id or name.
+/// Returns whether a message is empty, which means that the node did not send it. A message that
+/// the node does send always has an id or a name.
 pub(crate) fn is_absent(message: &impl Message) -> bool {
     message.encoded_len() == 0
 }
@@ -99,7 +99,8 @@ fn fields(message: &DynamicMessage) -> Vec<(String, Value)> {
                 if message.has_field(&field) || kind.name() == "RepoTerms" {
                     all.extend(fields(inside));
                 } else if kind.name() == "DailyLimits" {
-                    // Absent limits are null, because zero would be a limit.
+                    // If the account has no daily limits, output null. A zero would mean a limit of
+                    // zero.
                     all.extend(kind.fields().map(|of| (of.name().to_owned(), Value::Null)));
                 }
             }
@@ -149,8 +150,8 @@ fn translated_enum_value(
 /// Returns the name of an enum value without the enum's prefix.
 fn word(field: &FieldDescriptor, number: i32) -> String {
     let Kind::Enum(kind) = field.kind() else { return String::new() };
-    // All values share the prefix of the default value, which also stands for values from a newer
-    // release.
+    // The default value is named `PREFIX_UNSPECIFIED`, so it gives the prefix that all values
+    // share. It is also shown for a value that only a newer release knows.
     let none = kind.default_value().name().to_owned();
     let value = kind.get_value(number).unwrap_or_else(|| kind.default_value());
     let prefix = none.trim_end_matches("UNSPECIFIED");

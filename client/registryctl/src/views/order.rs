@@ -1,4 +1,5 @@
-//! A firm's order: its description, its content, and the step that follows its approval.
+//! Describes a firm's order that needs a checker: what it does, its fields, and who must act after
+//! its approval.
 
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
@@ -16,7 +17,7 @@ pub(crate) fn is_open_to_officers(order: &Order) -> bool {
     matches!(order, Order::Surrender(_) | Order::Cancellation(_) | Order::Withdrawal(_))
 }
 
-/// Describes the order, as a phrase that follows "it would".
+/// Describes the order for the checker, as a phrase that completes the sentence "it would …".
 pub(super) fn does(of: &FirmOrder) -> String {
     let account = of.account_id;
     let Some(order) = &of.order else {

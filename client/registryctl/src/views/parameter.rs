@@ -107,7 +107,8 @@ pub(crate) fn scope(instrument: &str, year: u32) -> Option<String> {
     }
 }
 
-/// Returns the record of a parameter row or a default value.
+/// Returns the record of a parameter's value, which is either a value that officers set or the
+/// built-in default.
 pub(crate) fn parameter(row: &Parameter) -> Record {
     setting(row.name(), &row.value, &row.instrument, row.year)
         .with("default", row.parameter_id == 0)
@@ -127,7 +128,7 @@ pub(crate) fn change(change: &ParameterChange) -> Record {
     record.with("document", change.document.as_str())
 }
 
-/// Describes the start date of a change that gives no date.
+/// The text that is shown as the start date of a parameter change that gives no date.
 pub(super) const FIRST_FREE_DAY: &str = "the first day that is not decided";
 
 fn setting(name: Name, value: &str, instrument: &str, year: u32) -> Record {

@@ -14,8 +14,8 @@ use super::message::is_absent;
 use super::word;
 use crate::output::Record;
 
-/// The legal notice that accompanies every pledge. It applies even though older nodes do not send
-/// it.
+/// The legal notice that is shown with every pledge. It is defined here, because older nodes do not
+/// send it.
 pub(crate) const NOTICE: &str = "This record shows only the registration of the pledge; priority over other creditors is \
      not assured.";
 
@@ -77,7 +77,7 @@ pub(crate) fn waits_for(status: PledgeStatus) -> Option<&'static str> {
     }
 }
 
-/// The columns that a list of pledges drops last.
+/// The columns that a list of pledges keeps when the terminal is too narrow for all columns.
 const NARROW: [&str; 7] = [
     "pledge_id",
     "status",
@@ -139,7 +139,7 @@ pub(crate) fn at_node(endpoint: &str, found: &VerifyPledgeReply, error: String) 
         .with("error", error)
 }
 
-/// Returns the expiry time of an offer, or null once it is not an open offer.
+/// Returns the expiry time of an offer, or null if the offer is no longer open.
 pub(crate) fn offer_end(offered: bool, expires_at_ms: i64) -> Value {
     offered.then_some(expires_at_ms).map_or(Value::Null, Value::from)
 }
@@ -151,7 +151,8 @@ pub(crate) fn terms(terms: &PledgeTerms) -> Record {
             .with("warning_price_yuan", terms.warning_price_yuan.as_str())
             .with("disposal_price_yuan", terms.disposal_price_yuan.as_str())
             .with("cure_period_ms", terms.cure_period_ms);
-    // Only the parties receive the contract.
+    // Only the pledgor and the pledgee receive the contract's terms. For other callers, show blanks
+    // instead of zeros.
     match is_absent(terms) {
         true => record.hiding(&["contract_loan_to_value_bp", "cure_period_ms"]),
         false => record,
@@ -206,7 +207,8 @@ pub(crate) fn freeze(freeze: &Freeze) -> Record {
     let record = columns(freeze, &["freeze_id", "account_id"]).with("what", what);
     let record = match what {
         "tonnes" => record.with("frozen_tco2e", frozen.to_string()),
-        // Other kinds of freeze have no quantity of their own, and a zero would be misleading.
+        // Only a freeze of a quantity of allowances has this figure. Leave it blank for other
+        // freezes, where a zero would mislead.
         _ => record.with_nothing("frozen_tco2e", frozen.to_string()),
     };
     let given = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());

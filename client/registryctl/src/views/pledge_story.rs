@@ -37,18 +37,19 @@ fn unknown() -> String {
 fn sentence(what: &What) -> String {
     match what {
         What::PledgeProposed(offer) => offered(offer),
-        What::PledgeAccepted(_) => "accepted by the bank; not in force yet".to_owned(),
+        What::PledgeAccepted(_) => "the bank accepted the pledge, which is not in force yet".to_owned(),
         What::PledgeDeclined(_) => {
-            "declined or withdrawn: the allowances are available again".to_owned()
+            "the offer was declined or withdrawn: the allowances are available again".to_owned()
         }
         What::PledgeExpired(_) => {
-            "expired, because it was not accepted in time: the allowances are available again"
+            "the offer expired, because it was not accepted in time: the allowances are \
+             available again"
                 .to_owned()
         }
         What::PledgeActivated(of) => {
             format!("in force in both cities (filing reference {})", of.filing_reference)
         }
-        What::PledgeCertified(_) => "a proof certificate of its status was issued".to_owned(),
+        What::PledgeCertified(_) => "a proof certificate of the pledge's status was issued".to_owned(),
         What::PledgeCeilingSet(of) => {
             let yuan = grouped(&of.max_secured_yuan);
             format!("the maximum secured amount is {yuan} yuan")
@@ -56,18 +57,19 @@ fn sentence(what: &What) -> String {
         What::PledgeAdded(of) => format!("{} t more were pledged", grouped(of.quantity_tco2e)),
         What::PledgeReleased(of) => released(of),
         What::MarginCalled(of) => format!(
-            "margin call: the close of {} was {} yuan, below the warning line; more collateral \
-             is due by {}",
+            "margin call: the closing price on {} was {} yuan, below the warning line; more \
+             collateral is due by {}",
             of.date,
             of.price_yuan,
             moment(of.cure_deadline_ms)
         ),
         What::MarginCured(of) => format!(
-            "the margin call is over: at the close of {}, {} yuan, the collateral is sufficient",
+            "the margin call is over: the closing price on {} was {} yuan, so the collateral is \
+             sufficient again",
             of.date, of.price_yuan
         ),
         What::PledgeDefaulted(of) => {
-            format!("default declared: {} yuan are claimed", grouped(&of.claim_yuan))
+            format!("default declared: the bank claims {} yuan", grouped(&of.claim_yuan))
         }
         What::PledgeEnforcing(of) => {
             format!("the collateral may be sold from now on ({})", of.document)
@@ -89,7 +91,7 @@ fn sentence(what: &What) -> String {
         },
         What::ClaimPaid(of) => {
             let (yuan, left) = (grouped(&of.amount_yuan), grouped(&of.left_yuan));
-            format!("the firm paid {yuan} yuan on the claim; {left} yuan are still claimed")
+            format!("the firm paid {yuan} yuan towards the bank's claim; {left} yuan remain unpaid")
         }
         What::SubstitutionOffered(offer) => other_offered(offer),
         What::Substituted(of) => format!(
@@ -99,7 +101,7 @@ fn sentence(what: &What) -> String {
         ),
         What::SubstitutionEnded(_) => "the offer of substitute collateral ended".to_owned(),
         What::Frozen(of) => format!(
-            "frozen by {}: nothing is released or sold (freeze {}, {})",
+            "frozen by {}: the collateral cannot be released or sold (freeze {}, {})",
             of.court, of.freeze_id, of.document
         ),
         What::FreezeExpired(of) => format!("freeze {} expired", of.freeze_id),

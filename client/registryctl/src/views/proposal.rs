@@ -12,7 +12,8 @@ use super::{compliance, correction, market, order, parameter, pledge, proposal_w
 use crate::output::Record;
 use crate::words::moment;
 
-/// The number of accounts shown for an import of books. The count and the hash cover the rest.
+/// The number of accounts that are listed for a proposal to import opening balances. The other
+/// accounts are covered only by the total count and the content hash.
 const ACCOUNTS_SHOWN: usize = 20;
 
 pub(crate) fn line(proposal: &Proposal) -> Record {
@@ -55,16 +56,16 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&s
         _ => None,
     };
     let sentence = match (proposal.expired, caller == maker) {
-        (true, _) => format!("proposal {id} of {maker} expired at {until}; it would {told}"),
+        (true, _) => format!("proposal {id} by {maker} expired at {until}; it would {told}"),
         (false, true) if is_of_a_firm(maker) => format!(
-            "proposal {id}, your own, waits for another representative until {until}; it would \
-             {told}; to withdraw it:"
+            "your proposal {id} awaits approval by another representative until {until}; it \
+             would {told}; to withdraw it:"
         ),
         (false, true) => format!(
-            "proposal {id}, your own, waits for another officer until {until}; it would {told}; \
-             to withdraw it:"
+            "your proposal {id} awaits approval by another officer until {until}; it would \
+             {told}; to withdraw it:"
         ),
-        (false, false) => format!("proposal {id} of {maker} waits until {until}; it would {told}"),
+        (false, false) => format!("proposal {id} by {maker} awaits approval until {until}; it would {told}"),
     };
     let record = line(proposal)
         .with_detail("does", does)
@@ -132,8 +133,9 @@ fn called(command: &str) -> String {
 /// Returns the content that an approval would execute.
 pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
     let decoded = ControlledCommand::decode(&proposal.content[..])
-        .context("the content does not decode; do not approve it")?;
-    let unknown = "the content is unknown to this version; upgrade before approving it";
+        .context("the proposal's content cannot be decoded; do not approve it")?;
+    let unknown = "this release of registryctl does not know the proposed operation; upgrade before \
+         approving it";
     let command = decoded.command.clone().context(unknown)?;
     Ok(match command {
         Command::BookLoading(books) => {

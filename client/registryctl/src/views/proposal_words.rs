@@ -11,7 +11,7 @@ use super::{correction, holder, order, parameter};
 use crate::output::plain;
 use crate::words::grouped;
 
-/// Describes the command, as a phrase that follows "it would".
+/// Describes the command for the checker, as a phrase that completes the sentence "it would …".
 pub(crate) fn does(command: &Command) -> String {
     plain(&match command {
         Command::Issuance(of) => {

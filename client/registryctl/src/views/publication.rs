@@ -92,7 +92,7 @@ pub(crate) fn summary(year: u32, reply: &GetComplianceSummaryReply) -> Page {
             0 => Record::default().with_words("province", 0, "the other provinces".to_owned()),
             province => Record::default().with("province", province),
         };
-        // A withheld figure is null, not zero.
+        // A shortfall that is withheld from publication is null, not zero.
         let shortfall = match group.shortfall_withheld {
             true => Value::Null,
             false => group.shortfall_tco2e.to_string().into(),
@@ -104,7 +104,8 @@ pub(crate) fn summary(year: u32, reply: &GetComplianceSummaryReply) -> Page {
             .with_detail("year", year)
     };
     let about = columns(reply, &["minimum_group", "left_out_firm_count"]);
-    // Only the published groups count, so the sum reveals nothing further.
+    // Sum only the published groups, so that the total reveals nothing about firms whose figures
+    // are withheld.
     let verified: i128 = reply.groups.iter().map(|group| i128::from(group.verified_tco2e)).sum();
     let about = Record::default().with("year", year).and(about);
     let about = about.with("verified_tco2e", verified.to_string());

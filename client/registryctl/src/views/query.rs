@@ -14,7 +14,8 @@ use super::message::columns;
 use super::{account, compliance, event, pledge, repo, stamp, word};
 use crate::output::{Page, Record, grouped};
 
-/// The columns that a list of valued holdings drops last.
+/// The columns that a list of holdings and their values keeps when the terminal is too narrow for
+/// all columns.
 const NARROW_HOLDING: [&str; 7] = [
     "instrument",
     "total_tco2e",

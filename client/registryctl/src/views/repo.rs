@@ -6,7 +6,7 @@ use super::message::columns;
 use super::pledge::offer_end;
 use crate::output::Record;
 
-/// The columns that a list of repos drops last.
+/// The columns that a list of repos keeps when the terminal is too narrow for all columns.
 const NARROW: [&str; 9] = [
     "repo_id",
     "state",

@@ -32,9 +32,9 @@ fn sentence(record: &TradeRecord, before: Option<TradeStatus>) -> String {
         (TradeStatus::ReserveCovered, _) => covered(&trade),
         (TradeStatus::Held, _) => held(&trade, &record.reason, again),
         (TradeStatus::Failed, _) => {
-            "failed: it was not topped up in time, and nothing moved".to_owned()
+            "failed: the shortage was not topped up in time, and no allowances or cash moved".to_owned()
         }
-        (TradeStatus::Voided, _) => "voided: it was removed from the day".to_owned(),
+        (TradeStatus::Voided, _) => "voided: the trade was removed from the settlement day".to_owned(),
         (TradeStatus::Unspecified, _) => {
             "changed in a way that this version does not know".to_owned()
         }
@@ -53,7 +53,7 @@ fn taken(trade: &Trade, sequence: u64) -> String {
     let (tonnes, price, yuan) = (grouped(trade.quantity_tco2e), &trade.price_yuan, amount(trade));
     format!(
         "accepted as number {sequence} of the day: account {buyer} buys {tonnes} t of \
-         {instrument} from account {seller} at {price} yuan, {yuan} yuan in all"
+         {instrument} from account {seller} at {price} yuan per tonne, {yuan} yuan in all"
     )
 }
 
@@ -61,8 +61,8 @@ fn replaced(trade: &Trade) -> String {
     let Trade { buyer_account: buyer, seller_account: seller, instrument, .. } = trade;
     let (tonnes, price, yuan) = (grouped(trade.quantity_tco2e), &trade.price_yuan, amount(trade));
     format!(
-        "corrected: account {buyer} buys {tonnes} t of {instrument} from account {seller} at {price} \
-         yuan, {yuan} yuan in all"
+        "corrected: account {buyer} buys {tonnes} t of {instrument} from account {seller} at \
+         {price} yuan per tonne, {yuan} yuan in all"
     )
 }
 
@@ -107,11 +107,12 @@ fn held(trade: &Trade, reason: &str, again: bool) -> String {
     let (tonnes, yuan, bank) = (grouped(trade.quantity_tco2e), amount(trade), trade.buyer_bank);
     match (reason, again) {
         ("GOODS_SHORT", false) => format!(
-            "held, nothing moved: account {seller} had less than {tonnes} t of {instrument} in trading"
+            "held, nothing moved: account {seller} had less than {tonnes} t of {instrument} in \
+             its trading position"
         ),
         ("GOODS_SHORT", true) => format!(
-            "tried again and still held: account {seller} had less than {tonnes} t of {instrument} in \
-             trading"
+            "tried again and still held: account {seller} had less than {tonnes} t of \
+             {instrument} in its trading position"
         ),
         ("CASH_SHORT", false) => {
             format!("held, nothing moved: account {buyer} had less than {yuan} yuan at bank {bank}")
@@ -191,12 +192,13 @@ mod tests {
         ];
         let told = steps(&all);
         let expected = [
-            "taken as number 12 of the day: account 5 buys 1,000 t of CEA-2020 from account 3 at 44.22 \
-             yuan, 44,220.00 yuan in all",
-            "corrected: account 5 buys 100 t of CEA-2020 from account 3 at 44.22 yuan, 4,422.00 yuan in \
-             all",
+            "accepted as number 12 of the day: account 5 buys 1,000 t of CEA-2020 from account 3 \
+             at 44.22 yuan per tonne, 44,220.00 yuan in all",
+            "corrected: account 5 buys 100 t of CEA-2020 from account 3 at 44.22 yuan per tonne, \
+             4,422.00 yuan in all",
             "held, nothing moved: account 5 had less than 4,422.00 yuan at bank 102",
-            "tried again and still held: account 3 had less than 100 t of CEA-2020 in trading",
+            "tried again and still held: account 3 had less than 100 t of CEA-2020 in its trading \
+             position",
             "tried again and delivered: 100 t of CEA-2020 went from account 3 to account 5, 4,422.00 \
              yuan from bank 102 to bank 105",
         ];
@@ -205,6 +207,6 @@ mod tests {
             assert_eq!(line.sentences(), [expected]);
         }
         let once = steps(&[step(TradeStatus::Delivered, "", 100)]);
-        assert!(once[0].sentences()[0].contains("settled at once"));
+        assert!(once[0].sentences()[0].contains("settled immediately"));
     }
 }

@@ -11,12 +11,13 @@ import { deadline, giver, heldFor, named, t } from '../words.js';
 /** @import { Column } from '../table.js' */
 
 const USUAL_PERIOD_MS = 30 * 86_400_000;
-/** A table with more columns takes the full width, so that its last column stays visible. */
+/** A table with more columns than this takes the full page width, so that its last column stays visible. */
 const COLUMNS_IN_A_HALF = 6;
 const LONG = { everyMs: 60_000, isLong: true };
 
 /**
- * Opens an account number directly, and searches for any other text. A bank may not search by number.
+ * Opens the account if the input is an account number, and otherwise searches for the input.
+ * A number is not searched for, because a bank may not search by number.
  * @param {string} typed
  */
 const find = (typed) => go('account', /^\d{1,17}$/.test(narrow(typed)) ? { account: narrow(typed) } : { find: typed });
@@ -34,7 +35,7 @@ export function Page({ chosen, now }) {
   ];
   /** @param {Row} of */
   const list = (of) => html`<${Table} title=${t('Found')} columns=${columns} rows=${of.accounts} empty=${t('No matching account that you are allowed to see')} />
-    ${of.next && html`<p class="note">${t('There may be more matches. Type more of the name.')}</p>`}`;
+    ${of.next && html`<p class="note">${t('More accounts may match. Type more of the name to narrow the search.')}</p>`}`;
   return html`
     ${!isOwn && html`<section class="asking"><${Ask} label=${t('Name, credit code or number')} action=${t('Find')}
       value=${chosen.find ?? chosen.account} onTyped=${find} /></section>`}
@@ -44,7 +45,8 @@ export function Page({ chosen, now }) {
 }
 
 /**
- * Returns the lists that are shown only when they have rows: their keys in the response, titles and columns.
+ * Describes the lists that are shown only when they have rows. Each entry has the list's key in the response,
+ * its title and its columns.
  * @param {boolean} isConfirmed
  * @returns {[string, string, Column[]][]}
  */
@@ -137,7 +139,8 @@ function Overview({ account }) {
 function SetAside({ account }) {
   /** @param {string} name @param {string} title @param {import('../read.js').Got} got @param {Column[]} columns */
   const part = (name, title, got, columns) => {
-    // An older node does not have these lists and denies the call. The overview reports an unknown account.
+    // Ignore two errors. An older node denies the call because it does not have these lists, and the overview section
+    // already reports an unknown account.
     const isTold = got.fault && !['NOT_AUTHORISED', 'UNKNOWN_ACCOUNT'].includes(got.fault.reason);
     return (got.data?.rows.length > 0 || isTold) && html`<${Section} name=${name} title=${title} got=${got}
       show=${(/** @type {Row} */ list) => html`<${Table} title=${title} columns=${columns} rows=${[...list.rows].reverse()} />`} />`;
@@ -146,7 +149,7 @@ function SetAside({ account }) {
     part('locks', t('Locks for a clearing house'), useList('locks', 'locks', { account }, LONG), [
       text(t('Number'), 'lock_id', 5), text(t('State'), (of) => named(of.state, 'LOCK_STATE_')), text(t('Account'), (of) => accountLink(of.account_id)),
       text(t('Clearing house'), (of) => accountLink(of.house_account_id)), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'),
-      figure(t('Taken, t'), 'taken_tco2e'), text(t('Document'), 'reference', 14),
+      figure(t('Taken by the clearing house, t'), 'taken_tco2e', 14), text(t('Document'), 'reference', 14),
     ]),
     part('carry-overs', t('Carry-over applications'), useList('carry-overs', 'applications', { account }, LONG), [
       text(t('Number'), 'application_id', 5), text(t('State'), (of) => named(of.state, 'CARRY_OVER_STATE_')),
@@ -161,7 +164,7 @@ function Statement({ account, chosen }) {
   const from = chosen.from ?? dateOf(Date.now() - USUAL_PERIOD_MS);
   const period = { account, 'from-date': from, 'to-date': chosen.to };
   const within = useView('statement', period, LONG);
-  // If the period starts before the registry's first record, show it from that record.
+  // If the period starts before the registry's first record, request the statement again without a start date.
   const isEarly = within.fault?.reason === 'POSITION_BEFORE_RECORDS';
   const asked = isEarly ? { ...period, 'from-date': '' } : period;
   const whole = useView('statement', isEarly ? asked : null, LONG);

@@ -7,7 +7,7 @@ import { t } from '../words.js';
 
 /** @import { Row } from '../line.js' */
 
-/** The number of proposals shown, oldest first. Later ones appear as these are decided. */
+/** The maximum number of proposals shown, oldest first. Newer proposals appear once older ones are decided. */
 const SHOWN = 100;
 
 /** @param {{ of: Row }} props */

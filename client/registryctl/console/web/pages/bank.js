@@ -17,7 +17,7 @@ function Balance() {
   const show = ({ banks: [bank] }) => html`<${Facts} large facts=${[
     [t('Ledger balance, CNY'), grouped(bank.expected_yuan)],
     [t('Reported, CNY'), grouped(bank.reported_yuan), bank.reported_as_of_date],
-    [t('Last report minus current ledger balance, CNY'), grouped(bank.difference_yuan), '', fen(bank.difference_yuan) ? 'attention' : ''],
+    [t('Bank\'s last reported balance minus current ledger balance, CNY'), grouped(bank.difference_yuan), '', fen(bank.difference_yuan) ? 'attention' : ''],
   ]} />`;
   const got = useView('reconciliation', {});
   return html`<${Section} name="balance" title=${got.data?.banks[0].name ?? t('Bank')} got=${got} show=${show} />`;
@@ -29,7 +29,8 @@ function Payments({ chosen }) {
   /** @type {Row[]} */
   const all = days.data?.days ?? [];
   const asked = chosen ?? all[0]?.date;
-  // If the day is not among the latest days, request it anyway: the registry reports its state.
+  // An older day is not in the list of recent days, so its state is unknown here. Request its payments anyway: the
+  // registry returns an error if the day is not delivered.
   const isDelivered = !!asked && all.every((of) => of.date !== asked || ['DELIVERED', 'FINAL'].includes(of.state));
   const payments = useView('payments', isDelivered ? { date: asked } : null, { isLong: true });
   const date = payments.data?.date ?? asked;

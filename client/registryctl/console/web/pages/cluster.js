@@ -23,7 +23,8 @@ export function Page({ chosen }) {
 }
 
 /**
- * Returns the headline. Differing state digests take precedence, because such a cluster still serves.
+ * Returns the page's headline. If the nodes' state digests differ, that alarm is the headline, because such a
+ * cluster would otherwise be shown as serving.
  * @param {Row} status
  */
 function headline({ verdict, alarms, digests_agree: agree }) {
@@ -68,7 +69,7 @@ function Node({ node, newest }) {
     <span aria-hidden="true"><${Dot} state=${node.raft_state} /></span>
     <strong>${node.node_name || node.endpoint}</strong>
     <span class=${['leader', 'follower'].includes(node.raft_state) ? undefined : 'attention'}>${nodeState(node.raft_state)}</span>
-    <small>${answers ? t('{count} behind', { count: grouped(Math.max(0, newest - node.applied_log_index)) }) : lastSeen}</small>
+    <small>${answers ? t('{count} entries behind', { count: grouped(Math.max(0, newest - node.applied_log_index)) }) : lastSeen}</small>
   </li>`;
 }
 
@@ -82,7 +83,7 @@ const runbook = (name, words = name) => html`<a href=${link('cluster', { runbook
 function WhatToDo({ cities }) {
   const isSilent = cities.some(([, nodes]) => nodes.filter((node) => typeof node.term === 'number').length * 2 <= nodes.length);
   const pages = isSilent
-    ? [runbook('city-cut-off', t('If the city is only cut off')), runbook('city-lost', t('If the city is lost'))]
+    ? [runbook('city-cut-off', t('If the city is only cut off from the network')), runbook('city-lost', t('If the city is lost'))]
     : [runbook('commits-stall', t('If commits have stalled'))];
   return html`<div class="told"><h3>${t('What to do')}</h3><p class="links">${pages}</p><${Command} line="registryctl cluster status" /></div>`;
 }

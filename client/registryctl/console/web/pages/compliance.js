@@ -8,7 +8,7 @@ import { Count, Table, figure, matching, text } from '../table.js';
 import { deadline, giver, named, t } from '../words.js';
 
 /** @import { Now, Row } from '../line.js' */
-/** @typedef {Map<string, bigint>} Confirming tonnes of offsets, by firm and year */
+/** @typedef {Map<string, bigint>} Confirming approved offsets that are not cancelled yet, in tonnes, by firm and year */
 
 /** The maximum number of applications that are shown with their approve and decline commands. */
 const DECIDED_AT_ONCE = 10;
@@ -47,7 +47,7 @@ function tonnesConfirming(surrenders) {
  */
 function waitsForProvince(of, confirming) {
   const [reductions, listed] = [BigInt(of.pending_reductions_tco2e), confirming.get(firmAndYear(of)) ?? 0n];
-  // The two lists are read at different moments, so they can disagree.
+  // The obligations and the surrenders are read at different moments and can disagree, so use the smaller quantity.
   const approved = listed < reductions ? listed : reductions;
   const waits = grouped(BigInt(of.pending_allowances_tco2e) + reductions - approved);
   return approved > 0n ? html`<small>(${named('CONFIRMING', 'SURRENDER_STATE_')} ${grouped(approved)})</small> ${waits}` : waits;
@@ -137,7 +137,7 @@ function Surrenders({ got, now }) {
     const which = `--province ${now.name} --surrender ${of.surrender_id}`;
     const told = of.helper_account_id
       ? t('Account {helper} would provide {tonnes} t of {instrument} towards the {year} obligation of account {account}.', values(of))
-      : t('Account {account} would surrender {tonnes} t of {instrument} for {year}.', values(of));
+      : t('Account {account} applies to surrender {tonnes} t of {instrument} for {year}.', values(of));
     return html`<div class="told"><p>${told}</p>
       <${Command} line=${`registryctl compliance approve ${which}`} />
       <${Command} line=${`registryctl compliance decline ${which} --reason REASON`} /></div>`;
@@ -150,7 +150,7 @@ function Surrenders({ got, now }) {
       <${Command} line=${`registryctl compliance decline-help ${which} --reason REASON`} /></div>`;
   };
   const show = () => html`<${Table} title=${t('Surrenders')} columns=${columns} rows=${rows} empty=${t('Nothing is pending')} />
-    ${confirming.length > 0 && html`<p class="note">${t('Confirming: the province has approved. The obligation is reduced once the CCER registry has cancelled the offsets.')}</p>`}
+    ${confirming.length > 0 && html`<p class="note">${t('Confirming means that the province has approved the surrender. The obligation is reduced once the CCER registry has cancelled the offsets.')}</p>`}
     ${now.role === 'province' && waiting.slice(0, DECIDED_AT_ONCE).map(decision)}
     ${now.role === 'firm' && asked.filter((of) => String(of.helper_account_id) === now.account).slice(0, DECIDED_AT_ONCE).map(help)}`;
   return html`<${Section} name="surrenders" title=${t('Surrenders')} got=${got} show=${show} />`;
@@ -171,7 +171,8 @@ function withUnit({ value, unit }) {
 /** @param {{ year: string }} props */
 function Parameters({ year }) {
   const got = useView('parameters', { year }, { everyMs: 60_000 });
-  // Older rules versions have no parameters. The sections above report any other error.
+  // Hide this section after an error. Older rules versions have no parameters, and the page's other sections already
+  // show any other error.
   if (got.fault && !got.data) return null;
   const title = t('Parameters in force for {year}', { year });
   const columns = [
@@ -182,5 +183,5 @@ function Parameters({ year }) {
   ];
   return html`<${Section} name="parameters" title=${title} got=${got} show=${(/** @type {Row} */ of) => html`
     <${Table} title=${title} columns=${columns} rows=${of.parameters} />
-    <p class="note">${t('An instrument may have values of its own: registryctl parameter list --instrument')}</p>`} />`;
+    <p class="note">${t('An instrument can override these values. To see its values, run registryctl parameter list --instrument')}</p>`} />`;
 }

@@ -1,4 +1,5 @@
-// The drills page: the running drill, how to start one, and the reports that the hash chain verifies.
+// The drills page. It shows the running drill, the command that starts a drill, and the past reports whose hash chain
+// is intact.
 import { html, useState } from '../vendor/ui.js';
 import { grouped, moment } from '../format.js';
 import { Choice, Command, Facts, Section, State } from '../parts.js';
@@ -40,8 +41,8 @@ function Report({ sha256 }) {
     const harm = (title, count, unit) => [title, grouped(count), unit, count > 0 ? 'attention' : ''];
     return html`
       <div class="huge"><${Facts} large facts=${[
-        [t('RTO: longest interruption, p99'), grouped(longest), limit ? t('ms, of {limit} allowed', { limit: grouped(limit) }) : t('ms')],
-        harm(t('RPO: acknowledged and lost'), of.rpo_entries, t('entries')),
+        [t('RTO: longest interruption, p99'), grouped(longest), limit ? t('ms (limit: {limit})', { limit: grouped(limit) }) : t('ms')],
+        harm(t('RPO: acknowledged writes that were lost'), of.rpo_entries, t('entries')),
       ]} /></div>
       <${Facts} facts=${[
         [t('Writes acknowledged'), grouped(of.acknowledged)],
@@ -69,7 +70,7 @@ function Reports({ kept: { reports, broken }, chosen }) {
     text(t('Signed by a node'), (of) => (of.is_signed ? t('yes') : t('no')), 9),
   ];
   const chain = broken
-    ? html`<p class="fault"><strong>${t('The hash chain is broken. Reports from that point on are not shown.')}</strong> ${broken}</p>`
+    ? html`<p class="fault"><strong>${t('The hash chain of the reports is broken. Reports from the break onwards are not shown.')}</strong> ${broken}</p>`
     : reports.length > 0 && html`<p class="note chain">${t('The hash chain is intact: no report was changed. Compare the newest hash with your own record:')}
         ${' '}<code>${reports.at(-1).sha256}</code></p>`;
   return html`<${Table} title=${t('Reports')} columns=${columns} rows=${[...reports].reverse()} empty=${t('No report yet')}

@@ -11,7 +11,7 @@ import { named, t } from '../words.js';
 
 const KEPT = 5_000;
 const POSTINGS_SHOWN = 8;
-/** The number of recent events to scan. It is larger for a firm or a bank, because few events concern it. */
+/** The number of recent events to scan. A firm or a bank scans more, because it sees only its own events. */
 const LOOKED_AT = { all: 1_000, own: 100_000 };
 
 /** @param {string} key @param {unknown} value */
@@ -77,7 +77,8 @@ function useEvents(lookedAt) {
     const { current } = feed;
     for (;;) {
       const { changes: known = 0, is_current: isCurrent } = present().now ?? {};
-      // After a long pause, skip to the newest events. A journal that has become shorter belongs to another registry.
+      // Skip to the newest events if the page has fallen far behind. Also start again if the journal has become
+      // shorter, which means that the console now reads a different registry.
       const earliest = Math.max(0, known - lookedAt);
       if (current.after < earliest || (isCurrent && known < current.confirmed)) Object.assign(current, { after: earliest, rows: [] });
       if (isCurrent) current.confirmed = known;

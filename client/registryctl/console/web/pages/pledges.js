@@ -1,4 +1,5 @@
-// The pledges page: verifies one pledge, and lists the open pledges, starting with the nearest to its warning line.
+// The pledges page. It verifies one pledge and lists all open pledges, starting with those whose price is closest to a
+// margin call.
 import { html, useMemo, useState } from '../vendor/ui.js';
 import { fen, narrow, perCent, signed } from '../format.js';
 import { isBroken, useLine } from '../line.js';
@@ -44,7 +45,8 @@ function margin({ price_yuan: price, warning_price_yuan: line }) {
 }
 
 /**
- * Shows the list only while a quorum confirms it, because a reader would take `active` for a verification.
+ * Lists the open pledges, but only while a quorum confirms the list. A reader could mistake a stale status
+ * `active` for proof that a pledge is in force.
  * @param {{ chosen?: string }} props
  */
 function Pledges({ chosen }) {
@@ -63,10 +65,10 @@ function Pledges({ chosen }) {
     figure(t('Value, CNY'), 'value_yuan', 9),
     figure(t('Close'), 'price_yuan', 5),
     figure(t('Warning line'), 'warning_price_yuan'),
-    { title: t('Above the line'), cell: margin, isFigure: true, width: 7.5 },
+    { title: t('Above warning line'), cell: margin, isFigure: true, width: 9.5 },
   ];
   /** @param {Row} list */
-  const show = (list) => html`${!isConfirmed && html`<${Empty}>${t('Shown once a quorum confirms the list')}<//>`}
+  const show = (list) => html`${!isConfirmed && html`<${Empty}>${t('The list is hidden until a quorum of nodes confirms that it is current')}<//>`}
     <div class=${isConfirmed ? undefined : 'withheld'}><${Table} filter=${typed} title=${t('Open pledges')} columns=${columns} rows=${rows} empty=${typed ? t('None') : t('No allowances are pledged')}
       isChosen=${(/** @type {Row} */ of) => String(of.pledge_id) === chosen} />
     <${Count} shown=${rows.length} list=${list} /></div>`;

@@ -26,7 +26,7 @@ export function Page({ chosen }) {
   const instrument = chosen.instrument ?? (board.data ? mostTraded(board.data.prices) : board.fault && all[0]?.instrument);
   const prices = useList('prices', 'prices', instrument ? { instrument } : null);
   const published = useView('published', {}, { version: 0, everyMs: 60_000 });
-  // The latest days come last.
+  // A truncated list is missing the latest days, because they come last, so do not show it.
   const rows = prices.data?.is_cut ? undefined : prices.data?.rows;
   const origins = published.data?.days;
   // Redraw the chart only when the figures change.
@@ -34,7 +34,8 @@ export function Page({ chosen }) {
   const days = useMemo(() => withOrigin(rows ?? [], origins), [figures]);
   const fault = instruments.fault ?? prices.fault ?? published.fault;
   const others = all.length > 1 && html`<${Instruments} all=${all} shown=${instrument} />`;
-  // Wait for the list of published days, so that a generated day is never shown without its label.
+  // A sample registry has both real (published) and generated days. Wait for the list of real days, so that a generated
+  // day is never shown without its label.
   if (days.length === 0 || !published.data) {
     const isRead = instruments.data && (all.length === 0 || (rows && published.data));
     return html`${others}<section><${Fault} fault=${fault} />
@@ -79,7 +80,7 @@ function Headline({ day, isLatest }) {
       <p class="close ${trend(moved)}"><strong>${day.close_yuan}</strong>
         <span><span>${moved !== 0n && html`<small aria-hidden="true">${moved > 0n ? '▲' : '▼'}</small>`}${signed(moved)}</span>
         <span>${signed(perCent(moved, before))}%</span></span></p>
-      <p class="note">${day.open_yuan ? meaning : t('No listed trade: the previous close, CNY per tonne')}</p>
+      <p class="note">${day.open_yuan ? meaning : t('No listed trades on this day, so the previous close is shown, CNY per tonne')}</p>
     </div>
     <${Facts} facts=${[
       price(t('Open'), day.opening_price_yuan || day.open_yuan),
@@ -113,7 +114,7 @@ function Candles({ days, day, stamp, onPick }) {
     <p class="note source">
       <span>${t('The close is the average of the day\'s listed trades.')}${' '}
         ${day.origin
-          ? html`<span class="attention">${t('Sample: days with a dot are the exchange\'s published figures, all others are generated.')}</span>`
+          ? html`<span class="attention">${t('Sample data: days with a dot show the exchange\'s published figures. All other days are generated.')}</span>`
           : t('Source: the exchange\'s trades, as received by the registry.')}</span>
       <span>${t('Chart:')} <a href="https://www.tradingview.com/" rel="noreferrer">TradingView Lightweight Charts™</a></span>
     </p>

@@ -27,7 +27,8 @@ export function Page({ chosen, now }) {
   const found = day.data;
   const date = found?.date ?? asked;
   const isLatest = useConfirmed(days) && date === latest;
-  // A day's trades change only when its totals change, or through an amendment.
+  // Reload the trades only when the day's totals change. While the day is disputed, also reload on every ledger change,
+  // because an amendment may leave the totals unchanged.
   const amended = useLine((line) => found?.state === 'DISPUTED' && line.now?.changes);
   const version = found && JSON.stringify({ ...found, stamp: found.stamp.stale, amended });
   if (!date) {
@@ -66,7 +67,7 @@ function Day({ day, isLatest }) {
   /** @param {string} title @param {number} count @returns {import('../parts.js').Fact} */
   const trouble = (title, count) => [title, grouped(count), '', count > 0 ? 'attention' : ''];
   return html`
-    ${isLatest && day.date < date && html`<p class="when">${t('This is the latest settlement day. The registry has not opened today, {date}.', { date })}</p>`}
+    ${isLatest && day.date < date && html`<p class="when">${t('This is the latest settlement day. The registry has not opened a settlement day for today, {date}.', { date })}</p>`}
     <ol class="steps">${STEPS.map(step)}</ol>
     ${day.state === 'DISPUTED' && html`<p class="fault"><strong>${t('The exchange\'s clearing hash differs from the registry\'s.')}</strong>
       ${' '}${day.dispute_reason}</p>`}
@@ -87,7 +88,8 @@ function Held({ day, role }) {
   const { date, held_count: count, topup_deadline_ms: deadline } = day;
   const held = useList('held', 'trades', count > 0 ? { date } : null);
   const lacks = useView('shortages', count > 0 && !settings.isWall ? { date } : null, { isLong: true });
-  // The shortages carry no freshness stamp, so hide them while the connection is interrupted.
+  // The response with the shortages does not say how old it is, so hide the shortages while the connection is
+  // interrupted.
   const shortages = useLine(isBroken) || lacks.fault ? [] : lacks.data?.shortages ?? [];
   /** @param {Row} list */
   const show = ({ rows }) => {
@@ -101,7 +103,7 @@ function Held({ day, role }) {
       ${shortages.slice(0, SHORTAGES_SHOWN).map((/** @type {Row} */ of) => html`<div class="told"><${Told} told=${of.told} /></div>`)}
       ${shortages.length > SHORTAGES_SHOWN && html`<div class="told"><p>${t('More accounts have a shortage. To list them, run:')}</p>
         <${Command} line=${`registryctl day held --date ${date}`} /></div>`}
-      ${role === 'registry' && numbers.length > 0 && html`<div class="told"><p>${t('After a top-up:')}</p>
+      ${role === 'registry' && numbers.length > 0 && html`<div class="told"><p>${t('After a top-up, retry the held trades:')}</p>
         <${Command} line=${`registryctl day retry-held --date ${date} --trades ${numbers.join(',')}`} /></div>`}`;
   };
   const got = count > 0 ? held : { data: { rows: [], stamp: day.stamp } };
@@ -126,7 +128,7 @@ function Balances() {
   const columns = [
     text(t('Bank'), (bank) => `${bank.bank_id} ${bank.name}`),
     figure(t('Ledger balance, CNY'), 'expected_yuan'),
-    { title: t('Report minus ledger'), cell: difference, isFigure: true },
+    { title: t('Reported minus ledger'), cell: difference, isFigure: true },
   ];
   return html`<${Section} name="balances" title=${t('Bank balances')} got=${useView('reconciliation', {})}
     show=${(/** @type {Row} */ of) => html`<${Table} title=${t('Bank balances')} columns=${columns} rows=${of.banks} isWhole />`} />`;

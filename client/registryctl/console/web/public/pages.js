@@ -31,7 +31,7 @@ export function Report({ chosen }) {
       figure(t('Volume since {since}, t', { since }), 'since_2021_tco2e'),
       figure(t('Turnover since {since}, CNY', { since }), 'since_2021_yuan'),
     ];
-    const indexed = index.data ? index.data.days[0]?.index_yuan ?? '' : index.status ? t('This could not be read.') : t('Reading…');
+    const indexed = index.data ? index.data.days[0]?.index_yuan ?? '' : index.status ? t('The data could not be loaded.') : t('Reading…');
     return html`
       <${Facts} large facts=${[
         [t('Volume, t'), grouped(total.day_tco2e)],
@@ -74,7 +74,7 @@ export function Status({ chosen: { year = String(thisYear() - 1), province, afte
   ];
   /** @param {Row} of */
   const summary = (of) => html`<${Table} isWhole title=${t('By province')} columns=${groups} rows=${of.groups} />
-    <p class="note">${t('Quantities are published only for groups of at least {least} firms. Firms in no group: {count}.', { least: of.minimum_group, count: grouped(of.left_out_firm_count) })}</p>`;
+    <p class="note">${t('Quantities are published only for groups of at least {least} firms. Firms that are not counted in any group: {count}.', { least: of.minimum_group, count: grouped(of.left_out_firm_count) })}</p>`;
   const firms = [
     text(t('Name'), 'holder'),
     text(t('Province'), 'province'),

@@ -38,7 +38,8 @@ function why(status) {
 
 /** @param {{ title: string, read: Read, tools?: unknown, show: (data: Row) => unknown }} props */
 export function Published({ title, read: { view, asked, data, status, reason }, tools, show }) {
-  // The download links name the day that is shown, even if a later day has closed since.
+  // Put the displayed date in the download links. Without it, they would return a newer report once the next day has
+  // closed.
   const shown = view === 'report' ? { date: data?.date } : asked;
   const [flag, from] = data?.next?.split(' ') ?? [];
   /** @param {Row} of */

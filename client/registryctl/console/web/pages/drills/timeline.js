@@ -1,4 +1,5 @@
-// The timeline of a drill: for each city, the state of each node and the probe writes that were acknowledged.
+// The timeline of a drill. For each city it shows the state of each node, and when the drill's test writes (probes)
+// were acknowledged.
 import { html } from '../../vendor/ui.js';
 import { grouped } from '../../format.js';
 import { byCity } from '../../header.js';

@@ -18,7 +18,7 @@ const Answer = ({ answer, says, children }) =>
 
 /** @param {{ fault?: Row }} props */
 export const Unverifiable = ({ fault }) => html`<${Answer} answer="unknown" says=${t('Cannot be verified now')}>
-  ${fault ? html`<${Fault} fault=${fault} />` : html`<p>${t('This does not mean that the pledge is valid or invalid. The page keeps trying.')}</p>`}
+  ${fault ? html`<${Fault} fault=${fault} />` : html`<p>${t('The pledge may or may not be valid. This page keeps trying to verify it.')}</p>`}
 <//>`;
 
 /** @param {{ pledge: string, now: Now }} props */
@@ -35,11 +35,11 @@ export function Verdict({ pledge, now }) {
     return html`<${Answer} answer="no" says=${t('There is no pledge {pledge}', { pledge })} />`;
   }
   if (fault || !data || data.stamp.stale) return html`<${Unverifiable} fault=${fault} />`;
-  const yes = data.stamp.one_city ? t('In force; one city is out of the quorum') : t('In force in both cities');
+  const yes = data.stamp.one_city ? t('In force, but one city is out of the quorum') : t('In force in both cities');
   return html`
     <${Answer} answer=${data.recognised ? 'yes' : 'no'} says=${data.recognised ? yes : t('Not in force')}>
       <p>${t('Pledge {pledge}: {state}', { pledge, state: named(data.status, 'PLEDGE_STATUS_') })}
-        ${data.court_stays > 0 && html` <span class="attention">${t('A court has frozen it.')}</span>`}
+        ${data.court_stays > 0 && html` <span class="attention">${t('A court has frozen this pledge.')}</span>`}
         ${data.cure_deadline_ms > 0 && html` <span class="attention">${t('More collateral is due by {time}.', { time: moment(data.cure_deadline_ms) })}</span>`}
         ${' '}<span aria-live="off"><${Stamp} stamp=${data.stamp} /></span></p>
     <//>

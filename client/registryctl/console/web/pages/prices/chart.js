@@ -10,7 +10,7 @@ import { candleTrend, volume } from './days.js';
 /** @typedef {typeof import('../../vendor/charts.js')} Library */
 /** @typedef {ReturnType<typeof draw>} Drawn */
 
-/** A year of trading days. */
+/** The maximum number of days that the chart shows at first: about one year of trading days. */
 const MOST_IN_SIGHT = 250;
 const FEWEST_IN_SIGHT = 40;
 

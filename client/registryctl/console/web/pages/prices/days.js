@@ -12,7 +12,7 @@ export const volume = (day) => BigInt(day.listed_tco2e) + BigInt(day.block_tco2e
 /** @param {Row} day */
 export const turnover = (day) => fen(day.listed_yuan) + fen(day.block_yuan) + auctioned(day);
 
-/** Returns the instrument with the highest volume, which the board shows first. @param {Row[]} lines of one day */
+/** Returns the instrument with the highest volume, which the board shows first. @param {Row[]} lines the prices of all instruments on one day */
 export const mostTraded = (lines) => lines.reduce((most, line) => (volume(line) > volume(most) ? line : most), lines[0])?.instrument;
 
 /** @param {bigint} moved */
