@@ -181,8 +181,12 @@ async fn what_befalls_one_node_is_drilled_on_a_named_cluster() -> anyhow::Result
         passed(&asked, &reports).await?;
         saw(&reports, steps)
     };
-    let behind =
-        ["raises the alarm CLOCK_BEHIND", "was made the leader", "gave up the leadership", "has cleared the alarm CLOCK_BEHIND"];
+    let behind = [
+        "raises the alarm CLOCK_BEHIND",
+        "was made the leader",
+        "gave up the leadership",
+        "has cleared the alarm CLOCK_BEHIND",
+    ];
     drill("clock-behind", &behind).await?;
     let ending = ["raises the alarm CERTIFICATE_ENDS", "has cleared the alarm CERTIFICATE_ENDS"];
     drill("certificate-renewal", &ending).await?;
@@ -209,10 +213,15 @@ async fn what_befalls_one_node_is_drilled_on_a_named_cluster() -> anyhow::Result
     let path = kept.0.join("earlier.toml").display().to_string();
     fs::write(&path, earlier.join("\n"))?;
     let asked = ["clock-behind", "--target", &path, "--confirm", "staging"];
-    refused(&asked, &reports, "[commands] section of the target file must define `set_clock`").await?;
+    refused(&asked, &reports, "[commands] section of the target file must define `set_clock`")
+        .await?;
 
-    let back =
-        ["is fenced", "raises the alarm MEMBER_FENCED", "cluster seat", "has cleared the alarm MEMBER_FENCED"];
+    let back = [
+        "is fenced",
+        "raises the alarm MEMBER_FENCED",
+        "cluster seat",
+        "has cleared the alarm MEMBER_FENCED",
+    ];
     drill("disk-put-back", &back).await?;
     let authority = |name: &str| kept.0.join("pki").join(name).display().to_string();
     let verified = passed(&["verify", "--peer-ca", &authority("peer-ca.pem")], &reports).await?;

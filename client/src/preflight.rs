@@ -136,13 +136,19 @@ impl ClusterView<'_> {
         let (Planned::Lead(city) | Planned::Leave(city)) = planned;
         let cities = names(self.topology.cities.iter().map(|of| of.city.as_str()));
         match self.topology.cities.iter().find(|of| of.city == city) {
-            None => check("city", false, format!("{city} is not a city of this cluster, which has {cities}")),
+            None => check(
+                "city",
+                false,
+                format!("{city} is not a city of this cluster, which has {cities}"),
+            ),
             Some(of) if of.is_witness => check(
                 "city",
                 false,
                 format!("{city} is the witness site, which cannot host the leader"),
             ),
-            Some(_) => check("city", true, format!("{city} is one of the cluster's cities ({cities})")),
+            Some(_) => {
+                check("city", true, format!("{city} is one of the cluster's cities ({cities})"))
+            }
         }
     }
 
@@ -218,7 +224,8 @@ impl ClusterView<'_> {
             let behind = lag(node.node_id).map_or("silent".to_owned(), |of| of.to_string());
             format!("{} {behind}", node.node_name)
         });
-        let found = format!("log entries behind the leader: {}", each.collect::<Vec<String>>().join(", "));
+        let found =
+            format!("log entries behind the leader: {}", each.collect::<Vec<String>>().join(", "));
         let enough = match planned {
             Planned::Lead(_) => ready > 0,
             Planned::Leave(_) => ready * 2 > next.len(),
@@ -236,7 +243,9 @@ impl ClusterView<'_> {
         let found = match digests.len() {
             0 => format!("no node has a state digest for log index {at_log_index}"),
             1 => format!("identical state at log index {at_log_index}"),
-            different => format!("the nodes have {different} different states at log index {at_log_index}"),
+            different => {
+                format!("the nodes have {different} different states at log index {at_log_index}")
+            }
         };
         check("state digests", digests.len() == 1, found)
     }
@@ -245,7 +254,8 @@ impl ClusterView<'_> {
         let offsets = || self.answers.iter().map(|(node, _)| node.clock_offset_ms);
         let (least, most) = (offsets().min().unwrap_or(0), offsets().max().unwrap_or(0));
         let apart = most.saturating_sub(least);
-        let found = format!("the clocks differ by {apart} ms, and the limit is {CLOCK_OFFSET_LIMIT_MS} ms");
+        let found =
+            format!("the clocks differ by {apart} ms, and the limit is {CLOCK_OFFSET_LIMIT_MS} ms");
         check("clocks", apart <= CLOCK_OFFSET_LIMIT_MS, found)
     }
 
@@ -272,8 +282,13 @@ impl ClusterView<'_> {
             status.certificate_expires_at_ms.saturating_sub(status.clock_ms) / CERTIFICATE_LEFT_MS
         });
         let found = match ending.is_empty() {
-            true => format!("the earliest TLS certificate expiry is in {} days", left.min().unwrap_or(0)),
-            false => format!("the TLS certificate has less than a day left on {}", ending.join(", ")),
+            true => format!(
+                "the earliest TLS certificate expiry is in {} days",
+                left.min().unwrap_or(0)
+            ),
+            false => {
+                format!("the TLS certificate has less than a day left on {}", ending.join(", "))
+            }
         };
         check("certificates", ending.is_empty(), found)
     }

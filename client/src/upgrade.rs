@@ -42,7 +42,9 @@ pub fn check_activation(
 
 fn next(in_force: u32, rules_version: u32) -> Check {
     let passed = in_force.checked_add(1) == Some(rules_version);
-    let found = format!("version {in_force} of the rules is in force, and version {rules_version} is requested");
+    let found = format!(
+        "version {in_force} of the rules is in force, and version {rules_version} is requested"
+    );
     Check { what: "next version", passed, found }
 }
 
@@ -87,7 +89,10 @@ fn known(
             None => format!("{} does not answer", node.node_name),
             Some(status) => {
                 let GetStatusReply { version, rules_known, .. } = status;
-                format!("{} runs {version} and supports rules up to version {rules_known}", node.node_name)
+                format!(
+                    "{} runs {version} and supports rules up to version {rules_known}",
+                    node.node_name
+                )
             }
         }
     });

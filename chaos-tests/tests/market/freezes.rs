@@ -33,7 +33,10 @@ async fn a_queued_court_takes_the_allowances_when_the_first_freeze_expires() -> 
     assert_eq!(column(&listed, "queued_tco2e"), "0 500");
     assert_eq!(column(&listed, "expires_on_date"), format!("{last_day} null"));
     let lifting = scene.run(OFFICER, "freeze lift --freeze 1 --document d").await?;
-    assert!(lifting.to_string().contains("freeze 2 of second is waiting for the same assets"), "{lifting}");
+    assert!(
+        lifting.to_string().contains("freeze 2 of second is waiting for the same assets"),
+        "{lifting}"
+    );
     scene.audit().await?;
 
     // Nobody sends a command. The leader ends the freeze by itself.

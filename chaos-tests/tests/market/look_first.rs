@@ -182,7 +182,8 @@ async fn under_maker_checker(desk: &Desk<'_>) -> anyhow::Result<()> {
     let transfer = ["compliance", "transfer", "--cause", "merger", "--from", "3", "--to", "4"];
     let transfer = [&transfer[..], &["--document", "merger 1", "--sha256", &hash]].concat();
     let proposed = desk.run(OFFICER, &transfer).await?.done();
-    let loses = "account 3 (Firm 3) permanently loses 70 t of CEA-2020; account 4 (Firm 4) gets them";
+    let loses =
+        "account 3 (Firm 3) permanently loses 70 t of CEA-2020; account 4 (Firm 4) gets them";
     assert_eq!(proposed["effects"][0]["effect"], loses, "{proposed:#}");
     let id = proposed["proposal_id"].to_string();
     let show = ["control", "show", "--proposal", &id];
@@ -191,7 +192,11 @@ async fn under_maker_checker(desk: &Desk<'_>) -> anyhow::Result<()> {
 
     let suspend = desk.run(OFFICER, &["day", "suspend", "--date", DATE]).await?.done();
     let stops = suspend["effects"][0]["effect"].to_string();
-    assert!(stops.contains("is suspended in the state CONFIRMED") && stops.contains("waiting for delivery: 60"), "{stops}");
+    assert!(
+        stops.contains("is suspended in the state CONFIRMED")
+            && stops.contains("waiting for delivery: 60"),
+        "{stops}"
+    );
     let leave = ["failover", "leave", "--city", "shanghai", "--document", "change 7"];
     let leave = desk.run("operator-1", &leave).await?.done();
     assert!(leave["effects"].to_string().contains("may not be stored in shanghai"), "{leave:#}");

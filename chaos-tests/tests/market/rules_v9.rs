@@ -294,7 +294,9 @@ async fn carried_over(scene: &Scene) -> anyhow::Result<()> {
     scene.assert_refused(firm, &format!("{decline} 2"), "APPLICATION_CLOSED").await;
     scene.assert_refused(firm, &format!("{decline} 3"), "UNKNOWN_APPLICATION").await;
     let process = "carry-over process --document d --applied-until";
-    scene.assert_refused(OFFICER, &format!("{process} {DAY}"), "no pending carry-over application").await;
+    scene
+        .assert_refused(OFFICER, &format!("{process} {DAY}"), "no pending carry-over application")
+        .await;
     scene.by_two([OFFICER, CHECKER], &format!("{process} 2099-12-31")).await?;
     let listed = scene.run(firm, "carry-over applications").await?;
     assert_eq!(column(&listed["applications"], "state"), "DONE DECLINED");

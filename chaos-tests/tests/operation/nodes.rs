@@ -190,7 +190,10 @@ async fn a_node_has_moved_once_it_answers_where_it_was_moved_to() -> anyhow::Res
     // The others reach it, clients do not: it still serves them at its old port.
     let missing = move_to(&cluster, moved, (&peer, &new), "10").await.expect_err("not there");
     let told = missing.to_string();
-    assert!(told.contains("the new addresses are recorded, but node 12 does not respond"), "{told}");
+    assert!(
+        told.contains("the new addresses are recorded, but node 12 does not respond"),
+        "{told}"
+    );
     cluster.stop(moved).await?;
     let path = cluster.plan().config_paths().find(|path| path.ends_with("sh-2.toml"));
     let path = path.expect("its file").to_owned();
@@ -198,6 +201,11 @@ async fn a_node_has_moved_once_it_answers_where_it_was_moved_to() -> anyhow::Res
     std::fs::write(&path, text.replace(&format!("\"{old}\""), &format!("\"{new}\"")))?;
     cluster.launch_with(moved, &[])?;
     let told = move_to(&cluster, moved, (&peer, &new), "60").await?;
-    assert!(told.contains(&format!("node 12 is replicating the log, and clients can reach it at {new}")), "{told}");
+    assert!(
+        told.contains(&format!(
+            "node 12 is replicating the log, and clients can reach it at {new}"
+        )),
+        "{told}"
+    );
     Ok(())
 }

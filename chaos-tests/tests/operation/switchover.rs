@@ -73,7 +73,10 @@ async fn a_switchover_is_not_begun_when_the_preflight_finds_something() -> anyho
     };
     let before = cluster.leader().await?;
     let told = switchover(&cluster, "beijing").await.expect_err("no such city").to_string();
-    assert!(told.contains("beijing is not a city of this cluster, which has shanghai, wuhan"), "{told}");
+    assert!(
+        told.contains("beijing is not a city of this cluster, which has shanghai, wuhan"),
+        "{told}"
+    );
     let to = if before.city == "shanghai" { "wuhan" } else { "shanghai" };
     let down = cluster.nodes_in(to)[..2].to_vec();
     for id in &down {

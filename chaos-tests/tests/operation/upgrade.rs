@@ -221,7 +221,10 @@ async fn the_preflight_lets_a_wholly_upgraded_cluster_activate() -> anyhow::Resu
         cluster.registryctl("registry-officer-1", [&command, more].concat()).await
     };
     let told = to("3", &[]).await.expect_err("not the next version").to_string();
-    assert!(told.contains("version 1 of the rules is in force, and version 3 is requested"), "{told}");
+    assert!(
+        told.contains("version 1 of the rules is in force, and version 3 is requested"),
+        "{told}"
+    );
     to("2", &["--dry-run"]).await?;
     let proposed = to("2", &["--output", "json"]).await?;
     let proposed: serde_json::Value = serde_json::from_str(&proposed)?;
@@ -241,7 +244,10 @@ async fn the_preflight_lets_a_wholly_upgraded_cluster_activate() -> anyhow::Resu
     assert!(told.contains("UNKNOWN_PROPOSAL"), "{told}");
     assert_eq!(rules_in_force(&cluster).await?, [2; 6]);
     let told = to("2", &[]).await.expect_err("in force already").to_string();
-    assert!(told.contains("version 2 of the rules is in force, and version 2 is requested"), "{told}");
+    assert!(
+        told.contains("version 2 of the rules is in force, and version 2 is requested"),
+        "{told}"
+    );
     Ok(())
 }
 

@@ -52,7 +52,9 @@ async fn other_peoples_tools_verify_follow_and_cosign() -> anyhow::Result<()> {
     // Another publisher is told what the witness signed last, and goes on from there.
     scene.ok("operator-1", "journal publish --out second --witnesses wider.txt").await?;
     server.kill().await?;
-    scene.fails("operator-1", publish, (4, "without the cosignature of the witness outside")).await?;
+    scene
+        .fails("operator-1", publish, (4, "without the cosignature of the witness outside"))
+        .await?;
     scene.ok(ANYBODY, "journal monitor --policy policy.txt --from public --state kept").await?;
     Ok(())
 }

@@ -77,7 +77,9 @@ async fn a_monitor_follows_both_cities_and_shouts_at_a_second_history() -> anyho
     for tile in files_below(&scene.path("wuhan/tile/1"))? {
         fs::write(&tile, vec![7; fs::read(&tile)?.len()])?;
     }
-    scene.fails(ANYBODY, &format!("{MONITOR} kept"), (7, "do not match the signed checkpoint")).await?;
+    scene
+        .fails(ANYBODY, &format!("{MONITOR} kept"), (7, "do not match the signed checkpoint"))
+        .await?;
     assert!(!scene.path("kept.evidence").exists());
     scratch::copy(&scene.path("tiles"), &scene.path("wuhan/tile"))?;
 

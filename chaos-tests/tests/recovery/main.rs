@@ -249,7 +249,8 @@ async fn a_city_that_lives_or_a_city_without_the_right_is_refused() -> anyhow::R
     assert!(refused.contains("not a witness site; the cluster has shanghai, wuhan"), "{refused}");
     let refused = recover(&cluster, "shanghai", &[]).await.expect_err("it lives").to_string();
     assert!(
-        refused.contains("shanghai is not lost, because these nodes still respond: sh-1, sh-2, sh-3"),
+        refused
+            .contains("shanghai is not lost, because these nodes still respond: sh-1, sh-2, sh-3"),
         "{refused}"
     );
 
@@ -267,10 +268,16 @@ async fn a_city_that_lives_or_a_city_without_the_right_is_refused() -> anyhow::R
     }
     // One of the city still answers, if only to the survivors.
     let refused = recover(&cluster, "wuhan", &[]).await.expect_err("wh-3 lives").to_string();
-    assert!(refused.contains("wuhan is not lost, because these nodes still respond: wh-3"), "{refused}");
+    assert!(
+        refused.contains("wuhan is not lost, because these nodes still respond: wh-3"),
+        "{refused}"
+    );
     cluster.kill(killed[2])?;
     let refused = recover(&cluster, "wuhan", &[]).await.expect_err("no right").to_string();
-    assert!(refused.contains("shanghai does not have the right to recover alone, because wuhan holds"), "{refused}");
+    assert!(
+        refused.contains("shanghai does not have the right to recover alone, because wuhan holds"),
+        "{refused}"
+    );
     // One person is not enough.
     let alone = ["failover", "recover", "--lost", "wuhan", "--override", &sealed];
     let checker = cluster.plan().pki_dir().join("operator-1").display().to_string();

@@ -230,8 +230,9 @@ impl Auditor {
         event: Result<Event, DecodeError>,
     ) -> Result<Event, Finding> {
         let next = self.event_count() + 1;
-        let event = event
-            .map_err(|error| Violation::new("encoding of the event", "a valid event", error).at(next, ""))?;
+        let event = event.map_err(|error| {
+            Violation::new("encoding of the event", "a valid event", error).at(next, "")
+        })?;
         let kind = event.what.name();
         self.check_place(&event, bytes).map_err(|wrong| wrong.at(next, kind))?;
         Ok(event)
@@ -240,7 +241,11 @@ impl Auditor {
     fn check_place(&self, event: &Event, bytes: &[u8]) -> CheckResult {
         same("number of the event", self.event_count() + 1, event.number)?;
         if event.to_bytes() != bytes {
-            return Err(Violation::new("encoding of the event", "the canonical encoding", "a different encoding"));
+            return Err(Violation::new(
+                "encoding of the event",
+                "the canonical encoding",
+                "a different encoding",
+            ));
         }
         if event.log_index < self.log_index {
             let expected = format!("{} or later", self.log_index);
@@ -248,7 +253,11 @@ impl Auditor {
         }
         if event.ledger_time_ms < self.ledger_time_ms {
             let expected = format!("{} or later", self.ledger_time_ms);
-            return Err(Violation::new("ledger time of the event, in ms", expected, event.ledger_time_ms));
+            return Err(Violation::new(
+                "ledger time of the event, in ms",
+                expected,
+                event.ledger_time_ms,
+            ));
         }
         self.cluster.check_founding(event)?;
         self.cluster.check_salt(event)?;
@@ -260,7 +269,11 @@ impl Auditor {
             | EventKind::TradesSettled { count, .. }
                 if !(1..=IMPOSSIBLE_COUNT).contains(&count) =>
             {
-                Err(Violation::new("number of items in the event", format!("1 to {IMPOSSIBLE_COUNT}"), count))
+                Err(Violation::new(
+                    "number of items in the event",
+                    format!("1 to {IMPOSSIBLE_COUNT}"),
+                    count,
+                ))
             }
             _ => Ok(()),
         }
@@ -840,14 +853,22 @@ impl Auditor {
             }
             (EventKind::ProceedsPaid { fen, disposed, .. }, awaited) => {
                 let Some(Awaited::Proceeds { fen: due, disposed: done, .. }) = awaited else {
-                    return Err(Violation::new("payment of enforcement proceeds", "an enforcement sale directly before this event", "no such event"));
+                    return Err(Violation::new(
+                        "payment of enforcement proceeds",
+                        "an enforcement sale directly before this event",
+                        "no such event",
+                    ));
                 };
                 same("proceeds due to the pledgee, in fen", *due, *fen)?;
                 same("whether the enforcement of the pledge is complete", *done, *disposed)?;
             }
             (EventKind::MarginCalled { .. } | EventKind::MarginCured { .. }, None) => {
                 let found = event.what.name();
-                return Err(Violation::new("required follow-up event", "no margin call or cure", found));
+                return Err(Violation::new(
+                    "required follow-up event",
+                    "no margin call or cure",
+                    found,
+                ));
             }
             _ => {}
         }
@@ -871,7 +892,11 @@ impl Auditor {
             return Err(Violation::new("settlement day", format!("a day after {last}"), date));
         }
         same(format!("whether {date} is a holiday"), false, self.holidays.contains(&date))?;
-        same(format!("whether the market is closed on {date}"), false, self.parameters.is_closed(date))?;
+        same(
+            format!("whether the market is closed on {date}"),
+            false,
+            self.parameters.is_closed(date),
+        )?;
         let mut day = Day::new(date, topup_window_ms)?;
         day.last_closes_fen = self.books.last_closes_fen();
         self.past_days.open(date, self.last_date.is_none())?;
@@ -891,9 +916,10 @@ impl Auditor {
     pub(crate) fn day_and_books(&mut self, date: Date) -> CheckResult<(&mut Day, &mut Books)> {
         let what = format!("settlement day {date}");
         let expected = self.day.as_ref().map(|day| day.date.to_string());
-        let expected = expected.map_or("no such event, because all days are final".to_owned(), |date| {
-            format!("{date}, the only day that is not final")
-        });
+        let expected = expected
+            .map_or("no such event, because all days are final".to_owned(), |date| {
+                format!("{date}, the only day that is not final")
+            });
         match self.day.as_mut().filter(|day| day.date == date) {
             Some(day) => Ok((day, &mut self.books)),
             None => Err(Violation::new(what, expected, date)),

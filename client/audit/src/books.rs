@@ -138,9 +138,9 @@ impl InstrumentBooks {
 }
 
 fn add(what: impl Fn() -> String, to: &mut i64, more: i64) -> CheckResult {
-    *to = to
-        .checked_add(more)
-        .ok_or_else(|| Violation::new(what(), "a sum that fits in 64 bits", format!("{to} and {more}")))?;
+    *to = to.checked_add(more).ok_or_else(|| {
+        Violation::new(what(), "a sum that fits in 64 bits", format!("{to} and {more}"))
+    })?;
     Ok(())
 }
 
@@ -206,9 +206,11 @@ impl Books {
         let books = BankBooks { name: name.to_owned(), ..BankBooks::default() };
         match self.banks.insert(bank, books) {
             None => Ok(()),
-            Some(_) => {
-                Err(Violation::new(format!("bank {bank}"), "a bank that is not admitted yet", "admitted"))
-            }
+            Some(_) => Err(Violation::new(
+                format!("bank {bank}"),
+                "a bank that is not admitted yet",
+                "admitted",
+            )),
         }
     }
 
@@ -217,7 +219,11 @@ impl Books {
             InstrumentBooks { last_close_fen: reference_price_fen, ..InstrumentBooks::default() };
         match self.instruments.insert(code, books) {
             None => Ok(()),
-            Some(_) => Err(Violation::new(code.to_string(), "an instrument that is not registered yet", "registered")),
+            Some(_) => Err(Violation::new(
+                code.to_string(),
+                "an instrument that is not registered yet",
+                "registered",
+            )),
         }
     }
 
@@ -312,7 +318,10 @@ impl Books {
             Posting::GoodsPot { instrument, pot, .. } => {
                 let tonnes = self.instruments.get(&instrument).map_or(0, |books| books.pot(pot));
                 let is = if pot == GoodsPot::Issued { tonnes.saturating_neg() } else { tonnes };
-                check_not_negative(|| format!("{pot} control account of {instrument}, in tonnes"), is)
+                check_not_negative(
+                    || format!("{pot} control account of {instrument}, in tonnes"),
+                    is,
+                )
             }
             Posting::CashPot { pot: CashPot::Interbank, .. } => Ok(()),
             Posting::CashPot { bank, pot, .. } => {
@@ -336,8 +345,9 @@ impl Books {
     fn check_bank(&self, bank: u64) -> CheckResult {
         let Some(books) = self.banks.get(&bank) else { return Ok(()) };
         let outside: i128 = books.pots_fen.iter().map(|fen| i128::from(*fen)).sum();
-        let what =
-            format!("money of all accounts at bank {bank}, compared with its control accounts, in fen");
+        let what = format!(
+            "money of all accounts at bank {bank}, compared with its control accounts, in fen"
+        );
         same(what, -outside, books.money_fen.into())
     }
 
@@ -481,8 +491,9 @@ impl Books {
         tonnes: i64,
     ) -> CheckResult {
         let mut sold = self.account_mut(account)?.sold.iter_mut().rev();
-        let none =
-            || Violation::new(format!("trades of account {account} on {date}"), "at least one", "none");
+        let none = || {
+            Violation::new(format!("trades of account {account} on {date}"), "at least one", "none")
+        };
         let (.., sum) =
             sold.find(|(on, of, _)| (*on, *of) == (date, instrument)).ok_or_else(none)?;
         *sum = sum.saturating_sub(tonnes);

@@ -131,7 +131,11 @@ impl Cluster {
         same("id of the cluster whose backup was restored", self.cluster_id.as_str(), source.0)?;
         same("recovery epoch", self.recovery_epoch, source.1)?;
         if cluster_id == source.0 {
-            return Err(Violation::new("id of the restored cluster", "an id different from the source cluster's", cluster_id));
+            return Err(Violation::new(
+                "id of the restored cluster",
+                "an id different from the source cluster's",
+                cluster_id,
+            ));
         }
         let (to_be_founded, activations) = (Some(cluster_id.to_owned()), self.activations);
         *self = Self { to_be_founded, activations, ..Self::default() };
@@ -206,17 +210,31 @@ impl Cluster {
             }
             ClusterChange::NodeAdmitted => {
                 if self.admitted.contains(node_id) {
-                    return Err(Violation::new("node", "a node that was never added before", node_id));
+                    return Err(Violation::new(
+                        "node",
+                        "a node that was never added before",
+                        node_id,
+                    ));
                 }
                 self.admitted.push(*node_id);
             }
             ClusterChange::RulesActivated => {
                 let next = self.rules_version() + 1;
                 let told = note.split_once(':').map_or("none", |(version, _)| version);
-                same("version of the rules that is activated", format!("version {next}").as_str(), told)?;
+                same(
+                    "version of the rules that is activated",
+                    format!("version {next}").as_str(),
+                    told,
+                )?;
                 if next > RULES_KNOWN {
-                    let known = format!("at most {RULES_KNOWN} (use a newer release to audit this journal)");
-                    return Err(Violation::new("version of the rules that this audit supports", known, next));
+                    let known = format!(
+                        "at most {RULES_KNOWN} (use a newer release to audit this journal)"
+                    );
+                    return Err(Violation::new(
+                        "version of the rules that this audit supports",
+                        known,
+                        next,
+                    ));
                 }
                 self.activations += 1;
             }

@@ -145,8 +145,9 @@ impl Compliance {
                 let mut of_account = self.owed.iter_mut().filter(|((_, of), _)| of == account);
                 let counts = of_account.find(|(_, owed)| owed.emissions == *corrects);
                 let expected = format!("a current emissions record of account {account}");
-                let (_, owed) =
-                    counts.ok_or_else(|| Violation::new("emissions record that is corrected", expected, corrects))?;
+                let (_, owed) = counts.ok_or_else(|| {
+                    Violation::new("emissions record that is corrected", expected, corrects)
+                })?;
                 (owed.emissions, owed.tonnes) = (*emissions, *tonnes);
                 Ok(())
             }
@@ -209,9 +210,11 @@ impl Compliance {
         }
         match owed.next().filter(|_| is_last) {
             None => Ok(()),
-            Some(((_, account), _)) => {
-                Err(Violation::new(format!("obligations of {year}"), account, "no such entry in the node's list"))
-            }
+            Some(((_, account), _)) => Err(Violation::new(
+                format!("obligations of {year}"),
+                account,
+                "no such entry in the node's list",
+            )),
         }
     }
 
@@ -236,7 +239,11 @@ impl Compliance {
         let ((account, from, burned), Some((_, to, _))) =
             (goods_of(&event.postings)?, in_account(event.postings.get(2..).unwrap_or_default()))
         else {
-            return Err(Violation::new("postings", "a posting that credits the new vintage", "none"));
+            return Err(Violation::new(
+                "postings",
+                "a posting that credits the new vintage",
+                "none",
+            ));
         };
         in_force.check_usable(from)?;
         let later = from.vintage().zip(to.vintage()).filter(|(old, new)| old < new);
@@ -244,7 +251,11 @@ impl Compliance {
             return Err(Violation::new("vintage", format!("a vintage later than {from}"), to));
         };
         if let Some(day) = open_day.filter(|day| (sold_from..=sold_to).contains(&day)) {
-            return Err(Violation::new("settlement days whose sales count for the carry-over", "final", day));
+            return Err(Violation::new(
+                "settlement days whose sales count for the carry-over",
+                "final",
+                day,
+            ));
         }
         let sold = books.net_sold(account, vintage, *sold_from, *sold_to);
         same(format!("net sales of account {account}, in tonnes"), sold, (*net_sold).into())?;
@@ -303,7 +314,11 @@ fn next(what: &str, last: &mut u64, number: u64) -> CheckResult {
 }
 
 fn not_negative(tonnes: i64) -> CheckResult {
-    if tonnes >= 0 { Ok(()) } else { Err(Violation::new("verified emissions, in tonnes", "0 or more", tonnes)) }
+    if tonnes >= 0 {
+        Ok(())
+    } else {
+        Err(Violation::new("verified emissions, in tonnes", "0 or more", tonnes))
+    }
 }
 
 fn goods_of(postings: &[Posting]) -> CheckResult<(u64, Instrument, i64)> {

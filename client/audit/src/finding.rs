@@ -122,7 +122,9 @@ pub(crate) fn same_page<T: PartialEq + fmt::Debug>(
     }
     match expected.next().filter(|_| is_last) {
         None => Ok(()),
-        Some(missing) => Err(Violation::new(what, format!("{missing:?}"), "no such entry in the node's list")),
+        Some(missing) => {
+            Err(Violation::new(what, format!("{missing:?}"), "no such entry in the node's list"))
+        }
     }
 }
 

@@ -311,7 +311,9 @@ fn imposed(
                 let offered = pledge.is_offer() && pledge.instrument == instrument
                     || pledge.other.is_some_and(|other| other.instrument == instrument);
                 if reached < tonnes && offered {
-                    let what = format!("offer of collateral for pledge {id}, which the freeze must end first");
+                    let what = format!(
+                        "offer of collateral for pledge {id}, which the freeze must end first"
+                    );
                     return Err(Violation::new(what, "ended", "open"));
                 }
             }
@@ -323,14 +325,22 @@ fn imposed(
                 }
             }
             freeze.queued = (tonnes - reached).max(0);
-            same("whether the account has enough allowances for the freeze", true, freeze.queued <= queueable)?;
+            same(
+                "whether the account has enough allowances for the freeze",
+                true,
+                freeze.queued <= queueable,
+            )?;
         }
         FreezeTarget::Money { account: of, fen, .. } => {
             same("account of the freeze", of, account)?;
             between("amount to freeze, in fen", (1, i64::MAX), fen)?;
             postings = freeze.take_free(fen, books);
             freeze.queued = fen - freeze.fen;
-            between("amount for which the freeze waits behind other freezes, in fen", (0, queueable), freeze.queued)?;
+            between(
+                "amount for which the freeze waits behind other freezes, in fen",
+                (0, queueable),
+                freeze.queued,
+            )?;
         }
     }
     must_post(event, &postings)?;

@@ -75,7 +75,8 @@ pub(crate) struct Version {
 }
 
 fn plus(what: &str, grams: i64, more: i64) -> CheckResult<i64> {
-    let wrong = || Violation::new(what, "a sum that fits in 64 bits", format!("{grams} and {more}"));
+    let wrong =
+        || Violation::new(what, "a sum that fits in 64 bits", format!("{grams} and {more}"));
     grams.checked_add(more).ok_or_else(wrong)
 }
 
@@ -117,14 +118,26 @@ impl Persons {
                 same("number of the batch", books.last_batch + 1, *batch)?;
                 positive("credits in the batch, in grams", *grams)?;
                 // Every line credits at least one gram.
-                at_most("number of lines in the batch (each credits at least one gram)".to_owned(), *grams, (*count).cast_signed())?;
+                at_most(
+                    "number of lines in the batch (each credits at least one gram)".to_owned(),
+                    *grams,
+                    (*count).cast_signed(),
+                )?;
                 let credited = plus("total credited in grams", books.credited_grams, *grams)?;
-                at_most(format!("total credited by platform {}, in grams", books.name), books.quota_grams, credited)?;
+                at_most(
+                    format!("total credited by platform {}, in grams", books.name),
+                    books.quota_grams,
+                    credited,
+                )?;
                 (books.credited_grams, books.last_batch) = (credited, *batch);
                 Ok(())
             }
             EventKind::VoucherIssued { bank, .. } => {
-                same("whether the voucher's bank is an admitted settlement bank", true, bank_exists(*bank))?;
+                same(
+                    "whether the voucher's bank is an admitted settlement bank",
+                    true,
+                    bank_exists(*bank),
+                )?;
                 self.issue(event)
             }
             EventKind::VoucherRedeemed { voucher, bank } => {
@@ -132,7 +145,11 @@ impl Persons {
                 same(format!("bank of voucher {voucher}"), books.bank, *bank)?;
                 same("actor", &format!("bank/{bank}"), &event.actor)?;
                 let in_time = event.ledger_time_ms < books.expires_at_ms;
-                same(format!("whether voucher {voucher} is redeemed before it expires"), true, in_time)?;
+                same(
+                    format!("whether voucher {voucher} is redeemed before it expires"),
+                    true,
+                    in_time,
+                )?;
                 (books.mark, books.closed_at_ms) = (VoucherState::Redeemed, event.ledger_time_ms);
                 Ok(())
             }
@@ -156,7 +173,8 @@ impl Persons {
         }
         let books = self.platform(platform)?;
         same("name of the platform", books.name.as_str(), name)?;
-        books.quota_grams = plus("total quota of the platform, in grams", books.quota_grams, grams)?;
+        books.quota_grams =
+            plus("total quota of the platform, in grams", books.quota_grams, grams)?;
         Ok(())
     }
 
@@ -179,10 +197,18 @@ impl Persons {
         let books = self.platform(platform)?;
         by_platform(books, event)?;
         positive("credits exchanged for the voucher, in grams", grams)?;
-        same("grams left over after converting the credits to whole fen", 0, grams % GRAMS_PER_FEN)?;
+        same(
+            "grams left over after converting the credits to whole fen",
+            0,
+            grams % GRAMS_PER_FEN,
+        )?;
         same("value of the voucher, in fen", grams / GRAMS_PER_FEN, fen)?;
         let burned = plus("total exchanged for vouchers in grams", books.burned_grams, grams)?;
-        at_most(format!("total exchanged for vouchers on platform {}, in grams", books.name), books.credited_grams, burned)?;
+        at_most(
+            format!("total exchanged for vouchers on platform {}, in grams", books.name),
+            books.credited_grams,
+            burned,
+        )?;
         books.burned_grams = burned;
         let issued_at_ms = event.ledger_time_ms;
         same("whether the voucher expires after it is issued", true, expires_at_ms > issued_at_ms)?;
@@ -211,7 +237,9 @@ impl Persons {
         let place = voucher.checked_sub(1).and_then(|place| usize::try_from(place).ok());
         let books = place.and_then(|place| self.vouchers.get_mut(place));
         let open = books.filter(|books| books.mark == VoucherState::Issued);
-        open.ok_or_else(|| Violation::new("voucher", "a voucher that is neither redeemed nor expired", voucher))
+        open.ok_or_else(|| {
+            Violation::new("voucher", "a voucher that is neither redeemed nor expired", voucher)
+        })
     }
 
     fn opening_of(&self, account: u64) -> CheckResult<&Opened> {
@@ -243,7 +271,11 @@ impl Persons {
             same(what("name"), &books.name, &platform.platform)?;
             same(what("quota"), books.quota_grams, platform.quota_grams)?;
             same(what("total credited in grams"), books.credited_grams, platform.credited_grams)?;
-            same(what("total exchanged for vouchers in grams"), books.burned_grams, platform.burned_grams)?;
+            same(
+                what("total exchanged for vouchers in grams"),
+                books.burned_grams,
+                platform.burned_grams,
+            )?;
             same(what("accounts"), books.accounts, platform.account_count.into())?;
             same(what("last batch number"), books.last_batch, platform.last_batch_number)?;
         }
@@ -265,7 +297,11 @@ impl Persons {
                 .ok()
                 .and_then(|_| self.vouchers.get(usize::try_from(id - 1).unwrap_or(usize::MAX)));
             let Some(books) = books else {
-                return Err(Violation::new("number of vouchers on the node", self.vouchers.len(), id));
+                return Err(Violation::new(
+                    "number of vouchers on the node",
+                    self.vouchers.len(),
+                    id,
+                ));
             };
             let expected = wire::Voucher {
                 voucher_id: voucher.voucher_id,
@@ -319,7 +355,11 @@ impl PersonsCompared {
         same(what, opened.platform, found.platform_id.into())?;
         let grams = found.balance_grams;
         if grams < 0 {
-            return Err(Violation::new(format!("balance of personal account {id}, in grams"), "0 or more", grams));
+            return Err(Violation::new(
+                format!("balance of personal account {id}, in grams"),
+                "0 or more",
+                grams,
+            ));
         }
         let place = usize::try_from(opened.platform - 1).unwrap_or(usize::MAX);
         self.held.resize(self.held.len().max(persons.platform_count()), 0);
@@ -330,7 +370,11 @@ impl PersonsCompared {
         if id == opened.last {
             let hash = std::mem::take(&mut self.owners).finalize();
             let (first, last) = (opened.first, opened.last);
-            same_hash(format!("owners_sha256 of personal accounts {first} to {last}"), &opened.sha256, &hash)?;
+            same_hash(
+                format!("owners_sha256 of personal accounts {first} to {last}"),
+                &opened.sha256,
+                &hash,
+            )?;
         }
         Ok(())
     }
@@ -345,7 +389,11 @@ impl PersonsCompared {
     pub(crate) fn check_sums(&self, persons: &Persons) -> CheckResult {
         for (books, held) in persons.platforms.iter().zip(&self.held) {
             let due = i128::from(books.credited_grams) - i128::from(books.burned_grams);
-            same(format!("sum of the personal balances on platform {}, in grams", books.name), due, *held)?;
+            same(
+                format!("sum of the personal balances on platform {}, in grams", books.name),
+                due,
+                *held,
+            )?;
         }
         Ok(())
     }

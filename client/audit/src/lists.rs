@@ -190,7 +190,9 @@ impl Auditor {
                     return Err(Violation::new(T::LIST, format!("{row:?}"), format!("{found:?}")));
                 }
                 None if compared <= made => same(T::LIST, compared, found.number())?,
-                None => return Err(Violation::new(T::LIST, "no more entries", format!("{found:?}"))),
+                None => {
+                    return Err(Violation::new(T::LIST, "no more entries", format!("{found:?}")));
+                }
             }
         }
         if is_last {

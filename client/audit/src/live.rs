@@ -14,7 +14,9 @@ use registry_core::error::ClientError;
 
 use crate::auditor::{AuditCounts, Auditor};
 use crate::cluster::FINANCIAL_CONTROLS;
-use crate::finding::{AuditError, CheckResult, Finding, NODE_STATE_KIND, Violation, same, same_hash};
+use crate::finding::{
+    AuditError, CheckResult, Finding, NODE_STATE_KIND, Violation, same, same_hash,
+};
 use crate::inclusive::PersonsCompared;
 use crate::journal::checkpoint::Checkpoint;
 use crate::journal::event::Event;
@@ -255,11 +257,16 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         let journal = self.feed.journal().await?;
         self.total = journal.event_count;
         self.advance(journal.stamp).await?;
-        let compared = same("number of events on the node", self.auditor.event_count(), journal.event_count)
-            .and_then(|()| {
-                same_hash("Merkle root of the node's journal", &self.auditor.root(), &journal.root_sha256)
-            })
-            .and_then(|()| self.auditor.check_complete());
+        let compared =
+            same("number of events on the node", self.auditor.event_count(), journal.event_count)
+                .and_then(|()| {
+                    same_hash(
+                        "Merkle root of the node's journal",
+                        &self.auditor.root(),
+                        &journal.root_sha256,
+                    )
+                })
+                .and_then(|()| self.auditor.check_complete());
         self.check(compared)?;
         Ok(journal)
     }
@@ -479,11 +486,23 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
 fn check_listed_fields(event: &Event, wire: &WireEvent) -> CheckResult {
     same("event number that the node lists", event.number, wire.event)?;
     same("log index that the node lists for the event", event.log_index, wire.log_index)?;
-    same("ledger time that the node lists for the event, in ms", event.ledger_time_ms, wire.ledger_time_ms)?;
+    same(
+        "ledger time that the node lists for the event, in ms",
+        event.ledger_time_ms,
+        wire.ledger_time_ms,
+    )?;
     same("actor that the node lists for the event", &event.actor, &wire.actor)?;
-    same("number of postings that the node lists for the event", event.postings.len(), wire.postings.len())?;
+    same(
+        "number of postings that the node lists for the event",
+        event.postings.len(),
+        wire.postings.len(),
+    )?;
     match wire.what {
         Some(_) => Ok(()),
-        None => Err(Violation::new("content that the node lists for the event", event.what.name(), "none")),
+        None => Err(Violation::new(
+            "content that the node lists for the event",
+            event.what.name(),
+            "none",
+        )),
     }
 }

@@ -101,7 +101,11 @@ impl Locks {
     fn get(&mut self, parties: LockParties) -> CheckResult<&mut Lock> {
         let found = self.standing.get_mut(&parties.lock).filter(|lock| lock.parties == parties);
         found.ok_or_else(|| {
-            Violation::new("lock", "a lock between these parties that still holds allowances", format!("{parties:?}"))
+            Violation::new(
+                "lock",
+                "a lock between these parties that still holds allowances",
+                format!("{parties:?}"),
+            )
         })
     }
 
@@ -115,7 +119,11 @@ impl Locks {
         receiver: u64,
     ) -> CheckResult {
         let lock = self.get(parties)?;
-        between(format!("quantity that remains in lock {}", parties.lock), (0, lock.tonnes - 1), left)?;
+        between(
+            format!("quantity that remains in lock {}", parties.lock),
+            (0, lock.tonnes - 1),
+            left,
+        )?;
         let (from, to) =
             ((parties.holder, PositionPart::PendingOut), (receiver, PositionPart::Registered));
         check_net_postings(event, &passed(lock.instrument, from, to, lock.tonnes - left))?;

@@ -228,7 +228,10 @@ impl Pledges {
             return Ok(());
         };
         let maturity = self.get(parties.pledge)?.terms.maturity;
-        holds("whether the pledge is accepted or activated by the loan's maturity date", maturity.days() >= beijing_days(event.ledger_time_ms))
+        holds(
+            "whether the pledge is accepted or activated by the loan's maturity date",
+            maturity.days() >= beijing_days(event.ledger_time_ms),
+        )
     }
 
     fn change(
@@ -251,7 +254,10 @@ impl Pledges {
             EventKind::PledgeAccepted { parties } => {
                 by("bank", parties.pledgee)?;
                 let pledge = self.in_stage(parties, &[Stage::Proposed])?;
-                holds("whether the offer is accepted before it expires", now_ms < pledge.expires_at_ms)?;
+                holds(
+                    "whether the offer is accepted before it expires",
+                    now_ms < pledge.expires_at_ms,
+                )?;
                 unfrozen(books, parties.pledgor)?;
                 pledge.stage = Stage::Accepted;
                 must_post(event, &[])?;
@@ -260,7 +266,10 @@ impl Pledges {
                 let expired = matches!(event.what, EventKind::PledgeExpired { .. });
                 let stages = [Stage::Proposed, Stage::Accepted];
                 let pledge = self.in_stage(parties, &stages[..2 - usize::from(expired)])?;
-                holds("whether the offer has reached its expiry time", !expired || now_ms >= pledge.expires_at_ms)?;
+                holds(
+                    "whether the offer has reached its expiry time",
+                    !expired || now_ms >= pledge.expires_at_ms,
+                )?;
                 let tonnes = std::mem::take(&mut pledge.tonnes);
                 let back = pledge.moved(PositionPart::Pledged, pledge.from.into(), tonnes);
                 pledge.stage = if expired { Stage::Expired } else { Stage::Declined };
@@ -273,7 +282,10 @@ impl Pledges {
             }
             EventKind::PledgeActivated { parties, filing_reference } => {
                 let pledge = self.in_stage(parties, &[Stage::Accepted])?;
-                holds("whether the pledge has a filing reference", !filing_reference.trim().is_empty())?;
+                holds(
+                    "whether the pledge has a filing reference",
+                    !filing_reference.trim().is_empty(),
+                )?;
                 unfrozen(books, parties.pledgor)?;
                 pledge.stage = Stage::Active;
                 pledge.filing_reference.clone_from(filing_reference);
@@ -304,7 +316,10 @@ impl Pledges {
             EventKind::MarginCalled { parties, price_fen, date, cure_deadline_ms } => {
                 let pledge = self.in_stage(parties, &[Stage::Active])?;
                 at_watched_price(books, pledge.instrument, *price_fen, *date)?;
-                holds("whether the collateral's value is below the warning line", pledge.needs_more(*price_fen))?;
+                holds(
+                    "whether the collateral's value is below the warning line",
+                    pledge.needs_more(*price_fen),
+                )?;
                 let ends = now_ms.saturating_add(pledge.terms.cure_period_ms);
                 same("deadline to cure the margin call, in ms", ends, *cure_deadline_ms)?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::MarginCall, Some(ends));
@@ -313,15 +328,24 @@ impl Pledges {
             EventKind::MarginCured { parties, price_fen, date } => {
                 let pledge = self.in_stage(parties, &[Stage::MarginCall])?;
                 at_watched_price(books, pledge.instrument, *price_fen, *date)?;
-                holds("whether the collateral's value is back at or above the warning line", !pledge.needs_more(*price_fen))?;
+                holds(
+                    "whether the collateral's value is back at or above the warning line",
+                    !pledge.needs_more(*price_fen),
+                )?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Active, None);
                 must_post(event, &[])?;
             }
             EventKind::PledgeDefaulted { parties, claim_fen, .. } => {
                 by("bank", parties.pledgee)?;
                 let pledge = self.in_stage(parties, &RUNNING)?;
-                holds("whether the cure period has ended before the default is declared", now_ms >= pledge.cure_ends_ms())?;
-                holds("whether the pledge has no open offer of substitute collateral", pledge.other.is_none())?;
+                holds(
+                    "whether the cure period has ended before the default is declared",
+                    now_ms >= pledge.cure_ends_ms(),
+                )?;
+                holds(
+                    "whether the pledge has no open offer of substitute collateral",
+                    pledge.other.is_none(),
+                )?;
                 holds("whether the declared claim is positive", *claim_fen > 0)?;
                 (pledge.stage, pledge.cure_deadline_ms) = (Stage::Defaulted, None);
                 pledge.claim_fen = *claim_fen;
@@ -337,7 +361,11 @@ impl Pledges {
                 let pledge = self.in_stage(parties, &[Stage::Enforcing])?;
                 check_not_stayed(pledge)?;
                 holds("whether the quantity sold is positive", *tonnes > 0)?;
-                same("quantity that remains pledged", pledge.tonnes.saturating_sub(*tonnes), *left)?;
+                same(
+                    "quantity that remains pledged",
+                    pledge.tonnes.saturating_sub(*tonnes),
+                    *left,
+                )?;
                 holds("whether the quantity sold is at most the pledged quantity", *left >= 0)?;
                 pledge.tonnes = *left;
                 let way = pledge.moved(PositionPart::Pledged, PositionPart::Trading, *tonnes);
@@ -374,7 +402,9 @@ impl Pledges {
             }
             EventKind::SubstitutionEnded { parties } => {
                 let pledge = self.in_stage(parties, &RUNNING)?;
-                let none = || Violation::new("open offer of substitute collateral", "at least one", "none");
+                let none = || {
+                    Violation::new("open offer of substitute collateral", "at least one", "none")
+                };
                 let other = pledge.other.take().ok_or_else(none)?;
                 let way = (PositionPart::Pledged, other.from.into());
                 must_post(event, &moved(parties.pledgor, other.instrument, way, other.tonnes))?;
@@ -384,7 +414,10 @@ impl Pledges {
                 }
             }
             EventKind::UsableUntilSet { instrument, usable_until } => {
-                holds("whether the instrument is registered", books.instruments.contains_key(instrument))?;
+                holds(
+                    "whether the instrument is registered",
+                    books.instruments.contains_key(instrument),
+                )?;
                 self.usable_until.remove(instrument);
                 self.usable_until.extend(usable_until.map(|date| (*instrument, date)));
                 must_post(event, &[])?;
@@ -410,12 +443,21 @@ impl Pledges {
         };
         same("number of a new pledge", self.all.len() as u64 + 1, *id)?;
         same("acting party", &*format!("firm/{pledgor}"), principal)?;
-        holds("whether the pledgee is an admitted settlement bank", books.banks.contains_key(pledgee))?;
+        holds(
+            "whether the pledgee is an admitted settlement bank",
+            books.banks.contains_key(pledgee),
+        )?;
         unfrozen(books, *pledgor)?;
         holds("whether the pledged quantity is positive", *tonnes > 0)?;
         holds("whether the loan's principal is positive", terms.principal_fen > 0)?;
-        holds("whether the loan-to-value ratio is from 1 to 10,000 basis points", (1..=10_000).contains(&terms.loan_to_value_bp))?;
-        holds("whether the cure period is positive and at most 90 days", (1..=90 * DAY_MS).contains(&terms.cure_period_ms))?;
+        holds(
+            "whether the loan-to-value ratio is from 1 to 10,000 basis points",
+            (1..=10_000).contains(&terms.loan_to_value_bp),
+        )?;
+        holds(
+            "whether the cure period is positive and at most 90 days",
+            (1..=90 * DAY_MS).contains(&terms.cure_period_ms),
+        )?;
         let today = beijing_days(event.ledger_time_ms);
         holds("whether the loan's maturity date is after today", terms.maturity.days() > today)?;
         let lines = Lines {
@@ -472,9 +514,15 @@ impl Pledges {
         holds("whether the released quantity is at most the pledged quantity", left >= 0)?;
         if left > 0 {
             let close_fen = fresh_close(event, books, pledge.instrument)?;
-            holds("whether the collateral still covers the loan after the change", pledge.covered_by(left, close_fen))?;
+            holds(
+                "whether the collateral still covers the loan after the change",
+                pledge.covered_by(left, close_fen),
+            )?;
         } else {
-            holds("whether the pledge has no open offer of substitute collateral", pledge.other.is_none())?;
+            holds(
+                "whether the pledge has no open offer of substitute collateral",
+                pledge.other.is_none(),
+            )?;
             (pledge.stage, pledge.cure_deadline_ms) = (Stage::Released, None);
         }
         pledge.tonnes = left;
@@ -498,7 +546,10 @@ impl Pledges {
         let pledge = self.in_stage(parties, &[Stage::Active, Stage::MarginCall])?;
         check_not_stayed(pledge)?;
         unfrozen(books, parties.pledgor)?;
-        holds("whether the pledge has no open offer of substitute collateral", pledge.other.is_none())?;
+        holds(
+            "whether the pledge has no open offer of substitute collateral",
+            pledge.other.is_none(),
+        )?;
         holds("whether the quantity of substitute collateral is positive", other.tonnes > 0)?;
         let lines = Lines {
             reference_fen: other.reference_price_fen,
@@ -529,9 +580,15 @@ impl Pledges {
         unfrozen(books, parties.pledgor)?;
         let none = || Violation::new("open offer of substitute collateral", "at least one", "none");
         let other = pledge.other.take().ok_or_else(none)?;
-        holds("whether the offer is accepted before it expires", event.ledger_time_ms < other.expires_at_ms)?;
+        holds(
+            "whether the offer is accepted before it expires",
+            event.ledger_time_ms < other.expires_at_ms,
+        )?;
         let close_fen = fresh_close(event, books, other.instrument)?;
-        holds("whether the collateral still covers the loan after the change", pledge.covered_by(other.tonnes, close_fen))?;
+        holds(
+            "whether the collateral still covers the loan after the change",
+            pledge.covered_by(other.tonnes, close_fen),
+        )?;
         same("instrument that is returned to the pledgor", pledge.instrument, instrument)?;
         same("quantity that is returned to the pledgor", pledge.tonnes, tonnes)?;
         let way = pledge.moved(PositionPart::Pledged, PositionPart::Registered, tonnes);
@@ -556,7 +613,11 @@ impl Pledges {
     ) -> CheckResult<Awaited> {
         let pledge = self.get(parties.pledge)?;
         same("seller of the pledged allowances", parties.pledgor, trade.seller)?;
-        same("bank that receives the proceeds of the sale", parties.pledgee, trade.seller_bank.into())?;
+        same(
+            "bank that receives the proceeds of the sale",
+            parties.pledgee,
+            trade.seller_bank.into(),
+        )?;
         same("instrument of the enforcement sale", pledge.instrument, trade.instrument)?;
         same("quantity of the enforcement sale", tonnes, trade.tonnes)?;
         let due = pledge.due_fen();
@@ -601,7 +662,10 @@ impl Pledges {
     fn check_usable(&self, event: &Event, instrument: Instrument, maturity: Date) -> CheckResult {
         let needed = maturity.days().max(beijing_days(event.ledger_time_ms));
         let until = self.usable_until.get(&instrument);
-        holds("whether the collateral remains usable until the loan matures", until.is_none_or(|until| until.days() >= needed))
+        holds(
+            "whether the collateral remains usable until the loan matures",
+            until.is_none_or(|until| until.days() >= needed),
+        )
     }
 }
 
@@ -678,7 +742,11 @@ fn unfrozen(books: &Books, account: u64) -> CheckResult {
 }
 
 fn check_not_stayed(pledge: &Pledge) -> CheckResult {
-    same(format!("number of court freezes that block pledge {}", pledge.parties.pledge), 0, pledge.stays)
+    same(
+        format!("number of court freezes that block pledge {}", pledge.parties.pledge),
+        0,
+        pledge.stays,
+    )
 }
 
 /// Checks that a price and its date are those of the last settled close.
@@ -704,11 +772,17 @@ fn check_lines(event: &Event, books: &Books, instrument: Instrument, lines: &Lin
     let in_order = 0 < lines.disposal_fen
         && lines.disposal_fen <= lines.warning_fen
         && lines.warning_fen <= lines.reference_fen;
-    holds("whether the disposal, warning and reference prices are positive and in ascending order", in_order)
+    holds(
+        "whether the disposal, warning and reference prices are positive and in ascending order",
+        in_order,
+    )
 }
 
 /// Checks that an offer is valid for between 1 ms and 30 days.
 fn check_offer_lifetime(event: &Event, expires_at_ms: i64) -> CheckResult {
     let life = expires_at_ms.saturating_sub(event.ledger_time_ms);
-    holds("whether the offer expires in the future and within 30 days", (1..=30 * DAY_MS).contains(&life))
+    holds(
+        "whether the offer expires in the future and within 30 days",
+        (1..=30 * DAY_MS).contains(&life),
+    )
 }

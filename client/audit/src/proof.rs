@@ -46,10 +46,19 @@ impl Policies {
     fn check_handover(&self, policy_event: u64, checkpoint: &str, now: u64) -> CheckResult {
         let before = self.texts.range(..policy_event).next_back();
         let Some((_, before)) = before.filter(|_| self.texts.contains_key(&policy_event)) else {
-            return Err(Violation::new("event that the policy handover refers to", "an event that replaces an earlier signing policy", policy_event));
+            return Err(Violation::new(
+                "event that the policy handover refers to",
+                "an event that replaces an earlier signing policy",
+                policy_event,
+            ));
         };
-        let unsigned =
-            |why: String| Violation::new("log checkpoint of the policy handover", "the signatures that the previous policy requires", why);
+        let unsigned = |why: String| {
+            Violation::new(
+                "log checkpoint of the policy handover",
+                "the signatures that the previous policy requires",
+                why,
+            )
+        };
         let signed =
             checkpoint.parse::<SignedCheckpoint>().map_err(|why| unsigned(why.to_string()))?;
         policy(before)?.check(&signed).map_err(|why| unsigned(why.to_string()))?;

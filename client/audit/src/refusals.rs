@@ -21,7 +21,11 @@ impl Auditor {
             EventKind::InstrumentRegistered { instrument, .. }
                 if instrument.vintage() == Some(FIRST_VINTAGE) =>
             {
-                Err(Violation::new("instrument", "CEA-2020, which includes the 2019 vintage", instrument))
+                Err(Violation::new(
+                    "instrument",
+                    "CEA-2020, which includes the 2019 vintage",
+                    instrument,
+                ))
             }
             EventKind::Issued { .. } | EventKind::AccountsLoaded { .. }
                 if self.parameters.has_bridge(today) =>
@@ -29,7 +33,11 @@ impl Auditor {
                 let issues = event.postings.iter().any(|posting| {
                     matches!(posting, Posting::Goods { instrument, .. } if instrument.vintage().is_none())
                 });
-                same("whether this registry issues CCER while the CCER bridge is switched on", false, issues)
+                same(
+                    "whether this registry issues CCER while the CCER bridge is switched on",
+                    false,
+                    issues,
+                )
             }
             EventKind::ParameterSet { name: ParameterName::ReserveAccount, value, .. } => {
                 match value.parse() {
@@ -110,7 +118,8 @@ impl Auditor {
             };
             let needed = needed_for_trades(day, posting);
             if needed > left.into() {
-                let what = format!("balance that account {account} has left for its undelivered trades");
+                let what =
+                    format!("balance that account {account} has left for its undelivered trades");
                 return Err(Violation::new(what, format!("{needed} or more"), left));
             }
         }

@@ -152,9 +152,17 @@ impl Repos {
             EventKind::RepoOpened { repo, seller, buyer } => {
                 let books = self.in_state(*repo, RepoState::Proposed, (*seller, *buyer))?;
                 by_firm(principal, &[*buyer])?;
-                same(format!("whether repo {repo} is accepted before the offer expires"), true, now < books.expires_at_ms)?;
+                same(
+                    format!("whether repo {repo} is accepted before the offer expires"),
+                    true,
+                    now < books.expires_at_ms,
+                )?;
                 let in_time = now < books.terms.deadline_ms();
-                same(format!("whether repo {repo} is accepted before the deadline for its return"), true, in_time)?;
+                same(
+                    format!("whether repo {repo} is accepted before the deadline for its return"),
+                    true,
+                    in_time,
+                )?;
                 let due_at_ms = books.terms.due_at_ms();
                 let fell_due = books.proposed_at_ms < due_at_ms && due_at_ms <= now;
                 let too_late = return_ahead && fell_due;
@@ -173,13 +181,21 @@ impl Repos {
             }
             EventKind::RepoExpired { repo, seller, buyer } => {
                 let books = self.in_state(*repo, RepoState::Proposed, (*seller, *buyer))?;
-                same(format!("whether the offer of repo {repo} has reached its expiry time"), true, now >= books.expires_at_ms)?;
+                same(
+                    format!("whether the offer of repo {repo} has reached its expiry time"),
+                    true,
+                    now >= books.expires_at_ms,
+                )?;
                 books.close(RepoState::Expired, now);
                 Ok(())
             }
             EventKind::RepoReturned { repo, seller, buyer } => {
                 let books = self.in_state(*repo, RepoState::Open, (*seller, *buyer))?;
-                same(format!("whether the return of repo {repo} is due"), true, now >= books.terms.due_at_ms())?;
+                same(
+                    format!("whether the return of repo {repo} is due"),
+                    true,
+                    now >= books.terms.due_at_ms(),
+                )?;
                 let leg = books.terms.leg(false);
                 same_postings(*repo, &leg, event)?;
                 must_be_covered(*repo, short_of(&leg))?;
@@ -188,8 +204,16 @@ impl Repos {
             }
             EventKind::RepoReturnMissed { repo, seller, buyer, reason } => {
                 let books = self.in_state(*repo, RepoState::Open, (*seller, *buyer))?;
-                same(format!("whether the return of repo {repo} is due"), true, now >= books.terms.due_at_ms())?;
-                same(format!("whether a missed return of repo {repo} was already recorded"), false, books.shortage.is_some())?;
+                same(
+                    format!("whether the return of repo {repo} is due"),
+                    true,
+                    now >= books.terms.due_at_ms(),
+                )?;
+                same(
+                    format!("whether a missed return of repo {repo} was already recorded"),
+                    false,
+                    books.shortage.is_some(),
+                )?;
                 must_be_short(*repo, *reason, short_of(&books.terms.leg(false)))?;
                 books.shortage = Some(*reason);
                 Ok(())
@@ -317,8 +341,16 @@ fn check_terms(terms: &RepoTerms, now: i64) -> CheckResult {
     let positive = terms.tonnes > 0
         && terms.opening_fen().is_some_and(|fen| fen > 0)
         && terms.return_fen().is_some_and(|fen| fen > 0);
-    same("whether the repo's quantity and amounts are positive and fit in 64 bits", true, positive)?;
-    same("whether the deadline for the repo's return is in the future", true, now < terms.deadline_ms())
+    same(
+        "whether the repo's quantity and amounts are positive and fit in 64 bits",
+        true,
+        positive,
+    )?;
+    same(
+        "whether the deadline for the repo's return is in the future",
+        true,
+        now < terms.deadline_ms(),
+    )
 }
 
 fn by_firm(principal: &str, firms: &[u64]) -> CheckResult {
@@ -337,9 +369,11 @@ fn same_postings(repo: u64, expected: &[Posting], event: &Event) -> CheckResult 
 fn must_be_covered(repo: u64, short_of: Option<Shortage>) -> CheckResult {
     match short_of {
         None => Ok(()),
-        Some(short) => {
-            Err(Violation::new(format!("delivery of repo {repo}"), "enough allowances and money for delivery", short))
-        }
+        Some(short) => Err(Violation::new(
+            format!("delivery of repo {repo}"),
+            "enough allowances and money for delivery",
+            short,
+        )),
     }
 }
 

@@ -146,9 +146,12 @@ impl NodeConnector {
             return Err("the server does not support HTTP/2".into());
         }
         let left = patience.saturating_sub(begun.elapsed());
-        let said =
-            within("the node completed the TLS handshake but sent no data", left, stream.fill_buf())
-                .await?;
+        let said = within(
+            "the node completed the TLS handshake but sent no data",
+            left,
+            stream.fill_buf(),
+        )
+        .await?;
         if said.is_empty() {
             return Err("the node closed the connection without sending any data".into());
         }

@@ -43,8 +43,9 @@ pub fn from_der(der: &[u8]) -> Result<Holder, String> {
         return Err("the certificate must contain exactly one URI".to_owned());
     };
     let path = uri.strip_prefix("spiffe://carbon-registry/").and_then(|path| path.split_once('/'));
-    let (role, name) =
-        path.ok_or_else(|| format!("the URI {uri} does not have the form spiffe://carbon-registry/<role>/<name>"))?;
+    let (role, name) = path.ok_or_else(|| {
+        format!("the URI {uri} does not have the form spiffe://carbon-registry/<role>/<name>")
+    })?;
     Ok(Holder {
         role: role.to_owned(),
         name: name.to_owned(),

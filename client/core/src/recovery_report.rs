@@ -77,8 +77,10 @@ pub fn verify_reports(
     let Some(first) = reports.first() else {
         return contradiction("no recovery report was provided".to_owned());
     };
-    let plan = RecoveryPlan::decode(&first.plan[..])
-        .map_err(|e| ReportError::Malformed { place: 1, why: format!("cannot decode the recovery plan in the report: {e}") })?;
+    let plan = RecoveryPlan::decode(&first.plan[..]).map_err(|e| ReportError::Malformed {
+        place: 1,
+        why: format!("cannot decode the recovery plan in the report: {e}"),
+    })?;
     for report in &reports {
         let said = |what: &str| format!("{} reports a different {what}", report.node_name);
         if report.plan != first.plan {
@@ -92,7 +94,10 @@ pub fn verify_reports(
             return contradiction(said("state"));
         }
         if report.approved_by.iter().collect::<BTreeSet<_>>().len() < 2 {
-            return contradiction(format!("the report of {} does not name two approvers", report.node_name));
+            return contradiction(format!(
+                "the report of {} does not name two approvers",
+                report.node_name
+            ));
         }
     }
     let signed_by: BTreeSet<u64> = reports.iter().map(|report| report.node_id).collect();
@@ -103,7 +108,9 @@ pub fn verify_reports(
     }
     let survived = |id: &u64| plan.survivors.iter().any(|of: &Survivor| of.node_id == *id);
     if let Some(other) = signed_by.iter().find(|id| !survived(id)) {
-        return contradiction(format!("node {other} signed a report, but the recovery plan does not list it as a survivor"));
+        return contradiction(format!(
+            "node {other} signed a report, but the recovery plan does not list it as a survivor"
+        ));
     }
     let held = plan.last_log_index();
     if first.log_index < held {

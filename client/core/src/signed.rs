@@ -36,7 +36,9 @@ pub enum SignedError {
     #[error("invalid signer certificate: {0}")]
     Certificate(String),
     /// The signature does not match the content.
-    #[error("the signature does not match the content: the document was changed after it was signed")]
+    #[error(
+        "the signature does not match the content: the document was changed after it was signed"
+    )]
     Signature,
 }
 
@@ -134,7 +136,9 @@ pub fn verify(
     let refused = |why: String| SignedError::Certificate(why);
     let mut certificates =
         document.certificates.iter().map(|der| CertificateDer::from(der.to_vec()));
-    let leaf = certificates.next().ok_or_else(|| refused("the document contains no certificate".to_owned()))?;
+    let leaf = certificates
+        .next()
+        .ok_or_else(|| refused("the document contains no certificate".to_owned()))?;
     let intermediates: Vec<CertificateDer<'_>> = certificates.collect();
     let certificate = EndEntityCert::try_from(&leaf).map_err(|e| refused(e.to_string()))?;
     let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
@@ -159,7 +163,10 @@ pub fn verify(
     let holder = holder::from_der(&leaf).map_err(refused)?;
     match (holder.role.as_str(), holder.name.parse()) {
         ("node", Ok(node_id)) => Ok(Signer { node_id, signed_at_ms: document.signed_at_ms }),
-        _ => Err(refused(format!("the certificate belongs to {}/{}, not to a node", holder.role, holder.name))),
+        _ => Err(refused(format!(
+            "the certificate belongs to {}/{}, not to a node",
+            holder.role, holder.name
+        ))),
     }
 }
 
@@ -180,10 +187,17 @@ pub fn verify_statement<S: Statement>(
         Err(error) => return malformed(error.to_string()),
     };
     if said.format() != FORMAT {
-        return malformed(format!("the statement has format version {}, but this release reads only version {FORMAT}", said.format()));
+        return malformed(format!(
+            "the statement has format version {}, but this release reads only version {FORMAT}",
+            said.format()
+        ));
     }
     if said.node_id() != signer.node_id {
-        return malformed(format!("node {} signed a statement in the name of node {}", signer.node_id, said.node_id()));
+        return malformed(format!(
+            "node {} signed a statement in the name of node {}",
+            signer.node_id,
+            said.node_id()
+        ));
     }
     Ok(said)
 }

@@ -80,9 +80,11 @@ impl FromStr for Certificate {
         }
         let mut named = |name| lines.next()?.strip_prefix(name);
         let event = named("extra ").and_then(from_base64);
-        let event = event.ok_or(Malformed("the second line of the proof certificate, the event, is damaged"))?;
+        let event = event
+            .ok_or(Malformed("the second line of the proof certificate, the event, is damaged"))?;
         let index = named("index ").and_then(number);
-        let index = index.ok_or(Malformed("the third line of the proof certificate, the index, is damaged"))?;
+        let index = index
+            .ok_or(Malformed("the third line of the proof certificate, the index, is damaged"))?;
         let path = lines.map(hash_from_base64).collect::<Option<_>>();
         let path = path.ok_or(Malformed("a hash line of the proof certificate is damaged"))?;
         Ok(Self { event, index, path, signed: note.parse()? })

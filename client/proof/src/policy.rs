@@ -278,7 +278,9 @@ impl FromStr for Policy {
             policy.add(&words).map_err(|why| PolicyError::Line(number, why))?;
         }
         match policy.logs.is_empty() || policy.quorum.is_empty() {
-            true => Err(PolicyError::Whole(Malformed("the policy needs a log line and a quorum line"))),
+            true => {
+                Err(PolicyError::Whole(Malformed("the policy needs a log line and a quorum line")))
+            }
             false => Ok(policy),
         }
     }

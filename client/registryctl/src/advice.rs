@@ -78,7 +78,9 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
         }
         ClientError::Unavailable { .. } => "retry, or call the operators".to_owned(),
         ClientError::Unknown { request_id, .. } => unknown(request_id, asked),
-        ClientError::Protocol(_) => "check whether registryctl and the node are from different releases".to_owned(),
+        ClientError::Protocol(_) => {
+            "check whether registryctl and the node are from different releases".to_owned()
+        }
         ClientError::Setup(told) if told.contains(CERTIFICATE_ENDED) => {
             "have a new certificate issued for the same role and name, then retry".to_owned()
         }
@@ -109,7 +111,8 @@ pub(crate) fn unknown(request_id: &str, asked: &AdviceContext) -> String {
         Task::Deliver => "repeat the command; nothing is delivered twice".to_owned(),
         Task::Import => crate::commands::cash::bank_import::RESUME_ADVICE.to_owned(),
         _ if request_id.is_empty() || asked.task.is_read() => {
-            "before you repeat the command, check with `cluster status` whether it took effect".to_owned()
+            "before you repeat the command, check with `cluster status` whether it took effect"
+                .to_owned()
         }
         _ => format!(
             "repeat the command with --request-id {request_id}; the registry then reports the \
@@ -156,9 +159,11 @@ pub(crate) fn for_reason(
         }
         "NOT_BOOTSTRAPPED" => "an operator must bootstrap the cluster first",
         "ALREADY_BOOTSTRAPPED" => "nothing to do: the cluster exists",
-        "UNKNOWN_ACCOUNT" | "ACCOUNT_EXISTS" => {
-            asked.either(ACCOUNTS, "look up the account with `account find` or `account list`", ASK_REGISTRY)
-        }
+        "UNKNOWN_ACCOUNT" | "ACCOUNT_EXISTS" => asked.either(
+            ACCOUNTS,
+            "look up the account with `account find` or `account list`",
+            ASK_REGISTRY,
+        ),
         "UNKNOWN_BANK" | "BANK_EXISTS" => "look up the bank with `bank list`",
         "WRONG_INSTRUMENT" | "INSTRUMENT_EXISTS" => {
             asked.either(DAYS, "look up the instrument with `instrument list`", ASK_REGISTRY)
@@ -182,12 +187,18 @@ pub(crate) fn for_reason(
              price"
         }
         "UNKNOWN_DAY" if asked.task.is_read() => "list the settlement days: `day list`",
-        "UNKNOWN_DAY" => asked.either(REGISTRY, "open the settlement day first: `day open`", ASK_REGISTRY_TO_DO_IT),
+        "UNKNOWN_DAY" => asked.either(
+            REGISTRY,
+            "open the settlement day first: `day open`",
+            ASK_REGISTRY_TO_DO_IT,
+        ),
         "DAY_STATE" | "DAY_CLOSED" => {
             asked.either(DAYS, "check the state of the day: `day show`", ASK_REGISTRY)
         }
-        "CHUNK_GAP" => "find the last accepted chunk with `day show`, then continue from the next chunk \
-             with --first-chunk",
+        "CHUNK_GAP" => {
+            "find the last accepted chunk with `day show`, then continue from the next chunk \
+             with --first-chunk"
+        }
         "CHUNK_CONFLICT" => {
             "a different chunk with this number was already accepted. Either use the same file \
              and --chunk-trades as before, or continue after the last chunk that `day show` \
@@ -204,10 +215,14 @@ pub(crate) fn for_reason(
         "UNKNOWN_TRADE" => "list the day's trades: `day trades`",
         "TRADE_NOT_HELD" => "see which trades are held: `day held`",
         "TOPUP_OPEN" => "wait for the top-up deadline that `day show` shows",
-        "TOPUP_DEADLINE" => "the top-up deadline has passed; record the held trades as failed with `day \
-             fail-held`",
-        "TRADES_HELD" => "list the held trades with `day held`, then retry them with `day retry-held` or \
-             fail them with `day fail-held`",
+        "TOPUP_DEADLINE" => {
+            "the top-up deadline has passed; record the held trades as failed with `day \
+             fail-held`"
+        }
+        "TRADES_HELD" => {
+            "list the held trades with `day held`, then retry them with `day retry-held` or \
+             fail them with `day fail-held`"
+        }
         "STATEMENTS_MISSING" => "issue the day's statements first: `day statements`",
         "OBJECTION_OPEN" => "resolve the objection: `day objection resolve`",
         "SELF_APPROVAL" => "the checker must be a different person from the maker",
@@ -256,7 +271,9 @@ pub(crate) fn for_reason(
             ASK_REGISTRY,
         ),
         "RESERVE_EXHAUSTED" => "add funds to the reserve: `cash reserve fund`",
-        "RESERVE_NOT_NEEDED" => "the buyer has enough cash without the reserve; retry the trade with `day retry-held`",
+        "RESERVE_NOT_NEEDED" => {
+            "the buyer has enough cash without the reserve; retry the trade with `day retry-held`"
+        }
         "UNKNOWN_PROVINCE" | "OTHER_PROVINCE" | "PROVINCE_TAKEN" | "PROVINCE_MISSING" => asked
             .either(
                 &["registry", "auditor", "province"],
@@ -297,8 +314,10 @@ pub(crate) fn for_reason(
             "propose the change again, and either set --from to the date in the error message \
              or omit --from"
         }
-        "SWITCHED_OFF" => "`parameter list` shows when this feature was switched off, and by which official \
-             notice",
+        "SWITCHED_OFF" => {
+            "`parameter list` shows when this feature was switched off, and by which official \
+             notice"
+        }
         "CARRY_OVER_LIMIT" => {
             "check the remaining limit and earlier carry-overs: `carry-over limit`, `compliance carry-overs`"
         }
@@ -308,8 +327,10 @@ pub(crate) fn for_reason(
         }
         "FIGURES_DIFFER" => "compare the figures with `carry-over limit`, and propose again",
         "UNKNOWN_LOCK" | "LOCK_STATE" => "check the state of the locks: `lock list`",
-        "RESERVE_OWED" => "first repay the debt to the reserve: `cash reserve repay` for money, `cash \
-             return-tonnes` for allowances",
+        "RESERVE_OWED" => {
+            "first repay the debt to the reserve: `cash reserve repay` for money, `cash \
+             return-tonnes` for allowances"
+        }
         "PERIOD_REVERSED" => "swap the start and the end of the period",
         "POSITION_AHEAD" | "POSITION_BEFORE_RECORDS" => {
             "choose an event or a time between the registry's first event and now"
@@ -375,7 +396,9 @@ fn about_accounts(reason: &str, asked: &AdviceContext) -> Option<&'static str> {
 
 fn malformed(task: Task, refused: RejectionPoint) -> &'static str {
     match (task, refused) {
-        (Task::Read | Task::Prices | Task::Deliver | Task::Import, _) => "correct the field that the error names",
+        (Task::Read | Task::Prices | Task::Deliver | Task::Import, _) => {
+            "correct the field that the error names"
+        }
         (Task::Submit | Task::Load | Task::SettleDay, RejectionPoint::BeforeTheLog) => {
             "correct the file and repeat the command with the same --run"
         }
@@ -449,11 +472,19 @@ fn short(reason: &str, asked: &AdviceContext) -> &'static str {
             "the trade was not settled and will not be retried: have the registry book a \
              deposit for the buyer, then send the trade again under a new request id"
         }
-        (false, true, true) => "add allowances to the seller's trading position with `account move`, then run `day \
-             retry-held`",
-        (false, false, true) => "book a deposit for the buyer with `cash deposit`, then run `day retry-held`",
-        (false, true, false) => "the seller must top up its allowances; the registry then retries the held trades",
-        (false, false, false) => "the buyer must top up its cash; the registry then retries the held trades",
+        (false, true, true) => {
+            "add allowances to the seller's trading position with `account move`, then run `day \
+             retry-held`"
+        }
+        (false, false, true) => {
+            "book a deposit for the buyer with `cash deposit`, then run `day retry-held`"
+        }
+        (false, true, false) => {
+            "the seller must top up its allowances; the registry then retries the held trades"
+        }
+        (false, false, false) => {
+            "the buyer must top up its cash; the registry then retries the held trades"
+        }
     }
 }
 

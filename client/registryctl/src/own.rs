@@ -12,7 +12,8 @@ pub(crate) async fn account(named: Option<&AccountArg>, global: &Global) -> Resu
     if let Some(named) = named {
         return named.number(global).await;
     }
-    let refused = || Usage("give --account: only a firm can omit it, to mean its own account".to_owned());
+    let refused =
+        || Usage("give --account: only a firm can omit it, to mean its own account".to_owned());
     Ok(global.holder()?.as_ref().and_then(own_account).ok_or_else(refused)?)
 }
 

@@ -62,7 +62,9 @@ pub(crate) fn interrupted(
             request_ids.push(id.clone());
             format!("interrupted by {name} after the write with request id {id} was applied")
         }
-        ([], _) if is_single_write => format!("interrupted by {name}; this attempt changed nothing"),
+        ([], _) if is_single_write => {
+            format!("interrupted by {name}; this attempt changed nothing")
+        }
         ([], _) => format!("interrupted by {name}; some steps may have been applied"),
     };
     let advice = interrupt::resume_advice().unwrap_or_else(|| match request_ids.first() {

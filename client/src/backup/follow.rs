@@ -460,7 +460,8 @@ mod tests {
         let recovered = ended("carbon", "2");
         assert_eq!(recovered.reason(), "ARCHIVE_ENDED");
         let told = recovered.to_string();
-        for part in ["log cannot be continued from log entry 42", "recovery epoch 2", "to epoch 1"] {
+        for part in ["log cannot be continued from log entry 42", "recovery epoch 2", "to epoch 1"]
+        {
             assert!(told.contains(part), "{told}");
         }
         for (cluster_id, epoch) in [("carbon", "0"), ("carbon", "x"), ("other", "2")] {

@@ -85,8 +85,10 @@ pub enum PkiError {
     Name(String),
     /// The role requires a positive number without leading zeros as its name. Nodes would refuse
     /// any other name, because it cannot match an id in the registry.
-    #[error("invalid name {name:?}: the name of a {role} must be its number without leading zeros, \
-         such as 17")]
+    #[error(
+        "invalid name {name:?}: the name of a {role} must be its number without leading zeros, \
+         such as 17"
+    )]
     Number {
         /// The role's name, as in the certificate.
         role: &'static str,

@@ -196,7 +196,8 @@ pub fn replace_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiErro
 /// that case.
 pub fn forget_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError> {
     if let Some(left) = list(dir)?.into_iter().find(|issued| issued.by_former && issued.of == of) {
-        let cause = io::Error::other("this certificate was issued by the previous CA: renew it first");
+        let cause =
+            io::Error::other("this certificate was issued by the previous CA: renew it first");
         return Err(PkiError::File { path: left.path, cause });
     }
     let (path, former) = (of.file(dir, "pem"), of.file(dir, "former.key"));

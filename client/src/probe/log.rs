@@ -147,7 +147,9 @@ impl ProbeLog {
                 Err(other) => return Err(other),
             };
             presence.lost_positions.insert(position);
-            presence.lost.push(format!("write {id}, acknowledged at log index {position}, {found}"));
+            presence
+                .lost
+                .push(format!("write {id}, acknowledged at log index {position}, {found}"));
         }
         Ok(presence)
     }

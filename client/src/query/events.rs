@@ -78,7 +78,10 @@ impl EventPages {
             reply.events.truncate(good);
             let last = reply.events.last().map(|event| event.event);
             reply.next_after_event = last.ok_or_else(|| {
-                ClientError::Protocol(format!("event {} is missing from the node's response", self.after_event + 1))
+                ClientError::Protocol(format!(
+                    "event {} is missing from the node's response",
+                    self.after_event + 1
+                ))
             })?;
         }
         Ok(())

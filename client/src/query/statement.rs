@@ -63,7 +63,8 @@ impl Pages {
         self.taken += 1;
         if self.taken == 1 {
             (found.account_id, found.after_event, found.through_event) = of;
-            found.opening = page.opening.ok_or("the first page of the statement has no opening balances")?;
+            found.opening =
+                page.opening.ok_or("the first page of the statement has no opening balances")?;
         } else if of != (found.account_id, found.after_event, found.through_event) {
             return Err("the pages belong to different statements".to_owned());
         }
@@ -72,15 +73,23 @@ impl Pages {
         match (page.closing, page.next_cursor.is_empty()) {
             (Some(closing), true) => found.closing = closing,
             (None, false) => {}
-            _ => return Err("the closing balances must appear on the last page of the statement, and only \
-                 there".to_owned()),
+            _ => {
+                return Err(
+                    "the closing balances must appear on the last page of the statement, and only \
+                 there"
+                        .to_owned(),
+                );
+            }
         }
         Ok(())
     }
 
     fn whole(self, request: &GetPeriodStatementRequest) -> Result<PeriodStatement, String> {
         if self.found.account_id != request.account_id {
-            return Err(format!("the node returned the statement of another account, {}", self.found.account_id));
+            return Err(format!(
+                "the node returned the statement of another account, {}",
+                self.found.account_id
+            ));
         }
         self.found.check()?;
         Ok(self.found)

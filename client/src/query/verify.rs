@@ -150,7 +150,9 @@ async fn run_stream(
                 outcomes.push(outcome);
             }
             other => {
-                return Ended::Protocol(format!("expected a response for pledge {expected}, but received {other:?}"));
+                return Ended::Protocol(format!(
+                    "expected a response for pledge {expected}, but received {other:?}"
+                ));
             }
         }
     }

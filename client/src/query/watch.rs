@@ -142,12 +142,16 @@ impl WatchReport {
         in_order(&reply.events, after)?;
         let (count, last) = (reply.events.len() as u64, reply.events.last());
         if through < after || last.is_some_and(|last| last.event > through) {
-            return Err(format!("the event stream is inconsistent: a message that ends at event {through} \
-                 cannot follow event {after}"));
+            return Err(format!(
+                "the event stream is inconsistent: a message that ends at event {through} \
+                 cannot follow event {after}"
+            ));
         }
         if all && through != after + count {
-            return Err(format!("the event stream has a gap: {count} events that end at event {through} cannot \
-                 directly follow event {after}"));
+            return Err(format!(
+                "the event stream has a gap: {count} events that end at event {through} cannot \
+                 directly follow event {after}"
+            ));
         }
         self.events += count;
         self.through_event = through;

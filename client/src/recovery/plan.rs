@@ -16,8 +16,10 @@ const TERM_STEP: u64 = 1_000;
 #[derive(Debug, thiserror::Error)]
 pub enum PlanError {
     /// No eligible node outside the lost city responds.
-    #[error("no node outside {0} that could take over is responding: start such a node, or list it \
-         in --endpoints")]
+    #[error(
+        "no node outside {0} that could take over is responding: start such a node, or list it \
+         in --endpoints"
+    )]
     NobodyLeft(String),
     /// Nodes of the supposedly lost city still respond.
     #[error(

@@ -128,7 +128,11 @@ pub fn credit_request(
     lines: &[(OwnerId, i64)],
 ) -> Result<CreditInclusiveRequest, ClientError> {
     let total = lines.iter().try_fold(0_i64, |sum, (_, grams)| sum.checked_add(*grams));
-    let too_many = || ClientError::Setup("the batch's total in grams is too large for a 64-bit integer".to_owned());
+    let too_many = || {
+        ClientError::Setup(
+            "the batch's total in grams is too large for a 64-bit integer".to_owned(),
+        )
+    };
     let line = |(owner, grams): &(OwnerId, i64)| CreditLine {
         owner_id: owner.to_vec().into(),
         quantity_grams: *grams,

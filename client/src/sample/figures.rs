@@ -144,9 +144,10 @@ pub fn read_figure_table<R: Read>(input: R) -> Result<Table<DayFigures>, Fault> 
     registry_tables::read(input, COLUMNS, |row| {
         let figures = read_row(row)?;
         if !dates.insert(figures.date) {
-            return Err(
-                row.refuse("date", "give every day only one row; this day already appears in an earlier row")
-            );
+            return Err(row.refuse(
+                "date",
+                "give every day only one row; this day already appears in an earlier row",
+            ));
         }
         Ok(figures)
     })
@@ -207,13 +208,17 @@ fn read_row(row: &Row<'_>) -> Result<DayFigures, Fault> {
     let close_fen = row.price_fen("close_yuan")?;
     let listed_amount_fen = row.amount_fen("listed_yuan")?;
     if (listed_amount_fen == 0) != (listed_quantity_tco2e == 0) {
-        let remedy = format!("write the amount in yuan that matches the listed volume of {listed_quantity_tco2e} t");
+        let remedy = format!(
+            "write the amount in yuan that matches the listed volume of {listed_quantity_tco2e} t"
+        );
         return Err(row.refuse("listed_yuan", remedy));
     }
     let block_quantity_tco2e = row.quantity_tco2e("block_tco2e")?;
     let block_amount_fen = row.amount_fen("block_yuan")?;
     if (block_amount_fen == 0) != (block_quantity_tco2e == 0) {
-        let remedy = format!("write the amount in yuan that matches the block volume of {block_quantity_tco2e} t");
+        let remedy = format!(
+            "write the amount in yuan that matches the block volume of {block_quantity_tco2e} t"
+        );
         return Err(row.refuse("block_yuan", remedy));
     }
     Ok(DayFigures {
@@ -232,7 +237,9 @@ fn read_session(row: &Row<'_>, listed_quantity_tco2e: i64) -> Result<Option<Sess
     if listed_quantity_tco2e == 0 {
         for column in ["open_yuan", "high_yuan", "low_yuan"] {
             if !row.text(column).is_empty() {
-                return Err(row.refuse(column, "leave this cell empty on a day without listed trades"));
+                return Err(
+                    row.refuse(column, "leave this cell empty on a day without listed trades")
+                );
             }
         }
         return Ok(None);
@@ -242,7 +249,8 @@ fn read_session(row: &Row<'_>, listed_quantity_tco2e: i64) -> Result<Option<Sess
     let low_fen = row.price_fen("low_yuan")?;
     let (low, high) = (yuan(low_fen.into()), yuan(high_fen.into()));
     if low_fen > high_fen {
-        return Err(row.refuse("low_yuan", format!("write a price no higher than the day's high of {high}")));
+        return Err(row
+            .refuse("low_yuan", format!("write a price no higher than the day's high of {high}")));
     }
     if !(low_fen..=high_fen).contains(&open_fen) {
         let remedy = format!("write a price between the day's low of {low} and its high of {high}");
@@ -468,9 +476,15 @@ mod tests {
         let cases = [
             (String::new(), "the header must be"),
             (header.replace("open", "opening"), "the header must be"),
-            (format!("{header}\n{row}\n{row}\n"), "line 3, column date: \"2021-12-16\" is not valid"),
+            (
+                format!("{header}\n{row}\n{row}\n"),
+                "line 3, column date: \"2021-12-16\" is not valid",
+            ),
             (format!("{header}\n{row},1\n"), "line 2: the row has more cells than the header"),
-            (format!("{header}\n2021-12-16\n"), "line 2, column previous_close_yuan: \"\" is not valid"),
+            (
+                format!("{header}\n2021-12-16\n"),
+                "line 2, column previous_close_yuan: \"\" is not valid",
+            ),
         ];
         for (text, expected) in cases {
             let message = read_figures(text.as_bytes()).unwrap_err().to_string();

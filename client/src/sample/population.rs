@@ -132,10 +132,11 @@ impl Population {
             next_id += 1;
             let firm = read_row(row, next_id)?;
             if !codes.insert(firm.uscc.clone()) {
-                return Err(
-                    row.refuse("uscc", "give every firm only one row; this firm already appears in an earlier \
-                         row")
-                );
+                return Err(row.refuse(
+                    "uscc",
+                    "give every firm only one row; this firm already appears in an earlier \
+                         row",
+                ));
             }
             Ok(firm)
         })?;

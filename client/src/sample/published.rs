@@ -107,7 +107,9 @@ fn read_auctions(row: &Row<'_>) -> Result<AuctionFigures, Fault> {
         _ => row.amount_fen("auction_yuan")?,
     };
     if (amount_fen == 0) != (quantity_tco2e == 0) {
-        let remedy = format!("write the amount in yuan that matches the auction volume of {quantity_tco2e} t");
+        let remedy = format!(
+            "write the amount in yuan that matches the auction volume of {quantity_tco2e} t"
+        );
         return Err(row.refuse("auction_yuan", remedy));
     }
     Ok(AuctionFigures { quantity_tco2e, amount_fen })

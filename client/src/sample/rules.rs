@@ -236,7 +236,10 @@ mod tests {
             ),
             (|f| f.block_quantity_tco2e = 0, "block_yuan 777344108.35 is not 0.00"),
             (|f| f.session = None, "listed_yuan 39874009.60 is not 0.00"),
-            (|f| f.session = None, "listed_tco2e 901715 is inconsistent with the open, high and low"),
+            (
+                |f| f.session = None,
+                "listed_tco2e 901715 is inconsistent with the open, high and low",
+            ),
             (
                 |f| {
                     f.session = None;

@@ -71,7 +71,9 @@ impl PaymentInstructions {
             let net = parse_signed_fen(&line.net_yuan).map_err(|error| error.to_string())?;
             hasher.add(line.account_id, net);
             let sum = if net < 0 { &mut paid } else { &mut received };
-            *sum = sum.checked_add(net.saturating_abs()).ok_or("the sum of the payment lines is out of range")?;
+            *sum = sum
+                .checked_add(net.saturating_abs())
+                .ok_or("the sum of the payment lines is out of range")?;
         }
         if !self.lines.is_sorted_by(|a, b| a.account_id < b.account_id) {
             return Err("payment lines are out of order".to_owned());

@@ -293,7 +293,10 @@ async fn what_nobody_has_heard_of_is_told_at_once_and_is_not_denied() {
     assert!(matches!(error, ClientError::Unavailable { write: false, .. }), "{error:?}");
     assert!(error.is_not_known_here() && error.reason().is_none(), "{error:?}");
     let told = error.to_string();
-    assert!(told.contains("no reachable node can currently tell") && !told.contains("deadline"), "{told}");
+    assert!(
+        told.contains("no reachable node can currently tell") && !told.contains("deadline"),
+        "{told}"
+    );
 }
 
 #[tokio::test]

@@ -95,10 +95,16 @@ impl<'p> PlanBooks<'p> {
             }
         }
         if chunks < chunk_count {
-            let difference = format!("the day has {chunk_count} chunks, but the supplied trades fill only {chunks}");
+            let difference = format!(
+                "the day has {chunk_count} chunks, but the supplied trades fill only {chunks}"
+            );
             return Err(self.other_trades(day, difference));
         }
-        self.must_total(day, taken.totals(), &format!("the first {chunks} chunks of the supplied trades"))
+        self.must_total(
+            day,
+            taken.totals(),
+            &format!("the first {chunks} chunks of the supplied trades"),
+        )
     }
 
     fn must_total(&self, day: &Day, own: TradeTotals, whose: &str) -> Result<(), WorkflowError> {
@@ -110,8 +116,7 @@ impl<'p> PlanBooks<'p> {
         if registry == own {
             return Ok(());
         }
-        let difference =
-            format!("the day has {}, but {whose} have {}", told(registry), told(own));
+        let difference = format!("the day has {}, but {whose} have {}", told(registry), told(own));
         Err(self.other_trades(day, difference))
     }
 

@@ -92,7 +92,10 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
         progress: P,
     ) -> Result<Self, WorkflowError> {
         if plan.run.is_empty() {
-            return Err(WorkflowError::Plan("the run name, which is the prefix of the request ids, must not be empty".to_owned()));
+            return Err(WorkflowError::Plan(
+                "the run name, which is the prefix of the request ids, must not be empty"
+                    .to_owned(),
+            ));
         }
         Ok(Self {
             officers: None,
@@ -152,7 +155,10 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
                         return Err(self.stuck(&day, "two registry officers must resume the day"));
                     }
                     DayState::Unspecified => {
-                        return Err(self.stuck(&day, "this version of the client does not recognise that state"));
+                        return Err(self.stuck(
+                            &day,
+                            "this version of the client does not recognise that state",
+                        ));
                     }
                 },
             };
@@ -362,7 +368,10 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
 
     fn day_of(&self, reply: DayReply) -> Result<Day, WorkflowError> {
         reply.day.ok_or_else(|| {
-            WorkflowError::Plan(format!("the response to the query for day {} is empty", self.plan.date))
+            WorkflowError::Plan(format!(
+                "the response to the query for day {} is empty",
+                self.plan.date
+            ))
         })
     }
 

@@ -48,8 +48,10 @@ pub enum Problem {
     #[error("the file is not text in UTF-8, UTF-16 or GB18030")]
     Encoding,
     /// The bytes are valid in two encodings, which give different names.
-    #[error("the file's encoding is ambiguous: it can be read as UTF-8 or as GB18030, and the two \
-         give different names")]
+    #[error(
+        "the file's encoding is ambiguous: it can be read as UTF-8 or as GB18030, and the two \
+         give different names"
+    )]
     TwoEncodings,
     /// The file is an xls workbook or is password-protected.
     #[error("this workbook is in the old xls format or is password-protected")]
@@ -103,8 +105,10 @@ pub enum Problem {
         expected: usize,
     },
     /// Cells are missing, and a number may have been split at a thousands separator.
-    #[error("the row has fewer cells than the header, and a comma may have split one number into \
-         two cells: {0}")]
+    #[error(
+        "the row has fewer cells than the header, and a comma may have split one number into \
+         two cells: {0}"
+    )]
     SplitNumber(String),
     /// The last row is truncated.
     #[error("the file ends within its last row")]
@@ -150,8 +154,10 @@ pub enum Problem {
     #[error("the number is written with an exponent, so digits may be lost")]
     Exponent,
     /// A spreadsheet rounded an identifier, such as a credit code shown as `9.13301E+17`.
-    #[error("a spreadsheet treated this identifier as a number and rounded it: its last characters \
-         are lost")]
+    #[error(
+        "a spreadsheet treated this identifier as a number and rounded it: its last characters \
+         are lost"
+    )]
     Rounded,
     /// A date does not start with the year, such as `01/02/2024`.
     #[error("the year does not come first, so day and month cannot be told apart")]
@@ -239,7 +245,8 @@ impl Problem {
                     .to_owned()
             }
             Self::OldWorkbook => {
-                "open the file in a spreadsheet, remove any password, and save it as xlsx".to_owned()
+                "open the file in a spreadsheet, remove any password, and save it as xlsx"
+                    .to_owned()
             }
             Self::LargeWorkbook => {
                 "save the sheet as CSV in UTF-8, to which this limit does not apply".to_owned()

@@ -91,10 +91,7 @@ fn lines_are_those_of_an_editor() {
 #[test]
 fn what_is_not_certain_is_refused_with_its_place() {
     let cases = [
-        (
-            "A1,x,\"1,5\",,",
-            "line 2, column tonnes: the comma may be a decimal separator: \"1,5\"",
-        ),
+        ("A1,x,\"1,5\",,", "line 2, column tonnes: the comma may be a decimal separator: \"1,5\""),
         ("A1,x,1.200,,", "line 2, column tonnes: the point may be a decimal point"),
         ("A1,x,1E+3,,", "line 2, column tonnes: the number is written with an exponent"),
         ("9.1E+17,x,1,,", "line 2, column code: a spreadsheet treated this identifier as a number"),
@@ -105,7 +102,10 @@ fn what_is_not_certain_is_refused_with_its_place() {
         ("A1,\"绿能\"示例,1,,", "line 2, column name: text follows a closing quotation mark"),
         ("A1,\"绿能,1,,", "line 2, column name: a quotation mark opens here"),
         ("A1,x,1,200,,", "line 2: the row has more cells than the header: 6, not 5"),
-        ("A1,x,1,200", "line 2: the row has fewer cells than the header, and a comma may have split"),
+        (
+            "A1,x,1,200",
+            "line 2: the row has fewer cells than the header, and a comma may have split",
+        ),
         ("A1,,1,,", "line 2, column name: the cell is empty"),
         ("合计,,1200,,", "line 2: this row is a total of other rows: \"合计\""),
         ("Total:,x,1200,,", "line 2: this row is a total of other rows: \"Total:\""),
@@ -115,7 +115,9 @@ fn what_is_not_certain_is_refused_with_its_place() {
         assert!(told.starts_with(expected), "{row}: {told}");
     }
     assert!(refused(PLAIN.trim_end_matches(",,,\n")).starts_with("line 3: the file ends within"));
-    assert!(refused("name,tonnes\nx,1\n").starts_with("line 1: the header is missing columns: code,"));
+    assert!(
+        refused("name,tonnes\nx,1\n").starts_with("line 1: the header is missing columns: code,")
+    );
     assert!(refused("").starts_with("no header row with this table's column names"));
 }
 
@@ -292,7 +294,9 @@ fn what_is_written_is_read_back_the_same() {
 fn other_files_are_no_workbooks() {
     let told = |file: &[u8]| table(file).expect_err("no workbook").in_full();
     assert!(told(b"PK\x03\x04").starts_with("the file is not a readable xlsx workbook"));
-    assert!(told(b"\xd0\xcf\x11\xe0\xa1\xb1").starts_with("this workbook is in the old xls format"));
+    assert!(
+        told(b"\xd0\xcf\x11\xe0\xa1\xb1").starts_with("this workbook is in the old xls format")
+    );
 }
 
 #[test]
@@ -300,7 +304,10 @@ fn a_row_of_units_and_a_fence_are_called_what_they_are() {
     let (header, rows) = PLAIN.split_once('\n').expect("a header");
     let cases = [
         (format!("{header}\n,,吨,元/吨,\n{rows}"), "line 2: this row contains the columns' units"),
-        (format!("{header}\n单位,-,(tCO2e),yuan,-\n{rows}"), "line 2: this row contains the columns' units"),
+        (
+            format!("{header}\n单位,-,(tCO2e),yuan,-\n{rows}"),
+            "line 2: this row contains the columns' units",
+        ),
         (format!("{header}\n,,万吨,元,\n{rows}"), "line 2: the file declares a unit larger"),
         (format!("```csv\n{PLAIN}```\n"), "line 5: this line is a Markdown code fence"),
         (format!("```\n{PLAIN}```"), "line 5: this line is a Markdown code fence"),

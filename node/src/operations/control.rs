@@ -56,7 +56,8 @@ fn controlled(content: &[u8]) -> Result<Command, Rejection> {
         return fields::missing(FIELD);
     }
     let decoded = ControlledCommand::decode(content).map_err(|error| {
-        let message = format!("the proposal's content is not a valid ControlledCommand message: {error}");
+        let message =
+            format!("the proposal's content is not a valid ControlledCommand message: {error}");
         Rejection::new(Reason::Malformed, FIELD, message)
     })?;
     // The checker approves the hash of these bytes, so they must contain nothing that is hidden

@@ -25,10 +25,19 @@ pub(super) fn read(
         Wire::AcceptPledge(request) | Wire::AcceptSubstitution(request) => request.encode_to_vec(),
         Wire::ReleasePledge(request) => request.encode_to_vec(),
         Wire::DeclareDefault(request) => request.encode_to_vec(),
-        _ => return Err(malformed("this call does not accept a signature; send the request unsigned")),
+        _ => {
+            return Err(malformed(
+                "this call does not accept a signature; send the request unsigned",
+            ));
+        }
     };
     let read = RequestSignature::from_bytes(&signature.key_and_signature);
-    Ok((read.ok_or_else(|| malformed("the public key and the signature must have 96 bytes together"))?, request))
+    Ok((
+        read.ok_or_else(|| {
+            malformed("the public key and the signature must have 96 bytes together")
+        })?,
+        request,
+    ))
 }
 
 /// Verifies the signature and attaches the result to the request for the ledger.

@@ -104,7 +104,9 @@ fn told(unready: &UnsupportedContent) -> String {
         UnsupportedContent::Unknown { number, of } if of == "storage.v1.LogCommand" => {
             format!("a command of the unknown kind {number}")
         }
-        UnsupportedContent::Unknown { number, of } => format!("the unknown field or value number {number} of {of}"),
+        UnsupportedContent::Unknown { number, of } => {
+            format!("the unknown field or value number {number} of {of}")
+        }
         UnsupportedContent::Later { name, since } => {
             format!("{name}, which needs version {since} of the rules")
         }

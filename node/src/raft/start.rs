@@ -287,7 +287,8 @@ impl Running {
             .max_decoding_message_size(PEER_MESSAGE_BYTES)
             .max_encoding_message_size(PEER_MESSAGE_BYTES);
         let address = config.node.peer_listen;
-        let incoming = listen(address).with_context(|| format!("cannot listen on peer port {address}"))?;
+        let incoming =
+            listen(address).with_context(|| format!("cannot listen on peer port {address}"))?;
         Server::builder()
             .initial_stream_window_size(WINDOW_BYTES)
             .initial_connection_window_size(WINDOW_BYTES)
@@ -313,7 +314,8 @@ impl Running {
         loop {
             if let Err(fatal) = &metrics.borrow_watched().running_state {
                 let why = stopped(&self.consensus.inner.applied);
-                return why.unwrap_or_else(|| anyhow::anyhow!("Raft has stopped on this node: {fatal}"));
+                return why
+                    .unwrap_or_else(|| anyhow::anyhow!("Raft has stopped on this node: {fatal}"));
             }
             if metrics.changed().await.is_err() {
                 return anyhow::anyhow!("Raft has stopped on this node");

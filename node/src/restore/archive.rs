@@ -199,7 +199,12 @@ impl Segment {
         }
         let first_index = u64::from_be_bytes(segment.array()?);
         if first_index != named_index {
-            return Err(damaged(&segment.path, format!("the segment begins with entry {first_index}, which does not match its file name")));
+            return Err(damaged(
+                &segment.path,
+                format!(
+                    "the segment begins with entry {first_index}, which does not match its file name"
+                ),
+            ));
         }
         segment.chain = segment.array()?;
         Ok(segment)
@@ -292,9 +297,10 @@ impl Segment {
 
     fn fill(&mut self, bytes: &mut [u8]) -> Result<(), RestoreError> {
         self.from.read_exact(bytes).map_err(|error| match error.kind() {
-            std::io::ErrorKind::UnexpectedEof => {
-                damaged(&self.path, format!("the segment ends before entry {} is complete", self.next_index))
-            }
+            std::io::ErrorKind::UnexpectedEof => damaged(
+                &self.path,
+                format!("the segment ends before entry {} is complete", self.next_index),
+            ),
             _ => io_error("read", &self.path, error).into(),
         })
     }

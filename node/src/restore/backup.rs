@@ -125,7 +125,10 @@ fn check_files(manifest: &BackupManifest, folder: &Path) -> Result<(), RestoreEr
         let opened = fs::File::open(&path).map_err(|e| io_error("open", &path, e))?;
         let (length_bytes, sha256) = hash(opened, &path)?;
         if length_bytes != file.length_bytes || sha256[..] != file.sha256[..] {
-            return Err(damaged(&path, "the file's length or hash does not match the backup's manifest"));
+            return Err(damaged(
+                &path,
+                "the file's length or hash does not match the backup's manifest",
+            ));
         }
     }
     Ok(())

@@ -85,7 +85,10 @@ async fn handshake(
             // Only a revoked node is rejected here. A revoked client is rejected at its first call,
             // where it can be told the reason.
             if port == Port::Peer && in_use.revoked.has(chain) {
-                tracing::warn!(?from, "refused a connection from a node whose certificate is revoked");
+                tracing::warn!(
+                    ?from,
+                    "refused a connection from a node whose certificate is revoked"
+                );
                 return None;
             }
             certificates.opened(port, connection, chain.to_vec());

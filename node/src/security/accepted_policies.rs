@@ -50,7 +50,10 @@ impl AcceptedPolicies {
         let sha256 = hex(&Sha256::digest(policy));
         match self.lists(&sha256) {
             true => Ok(()),
-            false => Err(format!("{} does not list the policy with the hash {sha256}", self.path.display())),
+            false => Err(format!(
+                "{} does not list the policy with the hash {sha256}",
+                self.path.display()
+            )),
         }
     }
 

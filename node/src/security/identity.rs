@@ -175,7 +175,9 @@ impl Principal {
         let names = certificate
             .subject_alternative_name()
             .map_err(|_| refused("the certificate's subject alternative names cannot be parsed"))?
-            .ok_or(refused("the certificate has no subject alternative name, so it names no role"))?;
+            .ok_or(refused(
+                "the certificate has no subject alternative name, so it names no role",
+            ))?;
         let mut uris = names.value.general_names.iter().filter_map(|name| match name {
             GeneralName::URI(uri) => Some(*uri),
             _ => None,

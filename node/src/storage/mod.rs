@@ -78,8 +78,10 @@ pub(crate) enum StorageError {
     )]
     UnfinishedRestore(PathBuf),
     /// The disk has no space for the copy of the data directory that a recovery makes.
-    #[error("the disk of {data_dir} has {free_bytes} bytes free, but the copy needs {needed_bytes} \
-         bytes")]
+    #[error(
+        "the disk of {data_dir} has {free_bytes} bytes free, but the copy needs {needed_bytes} \
+         bytes"
+    )]
     NoSpaceForCopy { data_dir: PathBuf, needed_bytes: u64, free_bytes: u64 },
     /// Another node sent an invalid snapshot. This node is unchanged.
     #[error("an incoming snapshot was refused: {0}; the fault is in the sender or the network")]

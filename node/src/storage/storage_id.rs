@@ -30,7 +30,9 @@ pub(crate) fn check_log_is_there(folder: &Path) -> Result<(), StorageError> {
 pub(crate) fn open(folder: &Path, log_is_empty: bool) -> Result<[u8; 16], StorageError> {
     let path = folder.join(FILE);
     match fs::read(&path) {
-        Ok(bytes) => bytes.try_into().map_err(|_| corrupt(&path, "the storage id is not 16 bytes long")),
+        Ok(bytes) => {
+            bytes.try_into().map_err(|_| corrupt(&path, "the storage id is not 16 bytes long"))
+        }
         Err(e) if e.kind() == ErrorKind::NotFound && !log_is_empty => {
             Err(corrupt(&path, "the storage id is missing, although the log exists"))
         }

@@ -55,8 +55,13 @@ impl Dues {
             }
             EventKind::WithdrawalConfirmed { withdrawal }
             | EventKind::WithdrawalRejected { withdrawal, .. } => {
-                let not_open =
-                    || Violation::new("withdrawal", "a withdrawal that awaits the bank's decision", withdrawal);
+                let not_open = || {
+                    Violation::new(
+                        "withdrawal",
+                        "a withdrawal that awaits the bank's decision",
+                        withdrawal,
+                    )
+                };
                 let asked = self.withdrawals.remove(withdrawal).ok_or_else(not_open)?;
                 let (account, bank, fen) = asked.money;
                 let ended = money(event, CashPart::PendingOut)?;
@@ -185,5 +190,7 @@ fn money(event: &Event, wanted: CashPart) -> CheckResult<Money> {
         Posting::Cash { account, bank, part, fen } if part == wanted => Some((account, bank, fen)),
         _ => None,
     });
-    in_part.ok_or_else(|| Violation::new("postings", format!("a posting to the {wanted} money of an account"), "none"))
+    in_part.ok_or_else(|| {
+        Violation::new("postings", format!("a posting to the {wanted} money of an account"), "none")
+    })
 }

@@ -47,7 +47,8 @@ impl Pending {
     /// Returns the target vintage, which must be later than the source vintage.
     fn vintage(&self) -> CheckResult<u64> {
         let later = self.from.vintage().zip(self.to.vintage()).filter(|(old, new)| old < new);
-        let none = || Violation::new("vintage", format!("a vintage later than {}", self.from), self.to);
+        let none =
+            || Violation::new("vintage", format!("a vintage later than {}", self.from), self.to);
         Ok(later.ok_or_else(none)?.1)
     }
 
@@ -82,8 +83,10 @@ impl Auditor {
         let are_its_days =
             self.parameters.carry_over_days(vintage, today) == (sold_from.days(), cut_off.days());
         same(
-            format!("whether {sold_from} to {cut_off} is the sales period for carry-over into \
-                 {instrument}"),
+            format!(
+                "whether {sold_from} to {cut_off} is the sales period for carry-over into \
+                 {instrument}"
+            ),
             true,
             are_its_days,
         )?;
@@ -99,8 +102,14 @@ impl Auditor {
         between(what.clone(), (0, i64::MAX), limit.held_tonnes)?;
         if limit.taken_over {
             let began_later = self.past_days.first.is_none_or(|first| first > sold_from);
-            same(format!("whether the registry's first day is after {sold_from}, as imported figures \
-                 require"), true, began_later)?;
+            same(
+                format!(
+                    "whether the registry's first day is after {sold_from}, as imported figures \
+                 require"
+                ),
+                true,
+                began_later,
+            )?;
         } else {
             let own = self.books.net_sold(account, vintage, sold_from, cut_off);
             same(format!("net sales of account {account}, in tonnes"), own, sold)?;
@@ -164,7 +173,12 @@ impl Compliance {
                 next("carry-over", &mut self.carry_overs, carry_over)?;
                 must_post(event, &asked.processed())?;
                 if let Some(Awaited::Conversion { .. }) = awaited {
-                    return same("document number of the conversion of 2019 allowances", CONVERTED, document).map(|()| None);
+                    return same(
+                        "document number of the conversion of 2019 allowances",
+                        CONVERTED,
+                        document,
+                    )
+                    .map(|()| None);
                 }
                 books.must_not_be_frozen(asked.account)?;
                 self.check_may_carry(asked.account, asked.vintage()?, books, in_force)?;
@@ -241,12 +255,20 @@ impl Compliance {
         let (of, vintage) = ((new.account, new.to), new.vintage()?);
         self.check_may_carry(new.account, vintage, books, in_force)?;
         let none = || {
-            Violation::new(format!("carry-over limit of account {}", new.account), "a limit that has been set", "none")
+            Violation::new(
+                format!("carry-over limit of account {}", new.account),
+                "a limit that has been set",
+                "none",
+            )
         };
         let (_, own_deadline) = self.to_carry.limits.get(&of).ok_or_else(none)?;
         let deadline = in_force.parameters.carry_over_deadline(vintage, in_force.today);
         let deadline = own_deadline.map_or(deadline, |own| deadline.max(own.days()));
-        same("whether the carry-over application is made by its deadline", true, in_force.today <= deadline)?;
+        same(
+            "whether the carry-over application is made by its deadline",
+            true,
+            in_force.today <= deadline,
+        )?;
         self.check_within_limit(of, new.tonnes)
     }
 

@@ -45,7 +45,9 @@ impl Compliance {
         owed.surrendered[0] += i128::from(tonnes);
         match withheld > tonnes.into() {
             true => next("allocation", &mut self.allocations, allocation),
-            false => same("allocation number, although no allowances remain for the firm", 0, allocation),
+            false => {
+                same("allocation number, although no allowances remain for the firm", 0, allocation)
+            }
         }
     }
 }

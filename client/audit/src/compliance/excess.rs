@@ -22,7 +22,13 @@ impl Compliance {
         let place = usize::try_from(number.wrapping_sub(1)).unwrap_or(usize::MAX);
         let found =
             self.surrenders.get(place).filter(|it| is_returnable && it.stage == Stage::Decided);
-        let none = || Violation::new("surrender", "an approved surrender of units held in this registry", number);
+        let none = || {
+            Violation::new(
+                "surrender",
+                "an approved surrender of units held in this registry",
+                number,
+            )
+        };
         let approved = *found.ok_or_else(none)?;
         same(format!("firm whose obligation surrender {number} covers"), approved.account, firm)?;
 
@@ -59,7 +65,8 @@ impl Compliance {
     pub(crate) fn compare_excess(&self, year: u64, found: &[Obligation]) -> CheckResult {
         found.iter().try_for_each(|line| {
             let excess = self.owed.get(&(year, line.account_id)).map_or(0, Owed::excess);
-            let what = format!("excess surrender of account {} for {year}, in tonnes", line.account_id);
+            let what =
+                format!("excess surrender of account {} for {year}, in tonnes", line.account_id);
             same(what, excess, line.excess_tco2e.into())
         })
     }

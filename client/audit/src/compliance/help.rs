@@ -62,7 +62,8 @@ impl Compliance {
                 let was_given = !event.postings.is_empty();
                 let stage = if was_given { Stage::Pending } else { Stage::Asked };
                 let asked = self.advance(surrender, stage, Stage::Decided)?;
-                let what = format!("account that provides the allowances for surrender {surrender}");
+                let what =
+                    format!("account that provides the allowances for surrender {surrender}");
                 same(what, helper_of(&asked, surrender, account)?, helper)?;
                 if !was_given {
                     self.end_waiting(account);
@@ -96,7 +97,8 @@ impl Compliance {
         if *waiting <= MAX_WAITING {
             return Ok(());
         }
-        let what = format!("number of unanswered requests by account {firm} for help with a surrender");
+        let what =
+            format!("number of unanswered requests by account {firm} for help with a surrender");
         Err(Violation::new(what, format!("at most {MAX_WAITING}"), waiting))
     }
 
@@ -108,7 +110,13 @@ impl Compliance {
 /// Returns the helper of a surrender, after checking that the surrender is for `firm`.
 fn helper_of(asked: &Application, number: u64, firm: u64) -> CheckResult<u64> {
     same(format!("firm whose obligation surrender {number} covers"), asked.account, firm)?;
-    asked.helper.ok_or_else(|| Violation::new("surrender", "a surrender for which another holder provides the allowances", number))
+    asked.helper.ok_or_else(|| {
+        Violation::new(
+            "surrender",
+            "a surrender for which another holder provides the allowances",
+            number,
+        )
+    })
 }
 
 pub(super) fn by_its_province(event: &Event, asked: &Application) -> CheckResult {

@@ -56,9 +56,11 @@ impl InForce<'_> {
     pub(super) fn check_usable(&self, instrument: Instrument) -> CheckResult {
         let binds = self.rules_version >= LAST_DAY_BINDS_EVERY_USE;
         match self.usable_until.get(&instrument) {
-            Some(until) if binds && until.days() < self.today => {
-                Err(Violation::new(format!("last usable day of {instrument}"), "a day that has not passed", until))
-            }
+            Some(until) if binds && until.days() < self.today => Err(Violation::new(
+                format!("last usable day of {instrument}"),
+                "a day that has not passed",
+                until,
+            )),
             _ => Ok(()),
         }
     }

@@ -104,7 +104,11 @@ impl Emitters<'_> {
         let is_bound =
             account.map_or(Some(false), |books| self.is((item.account, books), &item.uscc));
         let said = refusal != Some(OffsetRefusal::NotBound);
-        same("whether the offset's account number and credit code match an emitter", is_bound.unwrap_or(said), said)?;
+        same(
+            "whether the offset's account number and credit code match an emitter",
+            is_bound.unwrap_or(said),
+            said,
+        )?;
         if said { self.check_owner(&item.owner_uscc, refusal.is_some()) } else { Ok(()) }
     }
 
@@ -139,8 +143,13 @@ impl Compliance {
             EventKind::OffsetAnswered { instruction, account, refused, .. } => {
                 by_role(event, "bridge")?;
                 let open = self.offsets.open.remove(instruction).filter(|(of, _)| of == account);
-                let none =
-                    || Violation::new("instruction", "an unanswered instruction of this account", instruction);
+                let none = || {
+                    Violation::new(
+                        "instruction",
+                        "an unanswered instruction of this account",
+                        instruction,
+                    )
+                };
                 if let (_, Some(surrender)) = open.ok_or_else(none)? {
                     self.confirm(surrender, *refused)?;
                 }
@@ -196,7 +205,14 @@ impl Compliance {
         let item = self.offsets.get(offset, Some(account))?;
         item.take(offset, tonnes)?;
         let serves = in_force.parameters.takes_reductions(year, item.registered_on, in_force.today);
-        same(format!("whether reductions registered on {} can be used for {year}", item.registered_on), true, serves)?;
+        same(
+            format!(
+                "whether reductions registered on {} can be used for {year}",
+                item.registered_on
+            ),
+            true,
+            serves,
+        )?;
         emitters.check_owner(&item.owner_uscc, false)?;
 
         let (helper, stage, instrument) = (None, Stage::Pending, Instrument::REDUCTIONS);
@@ -227,10 +243,16 @@ impl Compliance {
         let item = self.offsets.get(offset, account)?;
         next("part of the offset", &mut item.parts, part)?;
         let Some(surrender) = surrender else {
-            same("kind of an instruction that belongs to no surrender", InstructionKind::Release, kind)?;
+            same(
+                "kind of an instruction that belongs to no surrender",
+                InstructionKind::Release,
+                kind,
+            )?;
             item.take(offset, tonnes)?;
             return match is_refused {
-                true => same("quantity left of a refused offset after its release", 0, item.left_tonnes),
+                true => {
+                    same("quantity left of a refused offset after its release", 0, item.left_tonnes)
+                }
                 false => {
                     by_officer_or(principal(event, in_force.rules_version), account.as_slice())
                 }
@@ -269,5 +291,9 @@ impl Compliance {
 }
 
 fn check_switched_on(in_force: InForce<'_>) -> CheckResult {
-    same("whether the bridge to the CCER registry is switched on", true, in_force.parameters.has_bridge(in_force.today))
+    same(
+        "whether the bridge to the CCER registry is switched on",
+        true,
+        in_force.parameters.has_bridge(in_force.today),
+    )
 }

@@ -41,7 +41,11 @@ impl Compliance {
             return Ok(());
         };
         let Some(Awaited::Publication { cause, .. }) = awaited else {
-            return Err(Violation::new("publication of a reorganisation", "a transfer directly before this event", "no such event"));
+            return Err(Violation::new(
+                "publication of a reorganisation",
+                "a transfer directly before this event",
+                "no such event",
+            ));
         };
         next("reorganisation", &mut self.reorganisations, reorganisation)?;
 

@@ -10,7 +10,11 @@ use crate::journal::code::{Date, Sector};
 impl Compliance {
     pub(crate) fn set_sectors(&mut self, account: u64, sectors: &[Sector]) -> CheckResult {
         let is_list = !sectors.is_empty() && sectors.is_sorted_by(|one, next| one < next);
-        same("whether the list of sectors is non-empty, sorted and free of duplicates", true, is_list)?;
+        same(
+            "whether the list of sectors is non-empty, sorted and free of duplicates",
+            true,
+            is_list,
+        )?;
         self.sectors.insert(account, sectors.to_vec());
         Ok(())
     }

@@ -68,7 +68,11 @@ impl Application {
         let limit = share_rounded_down(owed, share_bp);
         if self.instrument.vintage().is_none() && reductions > limit {
             let what = format!("CCER that account {account} uses as an offset, in tonnes");
-            return Err(Violation::new(what, format!("at most {limit} for an obligation of {owed}"), reductions));
+            return Err(Violation::new(
+                what,
+                format!("at most {limit} for an obligation of {owed}"),
+                reductions,
+            ));
         }
         let all = allowances + reductions;
         if all <= owed {
@@ -121,7 +125,11 @@ impl Compliance {
         in_force: InForce<'_>,
     ) -> CheckResult {
         let asked = self.advance(number, Stage::Pending, Stage::Decided)?;
-        same(format!("whether another holder provides the allowances for surrender {number}"), false, asked.helper.is_some())?;
+        same(
+            format!("whether another holder provides the allowances for surrender {number}"),
+            false,
+            asked.helper.is_some(),
+        )?;
         same(
             format!("whether surrender {number} uses an offset"),
             false,
@@ -153,7 +161,9 @@ impl Compliance {
         let Some(asked) = found.filter(|asked| asked.stage == from) else {
             let expected = match from {
                 Stage::Asked => "a surrender that awaits the other holder's response",
-                Stage::Pending | Stage::Confirming | Stage::Decided => "a surrender that awaits this decision",
+                Stage::Pending | Stage::Confirming | Stage::Decided => {
+                    "a surrender that awaits this decision"
+                }
             };
             return Err(Violation::new("surrender", expected, number));
         };

@@ -80,7 +80,11 @@ pub(crate) enum Awaited {
 pub(crate) fn amount_of_consequence(awaited: Option<&Awaited>) -> CheckResult<i64> {
     match awaited {
         Some(Awaited::Consequence { amount, .. }) => Ok(*amount),
-        _ => Err(Violation::new("cause of the event", "an earlier event in the same log entry", "none")),
+        _ => Err(Violation::new(
+            "cause of the event",
+            "an earlier event in the same log entry",
+            "none",
+        )),
     }
 }
 
@@ -216,7 +220,9 @@ impl RequiredEvents {
     pub(crate) fn nothing(&self) -> CheckResult {
         match self.queue.iter().find(|next| !next.is_optional()) {
             None => Ok(()),
-            Some(next) => Err(Violation::new("required follow-up event", format!("{next:?}"), "nothing")),
+            Some(next) => {
+                Err(Violation::new("required follow-up event", format!("{next:?}"), "nothing"))
+            }
         }
     }
 }

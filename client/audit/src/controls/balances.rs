@@ -56,7 +56,11 @@ impl Auditor {
         let Some(books) = self.books.banks.get(&bank).filter(|_| is_dated) else { return Ok(()) };
         let DatedBalances { ends_of_days, reporters } = &self.controls.balances;
         let reporter = reporters.get(&bank).map_or("", String::as_str);
-        same(format!("sender of the last balance report of bank {bank}"), reporter, &found.reported_by)?;
+        same(
+            format!("sender of the last balance report of bank {bank}"),
+            reporter,
+            &found.reported_by,
+        )?;
         let [expected, difference] =
             books.reported.map_or_else(Default::default, |(date, fen, _)| {
                 let is_over = date.days() < beijing_days(self.ledger_time_ms);

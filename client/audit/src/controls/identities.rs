@@ -21,7 +21,11 @@ kept!(Identities: holders; without announced);
 
 impl Identities {
     pub(super) fn announce(&mut self, person: &str, identities: &[String]) -> CheckResult {
-        between(format!("number of identities of {person}"), (0, MAX_IDENTITIES), identities.len())?;
+        between(
+            format!("number of identities of {person}"),
+            (0, MAX_IDENTITIES),
+            identities.len(),
+        )?;
         for identity in identities {
             if let Some(holder) = self.holders.get(identity).filter(|holder| *holder != person) {
                 return Err(Violation::new(format!("person who holds {identity}"), holder, person));

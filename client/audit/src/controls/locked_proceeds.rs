@@ -39,8 +39,9 @@ impl Auditor {
         let today = beijing_days(cover.ledger_time_ms);
         let last_day = today + self.parameters.repayment_days(today);
         let repay_by = earlier.map(|it| it.repay_by).or(Date::from_days(last_day));
-        let repay_by = repay_by
-            .ok_or_else(|| Violation::new("last day to repay the reserve", "a valid date", "none"))?;
+        let repay_by = repay_by.ok_or_else(|| {
+            Violation::new("last day to repay the reserve", "a valid date", "none")
+        })?;
         let fen = lent_tonnes.saturating_mul(trade.price_fen);
         let trade = trade.number;
         let what = EventKind::ProceedsLocked { date, trade, account, bank, instrument, repay_by };
@@ -109,7 +110,8 @@ impl Auditor {
         let close_fen = self.books.last_close_fen(instrument);
         let debt = self.dues.tonnes_owed(account, instrument);
         let paid_tonnes = locked.fen.checked_div(close_fen).unwrap_or(0).min(debt);
-        let what = format!("quantity of {instrument} that account {account} still owes the reserve");
+        let what =
+            format!("quantity of {instrument} that account {account} still owes the reserve");
         same(what, debt - paid_tonnes, owed)?;
         let taken_fen = paid_tonnes * close_fen;
         let mut postings = money_paid_into(CashPot::Reserve, account, bank, taken_fen);

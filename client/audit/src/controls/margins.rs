@@ -39,7 +39,11 @@ impl Auditor {
         awaited: Option<&Awaited>,
     ) -> CheckResult<Vec<Awaited>> {
         let Some(Awaited::MarginPrices { date: final_day, prices: expected }) = awaited else {
-            return Err(Violation::new("margin prices", "the finalization of a day directly before this event", "no such event"));
+            return Err(Violation::new(
+                "margin prices",
+                "the finalization of a day directly before this event",
+                "no such event",
+            ));
         };
         same("margin prices", listed(*final_day, expected), listed(date, prices))?;
         self.books.margin_prices.extend(prices.iter().map(|(of, fen)| (*of, (date, *fen))));

@@ -122,7 +122,11 @@ impl Auditor {
             }
             EventKind::PledgeProposed { pledgor, terms, .. } => {
                 self.check_no_debt(*pledgor)?;
-                between("cure period of the pledge, in ms", (DAY_MS, 90 * DAY_MS), terms.cure_period_ms)
+                between(
+                    "cure period of the pledge, in ms",
+                    (DAY_MS, 90 * DAY_MS),
+                    terms.cure_period_ms,
+                )
             }
             EventKind::Transferred { cause: TransferCause::Court, .. } => Ok(()),
             EventKind::Transferred { .. }

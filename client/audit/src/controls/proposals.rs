@@ -89,7 +89,11 @@ impl Proposals {
             (Some((maker, _)), Some(firm))
                 if !is_officer(maker) && firm_of(maker) != Some(firm) =>
             {
-                Err(Violation::new("maker of the operation", format!("{firm} or an officer"), maker))
+                Err(Violation::new(
+                    "maker of the operation",
+                    format!("{firm} or an officer"),
+                    maker,
+                ))
             }
             _ => Ok(()),
         }
@@ -130,7 +134,11 @@ impl Proposals {
             }
             EventKind::ProposalWithdrawn { proposal } => {
                 let (made_by, expires_at_ms) = self.end(*proposal)?;
-                same(format!("identity that withdraws proposal {proposal}"), &made_by, &event.actor)?;
+                same(
+                    format!("identity that withdraws proposal {proposal}"),
+                    &made_by,
+                    &event.actor,
+                )?;
                 in_time(expires_at_ms, event)
             }
             EventKind::ProposalExpired { proposal } => {
@@ -152,7 +160,11 @@ impl Proposals {
 fn other_person(maker: &str, event: &Event) -> CheckResult {
     match maker == event.actor {
         false => Ok(()),
-        true => Err(Violation::new("checker of the operation", format!("someone other than {maker}"), maker)),
+        true => Err(Violation::new(
+            "checker of the operation",
+            format!("someone other than {maker}"),
+            maker,
+        )),
     }
 }
 
@@ -178,6 +190,10 @@ fn in_time(expires_at_ms: i64, event: &Event) -> CheckResult {
     let expected = format!("before {expires_at_ms}");
     match event.ledger_time_ms < expires_at_ms {
         true => Ok(()),
-        false => Err(Violation::new("time of the decision on the proposal, in ms", expected, event.ledger_time_ms)),
+        false => Err(Violation::new(
+            "time of the decision on the proposal, in ms",
+            expected,
+            event.ledger_time_ms,
+        )),
     }
 }

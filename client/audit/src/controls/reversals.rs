@@ -137,8 +137,13 @@ impl Auditor {
         let original = self.controls.reversals.original(reversed)?;
         let stated =
             Line::of(&event.postings, -1).filter(|it| it.change > 0 || it.instrument().is_none());
-        let none =
-            || Violation::new("postings", "the postings of a reversal", format!("{:?}", event.postings));
+        let none = || {
+            Violation::new(
+                "postings",
+                "the postings of a reversal",
+                format!("{:?}", event.postings),
+            )
+        };
         let line = original.map(|original| original.line).or(stated).ok_or_else(none)?;
         let (expected, found) = (format!("{:?}", line.opposite()), format!("{:?}", event.postings));
         same(format!("postings that reverse event {reversed}"), expected, found)?;

@@ -74,7 +74,10 @@ impl Auditor {
         let Some(terms) = self.credit_terms(beijing_days(event.ledger_time_ms)) else {
             return Ok(None);
         };
-        let what = format!("whether the reserve's payment for trade {} is within the credit and price limits", trade.number);
+        let what = format!(
+            "whether the reserve's payment for trade {} is within the credit and price limits",
+            trade.number
+        );
         same(what, true, terms.allow(trade, 0, self.books.shortfall(trade)))?;
         Ok(Some(Awaited::Security { trade: trade.number }))
     }
@@ -84,7 +87,11 @@ impl Auditor {
             return Ok(());
         };
         if awaited.is_none() {
-            return Err(Violation::new("security for a debt to the reserve", "a payment by the reserve directly before this event", "no such event"));
+            return Err(Violation::new(
+                "security for a debt to the reserve",
+                "a payment by the reserve directly before this event",
+                "no such event",
+            ));
         }
         let TradeLine { buyer, buyer_bank, instrument, tonnes, .. } =
             self.day(date)?.trade(trade)?;
@@ -119,7 +126,11 @@ impl Auditor {
         awaited: Option<&Awaited>,
     ) -> CheckResult {
         if awaited.is_none() {
-            return Err(Violation::new("release of security", "a repayment directly before this event", "no such event"));
+            return Err(Violation::new(
+                "release of security",
+                "a repayment directly before this event",
+                "no such event",
+            ));
         }
         let locked = self.end_security(debt)?.tonnes.into_iter();
         let lines: Vec<_> = locked.flat_map(|(of, tonnes)| unlocked(debt.0, of, tonnes)).collect();
@@ -139,7 +150,13 @@ impl Auditor {
         same("whether the time to repay the reserve is over", true, today > repay_by.days())?;
         self.books.must_not_be_frozen(account)?;
         let keeper = self.parameters.reserve_account(today);
-        let keeper = keeper.ok_or_else(|| Violation::new("account that holds the reserve's allowances", "a configured account", "none"))?;
+        let keeper = keeper.ok_or_else(|| {
+            Violation::new(
+                "account that holds the reserve's allowances",
+                "a configured account",
+                "none",
+            )
+        })?;
         let owed_fen = self.dues.fen_owed(debt);
         let (mut left_fen, mut lines) = (owed_fen, Vec::new());
         for (of, locked) in tonnes {
@@ -156,7 +173,11 @@ impl Auditor {
 
     fn end_security(&mut self, (account, bank): Debt) -> CheckResult<Security> {
         let none = || {
-            Violation::new(format!("security of account {account} at bank {bank}"), "at least one", "none")
+            Violation::new(
+                format!("security of account {account} at bank {bank}"),
+                "at least one",
+                "none",
+            )
         };
         let security = self.controls.securities.remove(&(account, bank)).ok_or_else(none)?;
         security.tonnes.iter().for_each(|(of, tonnes)| self.pledges.hold(account, *of, -tonnes));

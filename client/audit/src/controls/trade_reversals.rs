@@ -69,7 +69,11 @@ impl TradeReversals {
         }
         let objectors = self.objectors.get(&date).into_iter().flatten();
         let has_objected = objectors.copied().any(|it| it == trade.buyer || it == trade.seller);
-        same(format!("whether a party to trade {number} has raised an objection"), true, has_objected)?;
+        same(
+            format!("whether a party to trade {number} has raised an objection"),
+            true,
+            has_objected,
+        )?;
         let stated = trade.fingerprint(number);
         let is_settled = match open {
             Some(day) => {

@@ -17,7 +17,11 @@ impl Freezes {
             return Ok(());
         };
         if document.is_empty() && awaited.is_none() {
-            return Err(Violation::new("court document that renews the freeze", "a document number", "none"));
+            return Err(Violation::new(
+                "court document that renews the freeze",
+                "a document number",
+                "none",
+            ));
         }
         let days_left = expires_on.days() - beijing_days(event.ledger_time_ms);
         between("days until the last day of the freeze", (0, MAX_TERM_DAYS), days_left)?;

@@ -25,7 +25,11 @@ impl Auditor {
             self.books.account(successor)?;
             self.holders.check_open(successor)?;
             if successor == *account {
-                return Err(Violation::new("successor", "an account other than the closed account", successor));
+                return Err(Violation::new(
+                    "successor",
+                    "an account other than the closed account",
+                    successor,
+                ));
             }
         }
         if let Some(obstacle) = self.obstacle(*account)? {
@@ -54,7 +58,10 @@ impl Auditor {
             ("an undecided surrender", self.compliance.has_surrender_waiting(account)),
             ("an unmet surrender obligation", self.compliance.has_unmet_obligation(account)),
             ("an unfinished repo", self.repos.has_running(account)),
-            ("an undelivered trade", self.day.as_ref().is_some_and(|day| day.has_trade_waiting(account))),
+            (
+                "an undelivered trade",
+                self.day.as_ref().is_some_and(|day| day.has_trade_waiting(account)),
+            ),
             (
                 "its use as a province's own account",
                 self.compliance.is_provincial_account(account, &self.books),

@@ -90,7 +90,9 @@ impl LimitedOperation {
     /// one of each.
     pub(crate) fn check_pair(&self, maker: &str, checker: &str) -> CheckResult {
         let by_officers = self.open_to_officers && is_officer(maker);
-        for (what, person) in [("maker of the operation", maker), ("checker of the operation", checker)] {
+        for (what, person) in
+            [("maker of the operation", maker), ("checker of the operation", checker)]
+        {
             if by_officers && !is_officer(person) {
                 return Err(Violation::new(what, "an officer of the registry", person));
             }

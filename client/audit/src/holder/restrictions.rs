@@ -55,8 +55,13 @@ impl Holders {
             EventKind::RestrictionLifted { account, restriction, .. } => {
                 let mut standing = self.restrictions.remove(account).unwrap_or_default();
                 let place = standing.iter().position(|one| one.number == *restriction);
-                let none =
-                    || Violation::new(of_account(*account), "a restriction that is in force", restriction);
+                let none = || {
+                    Violation::new(
+                        of_account(*account),
+                        "a restriction that is in force",
+                        restriction,
+                    )
+                };
                 let lifted = standing.remove(place.ok_or_else(none)?);
                 if !standing.is_empty() {
                     self.restrictions.insert(*account, standing);
@@ -151,7 +156,11 @@ impl Holders {
             None => Ok(()),
             Some(one) => {
                 let found = format!("{} ({})", one.number, one.scope);
-                Err(Violation::new(of_account(account), "no restriction that forbids this operation", found))
+                Err(Violation::new(
+                    of_account(account),
+                    "no restriction that forbids this operation",
+                    found,
+                ))
             }
         }
     }

@@ -47,7 +47,11 @@ impl Auditor {
         let found = match self.root_then {
             Some(root) if root == given.root_sha256 => return Ok(()),
             Some(root) => {
-                format!("the journal's first {} events have the root {}", given.event_count, hex(&root))
+                format!(
+                    "the journal's first {} events have the root {}",
+                    given.event_count,
+                    hex(&root)
+                )
             }
             None => format!("the journal has only {} events", self.event_count()),
         };

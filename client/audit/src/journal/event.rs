@@ -49,7 +49,9 @@ impl Event {
         let mut from = Reader::new(bytes);
         let format: u8 = from.read()?;
         if format != PLAIN && format != SALTED {
-            return from.bad(format!("event format {format} is not supported, only {PLAIN} and {SALTED} are"));
+            return from.bad(format!(
+                "event format {format} is not supported, only {PLAIN} and {SALTED} are"
+            ));
         }
         let event = Self {
             number: from.read()?,

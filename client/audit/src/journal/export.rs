@@ -82,8 +82,11 @@ pub async fn export(
 fn statement(journal: &GetJournalReply) -> Result<Statement, ClientError> {
     let stamp = journal.stamp.unwrap_or_default();
     let root = <[u8; 32]>::try_from(&journal.root_sha256[..]);
-    let root_sha256 =
-        root.map_err(|_| ClientError::Protocol("the Merkle root that the node returned is not 32 bytes long".to_owned()))?;
+    let root_sha256 = root.map_err(|_| {
+        ClientError::Protocol(
+            "the Merkle root that the node returned is not 32 bytes long".to_owned(),
+        )
+    })?;
     Ok(Statement {
         event_count: journal.event_count,
         root_sha256,

@@ -123,8 +123,16 @@ pub fn audit_file(
 }
 
 fn compare(auditor: &Auditor, statement: &Statement) -> CheckResult {
-    same("number of events, compared with the node's count at the export", statement.event_count, auditor.event_count())?;
-    same_hash("Merkle root, compared with the node's root at the export", &statement.root_sha256, &auditor.root())?;
+    same(
+        "number of events, compared with the node's count at the export",
+        statement.event_count,
+        auditor.event_count(),
+    )?;
+    same_hash(
+        "Merkle root, compared with the node's root at the export",
+        &statement.root_sha256,
+        &auditor.root(),
+    )?;
     auditor.check_complete()
 }
 
@@ -155,7 +163,9 @@ fn trades<R: Read>(
 }
 
 fn damaged(error: DecodeError) -> AuditError {
-    AuditError::Damaged(format!("a record cannot be decoded as the type that its tag states: {error}"))
+    AuditError::Damaged(format!(
+        "a record cannot be decoded as the type that its tag states: {error}"
+    ))
 }
 
 /// Reads the whole file to verify its hash and to collect the originals of amended trades.
@@ -172,7 +182,9 @@ fn whole(file: &mut impl Read) -> Result<(Originals, [u8; 32]), AuditError> {
         if tag == SHA256 {
             let sha256: [u8; 32] = before.finalize().into();
             if content != sha256 {
-                return Err(AuditError::Damaged("the file's SHA-256 does not match its content".to_owned()));
+                return Err(AuditError::Damaged(
+                    "the file's SHA-256 does not match its content".to_owned(),
+                ));
             }
             if records.file.read(&mut [0])? != 0 {
                 return Err(AuditError::Damaged("extra bytes follow the last record".to_owned()));
@@ -211,7 +223,9 @@ impl<R: Read> Records<R> {
     fn bytes(&mut self, count: usize) -> Result<Vec<u8>, AuditError> {
         let mut bytes = vec![0; count];
         self.file.read_exact(&mut bytes).map_err(|error| match error.kind() {
-            io::ErrorKind::UnexpectedEof => AuditError::Damaged("the file ends too early".to_owned()),
+            io::ErrorKind::UnexpectedEof => {
+                AuditError::Damaged("the file ends too early".to_owned())
+            }
             _ => AuditError::File(error),
         })?;
         self.sha256.update(&bytes);

@@ -51,7 +51,9 @@ impl TradeLine {
                 TradeKind::Listed => TradeWay::Listed,
                 TradeKind::Block => TradeWay::Block,
                 TradeKind::Auction => TradeWay::Auction,
-                TradeKind::Unspecified => return Err(bad("the kind of trade must be listed, block or auction")),
+                TradeKind::Unspecified => {
+                    return Err(bad("the kind of trade must be listed, block or auction"));
+                }
             },
             instrument: Instrument::from_text(&trade.instrument)
                 .ok_or_else(|| bad("the instrument code is invalid"))?,

@@ -59,7 +59,8 @@ impl Comparison {
         for holding in &found.holdings {
             let what = format!("{} of account {id}", holding.instrument);
             let code = Instrument::from_text(&holding.instrument);
-            let code = code.ok_or_else(|| Violation::new(&what, "a valid instrument code", "none"))?;
+            let code =
+                code.ok_or_else(|| Violation::new(&what, "a valid instrument code", "none"))?;
             let parts = audited.holdings.get(&code).copied().unwrap_or_default();
             let (expected, found) = (format!("{parts:?}"), format!("{:?}", parts_of(holding)));
             same(format!("quantity in each position for {what}"), expected, found)?;
@@ -140,8 +141,16 @@ impl Auditor {
             let withdrawn = fen("withdrawn", &bank.withdrawn_yuan)?;
             let proceeds = fen("proceeds", &bank.proceeds_yuan)?;
             let pot = |pot| books.pot(pot);
-            same(what("total deposits in fen"), pot(CashPot::Deposited).saturating_neg(), deposited)?;
-            same(what("interbank balance in fen"), pot(CashPot::Interbank).saturating_neg(), interbank)?;
+            same(
+                what("total deposits in fen"),
+                pot(CashPot::Deposited).saturating_neg(),
+                deposited,
+            )?;
+            same(
+                what("interbank balance in fen"),
+                pot(CashPot::Interbank).saturating_neg(),
+                interbank,
+            )?;
             same(what("total withdrawals in fen"), pot(CashPot::Withdrawn), withdrawn)?;
             same(what("enforcement proceeds in fen"), pot(CashPot::Proceeds), proceeds)?;
             same(what("total balance in fen"), books.balance_fen(), balance)?;
@@ -180,11 +189,19 @@ impl Auditor {
         same("instruments on the node", self.books.instruments.len(), found.len())?;
         for (code, books) in &self.books.instruments {
             let Some(wire) = found.iter().find(|wire| wire.instrument == code.to_string()) else {
-                return Err(Violation::new("instruments on the node", code, "no such entry in the node's list"));
+                return Err(Violation::new(
+                    "instruments on the node",
+                    code,
+                    "no such entry in the node's list",
+                ));
             };
             let issued = books.issued_pot_tonnes.saturating_neg();
             same(format!("issued quantity of {code}"), issued, wire.issued_tco2e)?;
-            same(format!("quantity of {code} held by all accounts"), books.held_tonnes, wire.held_tco2e)?;
+            same(
+                format!("quantity of {code} held by all accounts"),
+                books.held_tonnes,
+                wire.held_tco2e,
+            )?;
             let gone = [
                 (GoodsPot::Surrendered, wire.surrendered_tco2e),
                 (GoodsPot::Cancelled, wire.cancelled_tco2e),
@@ -192,7 +209,11 @@ impl Auditor {
                 (GoodsPot::Recalled, wire.recalled_tco2e),
             ];
             for (pot, tonnes) in gone {
-                same(format!("{pot} control account of {code}, in tonnes"), books.pot(pot), tonnes)?;
+                same(
+                    format!("{pot} control account of {code}, in tonnes"),
+                    books.pot(pot),
+                    tonnes,
+                )?;
             }
             let close_fen = fen("last close", &wire.last_close_yuan)?;
             same(format!("last close of {code}, in fen"), books.last_close_fen, close_fen)?;

@@ -38,7 +38,11 @@ impl Auditor {
             same("next pledge on the node", id, found.pledge_id)?;
             let place = usize::try_from(id - 1).unwrap_or(usize::MAX);
             let Some(pledge) = self.pledges.all.get(place) else {
-                return Err(Violation::new("number of pledges on the node", self.pledges.all.len(), id));
+                return Err(Violation::new(
+                    "number of pledges on the node",
+                    self.pledges.all.len(),
+                    id,
+                ));
             };
             let (what, expected) = (format!("pledge {id}"), listed(pledge));
             same_fields!(what, expected, found;
@@ -69,7 +73,11 @@ impl Auditor {
         let mut standing = self.freezes.active_after(after);
         for found in found {
             let Some((id, freeze)) = standing.next() else {
-                return Err(Violation::new("freezes on the node", "no more entries", found.freeze_id));
+                return Err(Violation::new(
+                    "freezes on the node",
+                    "no more entries",
+                    found.freeze_id,
+                ));
             };
             same("next freeze on the node", *id, found.freeze_id)?;
             let (what, expected) = (format!("freeze {id}"), listed_freeze(*id, freeze));
@@ -80,7 +88,9 @@ impl Auditor {
         }
         match standing.next().filter(|_| is_last) {
             None => Ok(()),
-            Some((id, _)) => Err(Violation::new("freezes on the node", id, "no such entry in the node's list")),
+            Some((id, _)) => {
+                Err(Violation::new("freezes on the node", id, "no such entry in the node's list"))
+            }
         }
     }
 }

@@ -22,7 +22,11 @@ impl Auditor {
         let is_plausible = match (name, year, Value::read(name, value)) {
             (Name::Controls, _, Some(Value::Number(0))) => {
                 let is_too_early = self.parameters.is_strict(today) && from <= today;
-                return same("whether strict controls are switched off with effect from today or earlier", false, is_too_early);
+                return same(
+                    "whether strict controls are switched off with effect from today or earlier",
+                    false,
+                    is_too_early,
+                );
             }
             (Name::CarryOverSalesFrom, Some(year), Some(Value::Number(day))) => {
                 day <= sales(year).1
@@ -42,7 +46,13 @@ impl Auditor {
             }
             _ => true,
         };
-        same(format!("whether the value of {name} is consistent with the calendar and other parameters"), true, is_plausible)
+        same(
+            format!(
+                "whether the value of {name} is consistent with the calendar and other parameters"
+            ),
+            true,
+            is_plausible,
+        )
     }
 
     /// Returns whether a list of closed days can take full effect. Every listed day must exist, and

@@ -20,7 +20,10 @@ impl Pledges {
         let pledge = self.in_stage(parties, &[Stage::Defaulted, Stage::Enforcing])?;
         check_not_stayed(pledge)?;
         unfrozen(books, parties.pledgor)?;
-        holds("whether the payment is positive and at most the unpaid claim", (1..=pledge.due_fen()).contains(&fen))?;
+        holds(
+            "whether the payment is positive and at most the unpaid claim",
+            (1..=pledge.due_fen()).contains(&fen),
+        )?;
         pledge.proceeds_fen += fen;
         same("unpaid claim after the payment, in fen", pledge.due_fen(), left_fen)?;
         must_post(event, &to_pledgee(parties, fen))?;

@@ -107,7 +107,11 @@ impl Auditor {
     /// events carry only a hash.
     fn check_certified_holder(&self, account: u64, uscc: &str, name: &str) -> CheckResult {
         let Some(holder) = &self.books.account(account)?.holder else { return Ok(()) };
-        equal("holder stated in the proof certificate", &holder.called, &(uscc.to_owned(), name.to_owned()))
+        equal(
+            "holder stated in the proof certificate",
+            &holder.called,
+            &(uscc.to_owned(), name.to_owned()),
+        )
     }
 
     fn check_certified_pledge(&self, what: &EventKind) -> CheckResult {
@@ -146,7 +150,11 @@ impl Auditor {
         };
         let total: i128 = surrendered.iter().map(|(_, tonnes)| i128::from(*tonnes)).sum();
         let owed = self.compliance.verified_and_surrendered(account, year);
-        equal("verified emissions and surrendered total stated in the proof certificate", &owed, &Some((verified, total)))?;
+        equal(
+            "verified emissions and surrendered total stated in the proof certificate",
+            &owed,
+            &Some((verified, total)),
+        )?;
         same("whether the obligation is met", true, total >= verified.into())?;
         let deadline = self.parameters.surrender_deadline(year, beijing_days(event.ledger_time_ms));
         let (mut by_instrument, mut timely) = (BTreeMap::new(), 0);
@@ -173,7 +181,13 @@ impl Auditor {
                 None => return Ok(()),
             }
         }
-        deadline.map_or(Ok(()), |_| same("quantity surrendered on time, as stated in the proof certificate", timely, in_time.into()))
+        deadline.map_or(Ok(()), |_| {
+            same(
+                "quantity surrendered on time, as stated in the proof certificate",
+                timely,
+                in_time.into(),
+            )
+        })
     }
 
     fn check_certified_cancellation(&self, what: &EventKind) -> CheckResult {
@@ -210,7 +224,11 @@ impl Auditor {
         else {
             return Ok(());
         };
-        same("whether the surrender in the proof certificate exists", true, self.compliance.has_surrender(surrender))?;
+        same(
+            "whether the surrender in the proof certificate exists",
+            true,
+            self.compliance.has_surrender(surrender),
+        )?;
         let Some(row) = self.lists.surrender(surrender) else { return Ok(()) };
         equal(
             "surrender stated in the proof certificate",
@@ -243,16 +261,28 @@ impl Auditor {
     ) -> CheckResult {
         let StatementFigures { from, to, after_event, through_event, goods, cash, .. } = figures;
         let is_in_order = from <= to && after_event <= through_event && *through_event < now;
-        same("whether the statement's period is over and does not end before it begins", true, is_in_order)?;
+        same(
+            "whether the statement's period is over and does not end before it begins",
+            true,
+            is_in_order,
+        )?;
         for sum in goods.iter().map(|(_, sum)| sum).chain(cash.iter().map(|(_, sum)| sum)) {
             let [opening, added, taken] = [sum.opening, sum.added, sum.taken].map(i128::from);
-            same("closing balance stated in the proof certificate", opening + added - taken, sum.closing.into())?;
+            same(
+                "closing balance stated in the proof certificate",
+                opening + added - taken,
+                sum.closing.into(),
+            )?;
         }
         if through_event + 1 < now {
             return Ok(());
         }
         let books = self.books.account(account)?;
-        equal("allowances stated in the proof certificate", &totals(&books.holdings), &closings(goods))?;
+        equal(
+            "allowances stated in the proof certificate",
+            &totals(&books.holdings),
+            &closings(goods),
+        )?;
         equal("money stated in the proof certificate", &totals(&books.cash), &closings(cash))
     }
 }

@@ -42,11 +42,20 @@ impl Auction {
     fn of(notice: &AuctionNotice) -> CheckResult<Self> {
         between("quantity in the auction notice", (1, i64::MAX), notice.tonnes)?;
         let highest_fen = notice.highest_price_fen.unwrap_or(i64::MAX);
-        between("lowest price in the auction notice, in fen", (1, highest_fen), notice.lowest_price_fen)?;
+        between(
+            "lowest price in the auction notice, in fen",
+            (1, highest_fen),
+            notice.lowest_price_fen,
+        )?;
         let hours = match notice.hours.as_str() {
             "" => vec![(0, LAST_SECOND)],
-            text => read_hours(text)
-                .ok_or_else(|| Violation::new("hours in the auction notice", "valid time ranges in ascending order", text))?,
+            text => read_hours(text).ok_or_else(|| {
+                Violation::new(
+                    "hours in the auction notice",
+                    "valid time ranges in ascending order",
+                    text,
+                )
+            })?,
         };
         Ok(Self { notice: notice.clone(), hours, traded_tonnes: 0 })
     }
@@ -84,9 +93,17 @@ impl Auctions {
         });
         let place = replaced.unwrap_or(all.len());
         same("number of an auction", place as u64 + 1, number)?;
-        between(format!("number of auctions on {}", notice.date), (1, MAX_AUCTIONS_PER_DAY), number)?;
+        between(
+            format!("number of auctions on {}", notice.date),
+            (1, MAX_AUCTIONS_PER_DAY),
+            number,
+        )?;
         if replaced.is_some() {
-            same("quantity already traded under the auction notice that is replaced", 0, all.remove(place).traded_tonnes)?;
+            same(
+                "quantity already traded under the auction notice that is replaced",
+                0,
+                all.remove(place).traded_tonnes,
+            )?;
         }
         if let Some(other) = all.iter().find(|other| other.conflicts_with(&new)) {
             let what = format!("notices that overlap with auction {number}");
@@ -109,7 +126,11 @@ impl Auctions {
             let prices = (notice.lowest_price_fen, notice.highest_price_fen.unwrap_or(i64::MAX));
             between(format!("price of auction trade {}", trade.number), prices, trade.price_fen)?;
             let left = notice.tonnes - *traded_tonnes;
-            between(format!("quantity of auction trade {}", trade.number), (1, left), trade.tonnes)?;
+            between(
+                format!("quantity of auction trade {}", trade.number),
+                (1, left),
+                trade.tonnes,
+            )?;
             *traded_tonnes += trade.tonnes;
         }
         Ok(())
@@ -134,7 +155,11 @@ impl Auctions {
     fn of(&mut self, date: Date, trade: &TradeLine) -> CheckResult<&mut Auction> {
         let found = self.days.get_mut(&date).into_iter().flatten().find(|one| one.has(trade));
         found.ok_or_else(|| {
-            Violation::new(format!("notice of auction trade {}", trade.number), "a matching notice", "none")
+            Violation::new(
+                format!("notice of auction trade {}", trade.number),
+                "a matching notice",
+                "none",
+            )
         })
     }
 }

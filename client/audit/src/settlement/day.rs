@@ -280,7 +280,11 @@ impl Day {
                 && [slot.trade.buyer, slot.trade.seller].contains(&account)
         };
         if !self.slots.iter().any(traded) {
-            return Err(Violation::new("account that objects", "an account that traded on that day", account));
+            return Err(Violation::new(
+                "account that objects",
+                "an account that traded on that day",
+                account,
+            ));
         }
         match self.objections.insert(account) {
             true => Ok(()),
@@ -296,9 +300,11 @@ impl Day {
         self.must_be(&[State::Delivered])?;
         match self.objections.remove(&account) {
             true => Ok(()),
-            false => {
-                Err(Violation::new("account whose objection is resolved", "an account with an unresolved objection", format!("account {account}")))
-            }
+            false => Err(Violation::new(
+                "account whose objection is resolved",
+                "an account with an unresolved objection",
+                format!("account {account}"),
+            )),
         }
     }
 
@@ -306,7 +312,11 @@ impl Day {
     pub(crate) fn finish(&self) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         self.must_not_hold_trades()?;
-        same("whether statements were issued before the day is final", true, self.statements_issued)?;
+        same(
+            "whether statements were issued before the day is final",
+            true,
+            self.statements_issued,
+        )?;
         same("number of unresolved objections", 0, self.objections.len())
     }
 

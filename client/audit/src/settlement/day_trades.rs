@@ -69,7 +69,11 @@ impl Day {
         let hasher = hashed(self.new_hasher()?, stream)?;
         let summed = hasher.totals();
         same("number of trades in the manifest", summed.trade_count, totals.trade_count)?;
-        same("total quantity in the manifest, in tonnes", summed.quantity_tco2e, totals.quantity_tco2e)?;
+        same(
+            "total quantity in the manifest, in tonnes",
+            summed.quantity_tco2e,
+            totals.quantity_tco2e,
+        )?;
         same("total amount in the manifest, in fen", summed.amount_fen, totals.amount_fen)?;
         same_hash("trades_sha256 of the manifest", &hasher.finish(), sha256)
     }
@@ -130,7 +134,9 @@ impl Day {
 
     fn slot_mut(&mut self, number: u64) -> CheckResult<&mut Slot> {
         let found = self.places.get(&number).and_then(|place| self.slots.get_mut(*place));
-        found.ok_or_else(|| Violation::new("trade number", format!("a trade of {}", self.date), number))
+        found.ok_or_else(|| {
+            Violation::new("trade number", format!("a trade of {}", self.date), number)
+        })
     }
 
     /// Audits the first delivery attempt of the next `count` trades. Returns the number delivered.
@@ -146,7 +152,11 @@ impl Day {
         same("position where delivery continues", self.cursor + 1, first)?;
         let (last, all) = (self.cursor.saturating_add(count), self.slots.len() as u64);
         if count == 0 || last > all {
-            return Err(Violation::new("position of the last delivered trade", format!("a new position, at most {all}"), last));
+            return Err(Violation::new(
+                "position of the last delivered trade",
+                format!("a new position, at most {all}"),
+                last,
+            ));
         }
         let tried = usize::try_from(self.cursor).unwrap_or(usize::MAX);
         let (mut held, mut delivered) = (held.iter().copied().peekable(), 0);
@@ -204,7 +214,11 @@ impl Day {
             }
             let ends = mark.is_failed();
             if ends != late && (ends || default.is_none()) {
-                let expected = if late { "failure, because the top-up deadline has passed" } else { "no failure before the top-up deadline" };
+                let expected = if late {
+                    "failure, because the top-up deadline has passed"
+                } else {
+                    "no failure before the top-up deadline"
+                };
                 return Err(Violation::new(format!("held trade {number}"), expected, mark));
             }
             match (mark, slot.mark, default) {
@@ -219,7 +233,11 @@ impl Day {
                 (mark, before, _) if before.failed() == Some(*mark) => {}
                 (_, before, _) => {
                     let what = format!("result of trade {number}, which is {before}");
-                    return Err(Violation::new(what, "delivered, held, or failed for the same reason", mark));
+                    return Err(Violation::new(
+                        what,
+                        "delivered, held, or failed for the same reason",
+                        mark,
+                    ));
                 }
             }
             slot.mark = *mark;
@@ -272,7 +290,9 @@ fn must_be_short(books: &Books, trade: &TradeLine, mark: TradeStatus) -> CheckRe
     match books.short_leg(trade) {
         Some(short) if short == mark => Ok(()),
         short => {
-            let is = short.map_or("delivery, because neither party is short".to_owned(), |short| short.to_string());
+            let is = short.map_or("delivery, because neither party is short".to_owned(), |short| {
+                short.to_string()
+            });
             Err(Violation::new(format!("trade {}", trade.number), is, mark))
         }
     }

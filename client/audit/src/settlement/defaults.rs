@@ -142,7 +142,11 @@ impl DefaultTerms {
         let cash = (books.shortfall(trade) > 0).then_some(TradeStatus::HeldForCash);
         let mut reasons = [before, short].into_iter().chain(cash);
         if !reasons.any(|held| held == mark || held.failed() == Some(mark)) {
-            return Err(Violation::new(what, format!("{short}, or failed for the same reason"), mark));
+            return Err(Violation::new(
+                what,
+                format!("{short}, or failed for the same reason"),
+                mark,
+            ));
         }
         match self.outcome(trade, books) {
             Outcome::Waits if mark.is_failed() => Err(Violation::new(what, "still held", mark)),
@@ -204,8 +208,14 @@ impl Auditor {
             .map(|terms| terms.outcome(&trade, &self.books))
         {
             Some(Outcome::Covered { tonnes, fen }) => Ok((trade, tonnes, fen)),
-            Some(Outcome::Fails) => Err(Violation::new(what, "no cover, because the trade must fail", "a cover")),
-            Some(Outcome::Waits) | None => Err(Violation::new(what, "no cover yet, because the trade must stay held", "a cover")),
+            Some(Outcome::Fails) => {
+                Err(Violation::new(what, "no cover, because the trade must fail", "a cover"))
+            }
+            Some(Outcome::Waits) | None => Err(Violation::new(
+                what,
+                "no cover yet, because the trade must stay held",
+                "a cover",
+            )),
         }
     }
 
@@ -231,7 +241,11 @@ impl Auditor {
                 Ok((delivered, Some(Awaited::Lending { trade: *trade, topped_up: false })))
             }
             (Some(Awaited::Covered { trade }), [(_, mark), ..]) => {
-                same(format!("status of trade {trade} after its shortfall is covered"), TradeStatus::Delivered, *mark)?;
+                same(
+                    format!("status of trade {trade} after its shortfall is covered"),
+                    TradeStatus::Delivered,
+                    *mark,
+                )?;
                 Ok((delivered, None))
             }
             _ => Ok((delivered, None)),
@@ -246,7 +260,11 @@ impl Auditor {
         let (trade, tonnes, _) = self.coverable(event, date, number)?;
         same(format!("seller of trade {number}"), trade.seller, seller)?;
         same(format!("instrument of trade {number}"), trade.instrument, instrument)?;
-        same(format!("whether the seller of trade {number} is short of allowances"), true, tonnes != Drawn::default())?;
+        same(
+            format!("whether the seller of trade {number} is short of allowances"),
+            true,
+            tonnes != Drawn::default(),
+        )?;
         let keeper = self.parameters.reserve_account(beijing_days(event.ledger_time_ms));
         let from = |account, tonnes| {
             passed(
@@ -259,7 +277,11 @@ impl Auditor {
         let drawn = [from(seller, tonnes.own), from(keeper.unwrap_or(seller), tonnes.reserve)];
         check_net_postings(event, drawn.as_flattened())?;
         let expected = self.dues.tonnes_owed(seller, instrument).saturating_add(tonnes.reserve);
-        same(format!("quantity of {instrument} that account {seller} owes the reserve"), expected, owed)?;
+        same(
+            format!("quantity of {instrument} that account {seller} owes the reserve"),
+            expected,
+            owed,
+        )?;
         self.dues.owe_tonnes(seller, instrument, owed);
         let mut follows = vec![Awaited::Covered { trade: number }];
         follows.extend(self.lock_after_cover(event, date, &trade, tonnes.reserve)?);
@@ -275,7 +297,13 @@ impl Auditor {
             return Ok(None);
         };
         let is_in_default = just_held == Some(&JustHeld::of(event, number));
-        same(format!("whether the previous event held trade {number} because its buyer is short of money"), true, is_in_default)?;
+        same(
+            format!(
+                "whether the previous event held trade {number} because its buyer is short of money"
+            ),
+            true,
+            is_in_default,
+        )?;
         let (trade, _, fen) = self.coverable(event, date, number)?;
         let line =
             Posting::CashPot { bank: trade.buyer_bank.into(), pot: CashPot::Reserve, fen: fen.own };
@@ -330,9 +358,19 @@ impl Auditor {
         by_officer_or(principal(event, RULES_V9), &[account])?;
         self.books.must_not_be_frozen(account)?;
         let before = self.dues.tonnes_owed(account, instrument);
-        between(format!("quantity of {instrument} that account {account} still owes the reserve"), (0, before - 1), owed)?;
+        between(
+            format!("quantity of {instrument} that account {account} still owes the reserve"),
+            (0, before - 1),
+            owed,
+        )?;
         let keeper = self.parameters.reserve_account(beijing_days(event.ledger_time_ms));
-        let keeper = keeper.ok_or_else(|| Violation::new("account that holds the reserve's allowances", "a configured account", "none"))?;
+        let keeper = keeper.ok_or_else(|| {
+            Violation::new(
+                "account that holds the reserve's allowances",
+                "a configured account",
+                "none",
+            )
+        })?;
         let part = PositionPart::Registered;
         check_net_postings(
             event,

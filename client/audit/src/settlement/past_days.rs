@@ -60,7 +60,11 @@ impl PastDays {
     /// Checks that earlier trading totals are not negative and end before the registry's first day.
     pub(crate) fn check_totals(&self, totals: &EarlierTotals) -> CheckResult {
         for (tonnes, fen) in [totals.listed, totals.block, totals.auction] {
-            between("trading totals from before the registry's first day", (0, i64::MAX), tonnes.min(fen))?;
+            between(
+                "trading totals from before the registry's first day",
+                (0, i64::MAX),
+                tonnes.min(fen),
+            )?;
         }
         match self.first.filter(|first| *first <= totals.through) {
             None => Ok(()),
@@ -88,7 +92,11 @@ impl Auditor {
                 );
             }
             if past.traders.as_ref().is_some_and(|traders| !traders.contains(&account)) {
-                return Err(Violation::new("account that objects", "an account that traded on that day", account));
+                return Err(Violation::new(
+                    "account that objects",
+                    "an account that traded on that day",
+                    account,
+                ));
             }
             if !past.unanswered.insert(account) {
                 return Err(Violation::new(what, "at most one unresolved objection", "two"));
@@ -149,7 +157,11 @@ impl Auditor {
         let day = self.day(date)?;
         day.must_be(&[State::Open])?;
         let is_traded = day.trades(|_| true).any(|trade| trade.instrument == instrument);
-        same(format!("whether {instrument} resumes trading after a gap"), true, has_gap && !is_traded)?;
+        same(
+            format!("whether {instrument} resumes trading after a gap"),
+            true,
+            has_gap && !is_traded,
+        )?;
         between("previous close, in fen", (1, i64::MAX), price_fen)?;
         let unknown = || Violation::new("instrument", "a registered instrument", instrument);
         *day.last_closes_fen.get_mut(&instrument).ok_or_else(unknown)? = price_fen;

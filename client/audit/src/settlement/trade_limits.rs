@@ -72,7 +72,11 @@ impl<'p> Limits<'p> {
         }
         let second = trade.traded_at_ms.saturating_sub(midnight_ms).div_euclid(1_000);
         if second >= DAY_SECONDS || !within(self.hours, second) {
-            return wrong("time", "a time within the day's trading hours".to_owned(), trade.traded_at_ms);
+            return wrong(
+                "time",
+                "a time within the day's trading hours".to_owned(),
+                trade.traded_at_ms,
+            );
         }
         Ok(())
     }

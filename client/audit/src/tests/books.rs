@@ -20,7 +20,11 @@ fn events_out_of_line_are_caught() {
             "ledger time",
         ),
         ("founded twice", instead("Issued", 0, founded), "bootstraps the registry"),
-        ("never founded", instead("Founded", 0, EventKind::Deposited {}), "bootstraps the registry"),
+        (
+            "never founded",
+            instead("Founded", 0, EventKind::Deposited {}),
+            "bootstraps the registry",
+        ),
     ];
     for (case, steps, what) in &cases {
         caught(case, steps, what);
@@ -175,7 +179,11 @@ fn accounts_banks_and_instruments_are_made_once_and_in_order() {
         ),
         ("an account twice", instead("AccountsLoaded", 0, load(3, 1)), "number of a new account"),
         ("no account", instead("AccountsLoaded", 0, load(4, 0)), "number of items in the event"),
-        ("accounts without end", instead("AccountsLoaded", 0, load(4, 1 << 40)), "number of items in the event"),
+        (
+            "accounts without end",
+            instead("AccountsLoaded", 0, load(4, 1 << 40)),
+            "number of items in the event",
+        ),
     ];
     for (case, steps, what) in &cases {
         caught(case, steps, what);
@@ -207,7 +215,11 @@ fn books_do_not_leave_their_side_of_zero() {
             ],
             "103",
         ),
-        ("held and not issued", vec![goods(1, PositionPart::Registered, 5)], "issued minus retired"),
+        (
+            "held and not issued",
+            vec![goods(1, PositionPart::Registered, 5)],
+            "issued minus retired",
+        ),
         ("money and no pot", vec![cash(BUYER, 102, 5)], "compared with its control accounts"),
         (
             "interbank of one bank",

@@ -223,7 +223,11 @@ fn what_cannot_be_is_caught() {
         goods(BUYER, PositionPart::Registered, 1),
     ];
     let rows: [(&str, Vec<Change>, &str); 22] = [
-        ("a firm's tonnes", vec![(allocated(1, HUBEI, 1).0, from_a_firm)], "kind of the allocating account"),
+        (
+            "a firm's tonnes",
+            vec![(allocated(1, HUBEI, 1).0, from_a_firm)],
+            "kind of the allocating account",
+        ),
         ("a number again", vec![allocated(1, HUBEI, 1), allocated(1, HUBEI, 1)], "new allocation"),
         ("of another province", vec![allocated(1, 31, 1)], "province of account"),
         ("recalled to nowhere", vec![(recalled(1, 1).0, allocated(1, HUBEI, 1).1)], "postings"),
@@ -235,7 +239,11 @@ fn what_cannot_be_is_caught() {
             "emissions record that is corrected",
         ),
         ("asked and nothing owed", vec![applied(1, 2020, cea(), 1)], "emissions of account"),
-        ("another era", vec![emitted(1, 2025, 9), applied(1, 2025, cea(), 1)], "can be surrendered for"),
+        (
+            "another era",
+            vec![emitted(1, 2025, 9), applied(1, 2025, cea(), 1)],
+            "can be surrendered for",
+        ),
         ("more than is owed", and(due(), applied(1, 2020, cea(), 1_001)), "surrenders"),
         ("more than is left", and(asked(), applied(2, 2020, cea(), 401)), "surrenders"),
         ("too many reductions", and(due(), applied(1, 2020, ccer, 51)), "uses as an offset"),

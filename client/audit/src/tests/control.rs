@@ -55,8 +55,16 @@ fn a_checker_approves_once_and_in_time() {
         ("a number too high", proposed_by(MAKER, FIRST + 1), "number of a new proposal"),
         ("nothing open", approval(waiting(), OFFICER, approved(FIRST + 1), 0), "proposal"),
         ("approved twice", twice, "proposal: expected an open proposal"),
-        ("by its maker", approval(waiting(), MAKER, approved(FIRST), 0), "checker of the operation"),
-        ("by no officer", approval(waiting(), "firm/1", approved(FIRST), 0), "checker of the operation"),
+        (
+            "by its maker",
+            approval(waiting(), MAKER, approved(FIRST), 0),
+            "checker of the operation",
+        ),
+        (
+            "by no officer",
+            approval(waiting(), "firm/1", approved(FIRST), 0),
+            "checker of the operation",
+        ),
         (
             "of no officer",
             approval(proposed_by("firm/1", FIRST), OFFICER, by_firm, 0),
@@ -64,7 +72,11 @@ fn a_checker_approves_once_and_in_time() {
         ),
         ("declined by its maker", then(MAKER, declined()), "checker of the operation"),
         ("of another maker", approval(waiting(), OFFICER, of_another, 0), "maker of proposal 5"),
-        ("late", approval(waiting(), OFFICER, approved(FIRST), 100 * HOUR_MS), "time of the decision on the proposal"),
+        (
+            "late",
+            approval(waiting(), OFFICER, approved(FIRST), 100 * HOUR_MS),
+            "time of the decision on the proposal",
+        ),
         (
             "withdrawn by another",
             then(OFFICER, EventKind::ProposalWithdrawn { proposal: FIRST }),

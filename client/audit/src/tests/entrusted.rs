@@ -69,15 +69,27 @@ fn an_entrusted_surrender_that_cannot_be_is_caught() {
         ("the rest for another", vec![own(700), rest_elsewhere], "postings"),
         ("other tonnes than it says", vec![says_more], "postings"),
         ("a rest without a number", vec![own(700), entrusted(2, [500, 300], 0)], "new allocation"),
-        ("a number without a rest", vec![entrusted(1, [10, 10], 1)], "no allowances remain for the firm"),
-        ("from a holder", vec![of((BUYER, cea()), 1, [10, 10], 0)], "kind of the allocating account"),
+        (
+            "a number without a rest",
+            vec![entrusted(1, [10, 10], 1)],
+            "no allowances remain for the firm",
+        ),
+        (
+            "from a holder",
+            vec![of((BUYER, cea()), 1, [10, 10], 0)],
+            "kind of the allocating account",
+        ),
         ("from another province", vec![officer(assigned(POOR, 31)), plain()], "of account 3"),
         ("for a stranger", vec![officer(assigned(SELLER, 31)), plain()], "of account 1"),
         ("from a frozen account", vec![frozen(POOR), plain()], "account 3 is frozen"),
         ("reductions", vec![of((POOR, code("CCER")), 1, [1, 1], 0)], "an allowance"),
         ("another vintage", vec![of((POOR, code("CEA-2025")), 1, [1, 1], 0)], "vintage for"),
         ("unusable", vec![expired(cea()), plain()], "last usable day"),
-        ("declined afterwards", vec![plain(), officer(declined(1, 10))], "a surrender that awaits this decision"),
+        (
+            "declined afterwards",
+            vec![plain(), officer(declined(1, 10))],
+            "a surrender that awaits this decision",
+        ),
     ];
     for (case, deeds, what) in rows {
         caught(case, &under(7, &deeds), what);

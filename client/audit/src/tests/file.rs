@@ -70,7 +70,8 @@ fn a_journal_goes_on_from_what_was_noted_of_it() {
 
         let other = Checkpoint { root_sha256: [7; 32], ..noted };
         let error = audit_file(Cursor::new(&file), Some(other)).expect_err("another root");
-        let found = format!("the journal's first {events} events have the root {}", hex(&root_sha256));
+        let found =
+            format!("the journal's first {events} events have the root {}", hex(&root_sha256));
         assert!(
             matches!(&error, AuditError::OtherRoot { found: is, .. } if *is == found),
             "{error}"
@@ -133,7 +134,11 @@ fn a_journal_that_was_shortened_or_misstated_is_caught() {
     let cases = [
         ("the end is missing", shorter, "the node's count at the export"),
         ("an event is missing", exported(&lost, |_| {}), "number of the event"),
-        ("another root", exported(&steps, |s| s.root_sha256[0] ^= 1), "the node's root at the export"),
+        (
+            "another root",
+            exported(&steps, |s| s.root_sha256[0] ^= 1),
+            "the node's root at the export",
+        ),
     ];
     for (case, file, what) in cases {
         let error = audit_file(Cursor::new(file), None).expect_err(case);

@@ -77,7 +77,8 @@ fn help_that_cannot_be_is_caught() {
         ("firm/4", (EventKind::HelpGiven { surrender: 1, account: BUYER }, given(1).1.1), 0);
     let gives = |account, tonnes| posting(given(1), moved(account, Registered, PendingOut, tonnes));
     let as_own = posting(officer(approved(1, cea(), 200)), accepted(1).1.1);
-    let (waits, open) = ("awaits the other holder's response", "a surrender that awaits this decision");
+    let (waits, open) =
+        ("awaits the other holder's response", "a surrender that awaits this decision");
     let rows = [
         ("a gap", vec![asked(2)], "number of a new surrender"),
         ("asked by the helper", vec![by("firm/4", asked(1))], "actor"),
@@ -103,15 +104,27 @@ fn help_that_cannot_be_is_caught() {
         ("given late", vec![other_vintages(DAY + 1), asked(1), next_day(given(1))], "vintage for"),
         ("approved ungiven", vec![asked(1), accepted(1)], open),
         ("approved elsewhere", vec![asked(1), given(1), by("province/31", accepted(1))], "actor"),
-        ("approved as its own", vec![asked(1), given(1), as_own], "another holder provides the allowances"),
-        ("its own as help", vec![own(1, 200), accepted(1)], "another holder provides the allowances"),
+        (
+            "approved as its own",
+            vec![asked(1), given(1), as_own],
+            "another holder provides the allowances",
+        ),
+        (
+            "its own as help",
+            vec![own(1, 200), accepted(1)],
+            "another holder provides the allowances",
+        ),
         (
             "approved after a correction",
             vec![asked(1), given(1), officer(corrected(2, 1, 199)), accepted(1)],
             "at most 199",
         ),
         ("refused by a stranger", vec![asked(1), by("firm/2", refused(1))], "actor"),
-        ("another helper", vec![asked_of(BUYER, 1, cea(), 1), refused(1)], "account that provides the allowances for surrender"),
+        (
+            "another helper",
+            vec![asked_of(BUYER, 1, cea(), 1), refused(1)],
+            "account that provides the allowances for surrender",
+        ),
         ("declined and kept", vec![asked(1), given(1), by(PROVINCE, refused(1))], waits),
         ("taken back", vec![asked(1), given(1), by("firm/4", given_back(1))], "actor"),
         ("given back ungiven", vec![asked(1), given_back(1)], open),

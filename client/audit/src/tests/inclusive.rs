@@ -127,7 +127,11 @@ fn grams_that_cannot_be_are_caught() {
         ("taken twice", vec![redeemed(1, 0), redeemed(1, 0)], "voucher"),
         ("taken too late", vec![redeemed(1, HOUR_MS)], "is redeemed before it expires"),
         ("taken by another", vec![by("bank/103", redeemed(1, 0))], "actor"),
-        ("over too early", vec![expired(&[1], HOUR_MS - 1)], "voucher 1 has reached its expiry time"),
+        (
+            "over too early",
+            vec![expired(&[1], HOUR_MS - 1)],
+            "voucher 1 has reached its expiry time",
+        ),
     ];
     for (case, more, what) in rows {
         caught(case, &and(&more), what);

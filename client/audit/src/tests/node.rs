@@ -356,7 +356,11 @@ async fn a_node_that_holds_something_else_is_caught() {
             |h| h.reconciliations[1].reserve_yuan = "0.01".to_owned(),
             "reserve control account of bank 103",
         ),
-        ("lost control accounts", |h| drop(h.reconciliations.pop()), "banks in the node's reconciliation"),
+        (
+            "lost control accounts",
+            |h| drop(h.reconciliations.pop()),
+            "banks in the node's reconciliation",
+        ),
         (
             "a report",
             |h| h.reconciliations[0].reported_yuan = "0.00".to_owned(),

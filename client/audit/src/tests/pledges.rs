@@ -440,7 +440,11 @@ fn margin_is_called_and_cured_exactly_when_the_close_demands_it() {
     let holiday = EventKind::HolidaysSet { dates: vec![] };
     let now_ms = active().now_ms;
     let cases = [
-        ("no call", active().closed_at(3_900).by(OFFICER, holiday.clone(), vec![]), "required follow-up event"),
+        (
+            "no call",
+            active().closed_at(3_900).by(OFFICER, holiday.clone(), vec![]),
+            "required follow-up event",
+        ),
         (
             "a call at the line",
             active().closed_at(4_000).and("exchange/sh", called(4_000, now_ms), vec![]),
@@ -533,7 +537,11 @@ fn steps_of_a_pledge_out_of_order_are_caught() {
             offered().by("bank/103", EventKind::PledgeAccepted { parties: stranger }, vec![]),
             "parties of pledge 1",
         ),
-        ("expired early", offered().by("node/11", expired(), back(100)), "offer has reached its expiry time"),
+        (
+            "expired early",
+            offered().by("node/11", expired(), back(100)),
+            "offer has reached its expiry time",
+        ),
         ("expired once accepted", accepted().at(later).by("node/11", expired(), back(100)), STATE),
         (
             "declined by nobody",
@@ -555,8 +563,16 @@ fn steps_of_a_pledge_out_of_order_are_caught() {
             active().by(FIRM, release(100, 0, ""), back(100)),
             "acting party",
         ),
-        ("more released", active().by(BANK, release(101, -1, ""), back(101)), "released quantity is at most"),
-        ("another rest", active().by(BANK, release(40, 61, ""), back(40)), "quantity that remains pledged"),
+        (
+            "more released",
+            active().by(BANK, release(101, -1, ""), back(101)),
+            "released quantity is at most",
+        ),
+        (
+            "another rest",
+            active().by(BANK, release(40, 61, ""), back(40)),
+            "quantity that remains pledged",
+        ),
         ("uncovered", active().by(BANK, release(60, 40, ""), back(60)), "still covers the loan"),
         (
             "released again",
@@ -621,7 +637,11 @@ fn what_needs_a_checker_is_approved_in_its_own_entry() {
     for (case, story) in &alone {
         right(case, &story.clone().approved());
         let holiday = EventKind::HolidaysSet { dates: vec![] };
-        caught(case, &story.clone().and(OFFICER, holiday, vec![]).steps, "required follow-up event");
+        caught(
+            case,
+            &story.clone().and(OFFICER, holiday, vec![]).steps,
+            "required follow-up event",
+        );
         let approved = EventKind::Approved { proposal: story.proposals, maker: MAKER.to_owned() };
         let later = story.clone().by(OFFICER, approved, vec![]);
         caught(case, &later.steps, "log index of the required follow-up event");
@@ -637,22 +657,46 @@ fn what_a_sale_brings_goes_to_the_pledgee_as_far_as_its_claim() {
     let none = EventKind::HolidaysSet { dates: vec![] };
     let taken = vec![pot(102, CashPot::Proceeds, -1), pot(102, CashPot::Withdrawn, 1)];
     let cases = [
-        ("too much", enforcing().sale(21, sold(21)).paid(90_001, true, 79), "proceeds due to the pledgee"),
+        (
+            "too much",
+            enforcing().sale(21, sold(21)).paid(90_001, true, 79),
+            "proceeds due to the pledgee",
+        ),
         (
             "too little",
             enforcing().sale(21, sold(21)).paid(89_999, true, 79),
             "proceeds due to the pledgee",
         ),
-        ("not ended", enforcing().sale(21, sold(21)).paid(90_000, false, 0), "enforcement of the pledge is complete"),
+        (
+            "not ended",
+            enforcing().sale(21, sold(21)).paid(90_000, false, 0),
+            "enforcement of the pledge is complete",
+        ),
         ("the rest kept", enforcing().sale(21, sold(21)).paid(90_000, true, 0), "postings"),
-        ("ended early", enforcing().sale(20, sold(20)).paid(86_200, true, 80), "enforcement of the pledge is complete"),
+        (
+            "ended early",
+            enforcing().sale(20, sold(20)).paid(86_200, true, 80),
+            "enforcement of the pledge is complete",
+        ),
         ("more sold than needed", enforcing().sale(22, sold(22)), "no larger than needed"),
         ("paid elsewhere", enforcing().sale(21, wrong_bank), "bank that receives the proceeds"),
         ("another trade", enforcing().sale(21, wrong_number), "required follow-up event"),
-        ("fewer sold than taken", enforcing().sale(21, sold(20)), "quantity of the enforcement sale"),
-        ("more sold than taken", enforcing().sale(20, sold(21)), "quantity of the enforcement sale"),
+        (
+            "fewer sold than taken",
+            enforcing().sale(21, sold(20)),
+            "quantity of the enforcement sale",
+        ),
+        (
+            "more sold than taken",
+            enforcing().sale(20, sold(21)),
+            "quantity of the enforcement sale",
+        ),
         ("paid without a sale", enforcing().paid(1, false, 0), "proceeds"),
-        ("not paid", enforcing().sale(21, sold(21)).by(OFFICER, none, vec![]), "required follow-up event"),
+        (
+            "not paid",
+            enforcing().sale(21, sold(21)).by(OFFICER, none, vec![]),
+            "required follow-up event",
+        ),
         (
             "taken before it is there",
             active().by(BANK, EventKind::ProceedsTaken {}, taken),
@@ -770,7 +814,11 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
             account_frozen(accepted()).controlled(activate(), vec![]),
             "frozen",
         ),
-        ("sold though frozen", account_frozen(enforcing()).sale(21, sold(21)), "enough allowances and money"),
+        (
+            "sold though frozen",
+            account_frozen(enforcing()).sale(21, sold(21)),
+            "enough allowances and money",
+        ),
     ];
     for (case, story, what) in &cases {
         caught(case, &story.steps, what);
@@ -835,7 +883,11 @@ fn a_court_takes_no_more_than_its_freeze_holds() {
             account_frozen(active()).controlled(executed(1), to_buyer(1)),
             "target of the freeze",
         ),
-        ("of another", two().controlled(of_another, to_buyer(1)), "account whose frozen allowances"),
+        (
+            "of another",
+            two().controlled(of_another, to_buyer(1)),
+            "account whose frozen allowances",
+        ),
         (
             "to the holder",
             two().controlled(executed(1), to(SELLER, registered, 1)),
@@ -849,8 +901,16 @@ fn a_court_takes_no_more_than_its_freeze_holds() {
         ),
         ("nothing", two().controlled(executed(1), vec![]), "postings"),
         ("backwards", two().controlled(executed(1), taken_back()), "receiver differs"),
-        ("less than nothing", two().controlled(executed(1), to_buyer(-1)), "the court transfers is positive"),
-        ("without a document", two().controlled(without_document, to_buyer(1)), "document is missing"),
+        (
+            "less than nothing",
+            two().controlled(executed(1), to_buyer(-1)),
+            "the court transfers is positive",
+        ),
+        (
+            "without a document",
+            two().controlled(without_document, to_buyer(1)),
+            "document is missing",
+        ),
         (
             "lifted with what was taken",
             stayed()

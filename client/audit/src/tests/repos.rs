@@ -176,7 +176,11 @@ fn repos_that_cannot_be_are_caught() {
     let half = opening().into_iter().take(4).collect();
     let over = due() + DAY_MS / 4;
     let rows: [(&str, Vec<Deed>, &str); 18] = [
-        ("of a frozen seller", [vec![proposed()], frozen(0), vec![opened()]].concat(), "enough allowances and money"),
+        (
+            "of a frozen seller",
+            [vec![proposed()], frozen(0), vec![opened()]].concat(),
+            "enough allowances and money",
+        ),
         (
             "back to a frozen seller",
             [vec![proposed(), opened()], frozen(1), vec![returned(due())]].concat(),

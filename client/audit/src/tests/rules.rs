@@ -134,7 +134,11 @@ fn out(version: u32) -> Vec<Step> {
 fn a_return_is_taken_back_since_the_third_version() {
     let taken_back = |version| left(returning(out(version)), "shanghai");
     for version in [1, 2] {
-        caught("waits for ever", &taken_back(version), "city that is out of the quorum: expected none");
+        caught(
+            "waits for ever",
+            &taken_back(version),
+            "city that is out of the quorum: expected none",
+        );
         audit(&confirmed(returning(out(version)), "shanghai")).expect("it returns");
     }
     audit(&confirmed(returning(confirmed(taken_back(3), "")), "shanghai")).expect("another time");
@@ -197,7 +201,11 @@ fn the_time_for_top_ups_waits_for_a_suspended_day_since_the_fourth_version() {
     };
     let delivered = || tried(3, TradeStatus::Delivered);
     let failed = || tried(4, TradeStatus::FailedForCash);
-    caught("too late", &after(3, 0, delivered()), "failure, because the top-up deadline has passed");
+    caught(
+        "too late",
+        &after(3, 0, delivered()),
+        "failure, because the top-up deadline has passed",
+    );
     audit(&after(3, 0, failed())).expect("the time ran on");
     audit(&after(4, 0, delivered())).expect("all the time again");
     caught("too early", &after(4, 0, failed()), "no failure before the top-up deadline");

@@ -109,13 +109,21 @@ fn the_end_of_a_day_has_its_conditions() {
             instead("StatementsIssued", 0, objection(BUYER)),
             "statements were issued",
         ),
-        ("objection of a stranger", instead("ObjectionRaised", 0, objection(5)), "account that objects"),
+        (
+            "objection of a stranger",
+            instead("ObjectionRaised", 0, objection(5)),
+            "account that objects",
+        ),
         (
             "two objections",
             instead("ObjectionResolved", 0, objection(BUYER)),
             "objections of account 2",
         ),
-        ("an answer to nobody", instead("ObjectionResolved", 0, answer(SELLER)), "account whose objection is resolved"),
+        (
+            "an answer to nobody",
+            instead("ObjectionResolved", 0, answer(SELLER)),
+            "account whose objection is resolved",
+        ),
         (
             "final with an open objection",
             instead("ObjectionResolved", 0, final_day()),

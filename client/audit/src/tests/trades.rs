@@ -213,7 +213,11 @@ fn a_trade_delivers_once_with_both_legs_or_is_held_for_a_reason() {
     let cases = [
         ("places twice", second(delivered(1, 2, vec![])), NEXT),
         ("places left out", second(delivered(4, 3, both())), NEXT),
-        ("places beyond the last", second(delivered(3, 5, both())), "position of the last delivered trade"),
+        (
+            "places beyond the last",
+            second(delivered(3, 5, both())),
+            "position of the last delivered trade",
+        ),
         ("no places", second(delivered(3, 0, vec![])), "position of the last delivered trade"),
         (
             "a buyer who cannot pay",

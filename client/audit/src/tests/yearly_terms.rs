@@ -21,9 +21,21 @@ fn reductions_keep_to_their_share_when_they_are_asked_and_approved() {
     let approves = |tonnes| officer(approved(1, code("CCER"), tonnes));
     let share = |year, value| row(1, CcerShare, year, value);
     audit(&under(7, &[share("2020", "7.59"), asks(75), approves(75)])).expect("75.9 t");
-    caught("rounded up", &under(7, &[share("2020", "7.59"), asks(76)]), "at most 75 for an obligation of 1000");
-    caught("of another year", &under(7, &[share("2021", "9"), asks(51)]), "at most 50 for an obligation of");
-    caught("smaller since", &under(7, &[asks(50), share("", "4"), approves(50)]), "at most 40 for an obligation of");
+    caught(
+        "rounded up",
+        &under(7, &[share("2020", "7.59"), asks(76)]),
+        "at most 75 for an obligation of 1000",
+    );
+    caught(
+        "of another year",
+        &under(7, &[share("2021", "9"), asks(51)]),
+        "at most 50 for an obligation of",
+    );
+    caught(
+        "smaller since",
+        &under(7, &[asks(50), share("", "4"), approves(50)]),
+        "at most 40 for an obligation of",
+    );
 }
 
 #[test]

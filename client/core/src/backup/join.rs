@@ -44,8 +44,10 @@ pub fn verify_join(
         return Err(broken(archive, why));
     }
     if report.first.is_some_and(|first| first.index == behind && first.term < term) {
-        let why = format!("entry {behind} of the archive is from an earlier Raft term than the backup's last \
-             entry");
+        let why = format!(
+            "entry {behind} of the archive is from an earlier Raft term than the backup's last \
+             entry"
+        );
         return Err(broken(archive, why));
     }
     Ok(report)

@@ -95,8 +95,10 @@ pub fn signer_of(
         if signer.node_id == manifest.node_id {
             return Ok(signer);
         }
-        let why =
-            format!("the certificate belongs to node {}, not to node {}", signer.node_id, manifest.node_id);
+        let why = format!(
+            "the certificate belongs to node {}, not to node {}",
+            signer.node_id, manifest.node_id
+        );
         Err(SignedError::Certificate(why))
     });
     signer.map_err(|cause| BackupError::Signed { path: path.to_owned(), cause })
@@ -140,7 +142,10 @@ pub fn verify_file(
     let path = folder.join(&file.name);
     let (length_bytes, sha256) = hash(&path, on_bytes)?;
     if length_bytes != file.length_bytes {
-        let why = format!("the file has {length_bytes} bytes, but the manifest says {}", file.length_bytes);
+        let why = format!(
+            "the file has {length_bytes} bytes, but the manifest says {}",
+            file.length_bytes
+        );
         return Err(broken(&path, why));
     }
     if sha256[..] != file.sha256[..] {

@@ -165,7 +165,8 @@ impl Take {
         let (house_account_id, lock_id) = (which.caller(global).await?, which.lock);
         if confirmation::is_asked(global) {
             let (tonnes, to) = (grouped(quantity), self.to.unwrap_or(house_account_id));
-            let effect = format!("{tonnes} t are taken from lock {lock_id} and transferred to account {to}");
+            let effect =
+                format!("{tonnes} t are taken from lock {lock_id} and transferred to account {to}");
             confirmation::ask(&[effect], &quantity.to_string())?;
         }
         let request = TakeLockRequest {

@@ -115,7 +115,9 @@ impl Console {
         let tls = door.certificate.clone().map(ServerCertificate::acceptor).transpose()?;
         output::answer(Page::default().verbatim("link", format!("{}\n", door.link)), cli)?;
         let Holder { role, name, .. } = &site.holder;
-        output::note(&format!("the console is running with the identity {role}/{name}; press Ctrl-C to stop it"));
+        output::note(&format!(
+            "the console is running with the identity {role}/{name}; press Ctrl-C to stop it"
+        ));
         let is_opened = tls.is_none() && !self.no_browser;
         // The redirect file is deleted when the console stops.
         let _redirect = is_opened.then(|| open_browser(&door.link)).transpose()?;

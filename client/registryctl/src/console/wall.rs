@@ -62,7 +62,9 @@ impl Wall {
             return Ok(None);
         };
         if self.wall == Some(WallKind::Public) && self.wall_key.is_some() {
-            bail!(Usage("--wall public is open to everyone and takes no key: remove --wall-key".to_owned()));
+            bail!(Usage(
+                "--wall public is open to everyone and takes no key: remove --wall-key".to_owned()
+            ));
         }
         let certificate = Arc::new(ServerCertificate::load(cert, tls_key)?);
         let key = self.wall_key.as_deref().map(key_in).transpose()?;

@@ -96,9 +96,10 @@ impl InvalidLine<'_> {
             ErrorKind::InvalidSubcommand => self.no_command(&name),
             ErrorKind::UnknownArgument if flag.starts_with('-') => self.no_flag(&name, &flag),
             ErrorKind::UnknownArgument => {
-                let message =
-                    format!("`{name}` got the unexpected argument {flag:?}: put the name of a flag \
-                         before each value");
+                let message = format!(
+                    "`{name}` got the unexpected argument {flag:?}: put the name of a flag \
+                         before each value"
+                );
                 (message, self.example())
             }
             ErrorKind::MissingRequiredArgument => {

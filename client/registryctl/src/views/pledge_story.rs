@@ -37,7 +37,9 @@ fn unknown() -> String {
 fn sentence(what: &What) -> String {
     match what {
         What::PledgeProposed(offer) => offered(offer),
-        What::PledgeAccepted(_) => "the bank accepted the pledge, which is not in force yet".to_owned(),
+        What::PledgeAccepted(_) => {
+            "the bank accepted the pledge, which is not in force yet".to_owned()
+        }
         What::PledgeDeclined(_) => {
             "the offer was declined or withdrawn: the allowances are available again".to_owned()
         }
@@ -49,7 +51,9 @@ fn sentence(what: &What) -> String {
         What::PledgeActivated(of) => {
             format!("in force in both cities (filing reference {})", of.filing_reference)
         }
-        What::PledgeCertified(_) => "a proof certificate of the pledge's status was issued".to_owned(),
+        What::PledgeCertified(_) => {
+            "a proof certificate of the pledge's status was issued".to_owned()
+        }
         What::PledgeCeilingSet(of) => {
             let yuan = grouped(&of.max_secured_yuan);
             format!("the maximum secured amount is {yuan} yuan")

@@ -65,7 +65,9 @@ pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&s
             "your proposal {id} awaits approval by another officer until {until}; it would \
              {told}; to withdraw it:"
         ),
-        (false, false) => format!("proposal {id} by {maker} awaits approval until {until}; it would {told}"),
+        (false, false) => {
+            format!("proposal {id} by {maker} awaits approval until {until}; it would {told}")
+        }
     };
     let record = line(proposal)
         .with_detail("does", does)

@@ -32,9 +32,12 @@ fn sentence(record: &TradeRecord, before: Option<TradeStatus>) -> String {
         (TradeStatus::ReserveCovered, _) => covered(&trade),
         (TradeStatus::Held, _) => held(&trade, &record.reason, again),
         (TradeStatus::Failed, _) => {
-            "failed: the shortage was not topped up in time, and no allowances or cash moved".to_owned()
+            "failed: the shortage was not topped up in time, and no allowances or cash moved"
+                .to_owned()
         }
-        (TradeStatus::Voided, _) => "voided: the trade was removed from the settlement day".to_owned(),
+        (TradeStatus::Voided, _) => {
+            "voided: the trade was removed from the settlement day".to_owned()
+        }
         (TradeStatus::Unspecified, _) => {
             "changed in a way that this version does not know".to_owned()
         }

@@ -78,7 +78,9 @@ impl Consensus {
             // proof of that epoch from this leader, so it needs the leader's address.
             HelloError::Refused(status) if epoch_of(status).is_some() => {
                 let own = &self.inner.config.node.name;
-                unreachable(format!("{why}; `members` in that node's configuration must list the leader, {own}"))
+                unreachable(format!(
+                    "{why}; `members` in that node's configuration must list the leader, {own}"
+                ))
             }
             _ => unreachable(why.to_string()),
         })?;
@@ -154,10 +156,16 @@ impl Consensus {
         }
         if hello.layout != config.layout.as_str() {
             let own = config.layout.as_str();
-            return Err(format!("the node is configured with the layout {}, but this cluster has the layout {own}", hello.layout));
+            return Err(format!(
+                "the node is configured with the layout {}, but this cluster has the layout {own}",
+                hello.layout
+            ));
         }
         if hello.city != city {
-            return Err(format!("the node is configured for the city {}, not for {city}", hello.city));
+            return Err(format!(
+                "the node is configured for the city {}, not for {city}",
+                hello.city
+            ));
         }
         let known = self.directory().topology();
         let known = known.and_then(|topology| topology.members.get(&hello.node_id).cloned());
@@ -165,7 +173,8 @@ impl Consensus {
         let is_known = known.is_some_and(|member| member.storage_id[..] == hello.storage_id[..]);
         if hello.has_log && !is_known {
             return Err(
-                "the node already has a Raft log: a new node must join with an empty data folder".to_owned()
+                "the node already has a Raft log: a new node must join with an empty data folder"
+                    .to_owned(),
             );
         }
         Ok(())

@@ -333,7 +333,9 @@ impl Peers {
     /// entries runs.
     fn takes_part(&self) -> Result<(), Unreachable<TypeConfig>> {
         if let Some(epoch) = self.directory.later_epoch() {
-            return Err(unreachable(format!("other nodes are already in the newer recovery epoch {epoch}")));
+            return Err(unreachable(format!(
+                "other nodes are already in the newer recovery epoch {epoch}"
+            )));
         }
         self.durability.no_part().map_or(Ok(()), |why| Err(unreachable(why)))
     }
@@ -362,7 +364,10 @@ impl Peers {
         address: &str,
         keep_alive_timeout: Duration,
     ) -> anyhow::Result<Channel> {
-        let in_use = self.certificates.of(Port::Peer).context("a read-only copy cannot connect to other nodes")?;
+        let in_use = self
+            .certificates
+            .of(Port::Peer)
+            .context("a read-only copy cannot connect to other nodes")?;
         let dialler = simulation().map(|simulation| simulation.dialler());
         let tls = Some(in_use.dialling(node_id)?);
         let connector = NodeConnector::new(dialler, tls, CONNECT_TIMEOUT).patient();
@@ -548,7 +553,10 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let (slow, pace) = (&self.peers.slow, &self.peers.pace);
         let cancel = pin!(cancel);
         if let Some(until) = slow.pause(self.target) {
-            tracing::info!(node_id = self.target, "waiting before sending another snapshot to this slow node");
+            tracing::info!(
+                node_id = self.target,
+                "waiting before sending another snapshot to this slow node"
+            );
             return match select(pin!(pace.quiet_or(until)), cancel).await {
                 Either::Left(_) => Err(unreachable("a newer snapshot will be sent instead").into()),
                 Either::Right((closed, _)) => Err(StreamingError::Closed(closed)),

@@ -153,7 +153,8 @@ impl PeerService {
     /// runs.
     fn takes_part(&self) -> Result<(), Status> {
         if let Some(later) = self.directory().epochs().later() {
-            let message = format!("other nodes are already in the newer recovery epoch {}", later.id);
+            let message =
+                format!("other nodes are already in the newer recovery epoch {}", later.id);
             return Err(self.of_epoch(Status::permission_denied(message), later.id));
         }
         match self.consensus.inner.durability.no_part() {
@@ -407,9 +408,9 @@ impl RaftService for PeerService {
     ) -> Result<Response<peer::CosignReply>, Status> {
         self.admit_leading(&request)?;
         let peer::CosignRequest { policy_event, checkpoint } = request.into_inner();
-        let checkpoint = checkpoint
-            .parse()
-            .map_err(|_| Status::invalid_argument("the text to be signed is not a valid log checkpoint"))?;
+        let checkpoint = checkpoint.parse().map_err(|_| {
+            Status::invalid_argument("the text to be signed is not a valid log checkpoint")
+        })?;
         let signed = self.consensus.cosign_detached(policy_event, checkpoint).await;
         let signature = signed.map_err(Status::failed_precondition)?.to_string();
         Ok(self.answer(peer::CosignReply { signature }))

@@ -82,7 +82,10 @@ mod tests {
         }
         assert!(check(12, &MetadataMap::new()).is_err(), "it says nothing");
         let told = against("1-1").expect_err("an earlier program").to_string();
-        assert!(told.contains("2 to 3") && told.contains("node 12 supports versions 1 to 1"), "{told}");
+        assert!(
+            told.contains("2 to 3") && told.contains("node 12 supports versions 1 to 1"),
+            "{told}"
+        );
     }
 
     #[test]

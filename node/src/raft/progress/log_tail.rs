@@ -33,8 +33,9 @@ impl Consensus {
             Ok(tail) => tail.iter().filter_map(|entry| own.changed_by(entry)).collect(),
             Err(error) => vec![format!("cannot read the log after entry {applied}: {error}")],
         };
-        let unknown =
-            |what: String| format!("{what}, and this node does not know whether that entry was committed");
+        let unknown = |what: String| {
+            format!("{what}, and this node does not know whether that entry was committed")
+        };
         out.into_iter().chain(tail.into_iter().map(unknown)).collect()
     }
 }

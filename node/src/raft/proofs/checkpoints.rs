@@ -163,7 +163,8 @@ impl Consensus {
                 (self.clone(), checkpoint.clone(), answer.clone());
             tokio::spawn(async move {
                 let asked = timeout(ROUND, consensus.ask(member.id, policy_event, checkpoint));
-                let signed = asked.await.unwrap_or_else(|_| Err("the node does not respond".to_owned()));
+                let signed =
+                    asked.await.unwrap_or_else(|_| Err("the node does not respond".to_owned()));
                 let _ = answer.send((member.name, signed));
             });
         }

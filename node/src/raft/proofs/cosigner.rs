@@ -32,8 +32,10 @@ pub(in crate::raft) enum NotSigned {
     Behind,
     #[error("the node has already signed a newer log checkpoint, which covers {0} events")]
     Shrunk(u64),
-    #[error("the node does not currently sign log checkpoints with this log name (origin) under \
-         this signing policy")]
+    #[error(
+        "the node does not currently sign log checkpoints with this log name (origin) under \
+         this signing policy"
+    )]
     NotInForce,
     #[error("{0}")]
     NoKey(String),

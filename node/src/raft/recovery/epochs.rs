@@ -251,7 +251,10 @@ impl Epochs {
         let (data, epoch) = (&self.config.node.data_dir, begun.id.number);
         let Some(log) = log else {
             epoch::write(data, &begun)?;
-            tracing::info!(epoch, "this node has no log yet, so it adopts the cluster's recovery epoch");
+            tracing::info!(
+                epoch,
+                "this node has no log yet, so it adopts the cluster's recovery epoch"
+            );
             state.own = Some(Arc::new(begun));
             return Ok(());
         };
@@ -361,10 +364,18 @@ fn check(
     people.sort_unstable();
     people.dedup();
     match () {
-        () if begun.format != FORMAT => wrong("this release does not support the format of the recovery epoch's proof"),
-        () if begun.plan.cluster_id != config.cluster_id => wrong("the proof of the recovery epoch belongs to another cluster"),
-        () if signer.node_id != begun.said_by => wrong("the proof of the recovery epoch names one node, but was signed by another node"),
-        () if !begun.names(signer.node_id) => wrong("the signer is not a survivor in the recovery plan"),
+        () if begun.format != FORMAT => {
+            wrong("this release does not support the format of the recovery epoch's proof")
+        }
+        () if begun.plan.cluster_id != config.cluster_id => {
+            wrong("the proof of the recovery epoch belongs to another cluster")
+        }
+        () if signer.node_id != begun.said_by => {
+            wrong("the proof of the recovery epoch names one node, but was signed by another node")
+        }
+        () if !begun.names(signer.node_id) => {
+            wrong("the signer is not a survivor in the recovery plan")
+        }
         () if people.len() < 2 => wrong("the recovery plan was not approved by two people"),
         () => Ok(begun),
     }

@@ -16,7 +16,9 @@ pub(crate) const TERM_STEP: u64 = 1_000;
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub(crate) enum RecoveryError {
     /// The bytes are not a valid plan.
-    #[error("the recovery plan is not valid; create a new plan with `registryctl failover recover`")]
+    #[error(
+        "the recovery plan is not valid; create a new plan with `registryctl failover recover`"
+    )]
     Malformed,
     /// This node does not belong to a bootstrapped cluster.
     #[error(
@@ -125,8 +127,10 @@ pub(crate) enum RecoveryError {
     )]
     Uncertain(String),
     /// The plan is internally inconsistent.
-    #[error("the recovery plan contradicts itself: {0}; make a new plan with `registryctl failover \
-         recover`")]
+    #[error(
+        "the recovery plan contradicts itself: {0}; make a new plan with `registryctl failover \
+         recover`"
+    )]
     Contradiction(&'static str),
     /// Too few voters survived.
     #[error(
@@ -245,7 +249,9 @@ pub(in crate::raft) fn check_survivors(
     let greatest = plan.survivors.iter().map(Survivor::position).max();
     let chosen = plan.survivors.iter().find(|of| of.node_id == plan.chosen_node_id);
     if chosen.map(Survivor::position) != greatest {
-        return contradiction("the survivor that was chosen to lead does not have the most recent log");
+        return contradiction(
+            "the survivor that was chosen to lead does not have the most recent log",
+        );
     }
     let voted = plan.survivors.iter().map(|of| of.vote_term.max(of.last_term)).max();
     if plan.new_term < voted.unwrap_or(0).saturating_add(TERM_STEP) {
@@ -332,7 +338,9 @@ pub(in crate::raft) fn check_signers(
     let cities: BTreeSet<&str> = signed_by.iter().filter_map(city_of).collect();
     let mut leading = topology.seats.keys().filter(|city| !topology.is_witness(city));
     match leading.find(|city| !cities.contains(city.as_str())) {
-        Some(city) => Err(RecoveryError::NotSealed(format!("no node in {city} signed the override"))),
+        Some(city) => {
+            Err(RecoveryError::NotSealed(format!("no node in {city} signed the override")))
+        }
         None => Ok(()),
     }
 }

@@ -140,8 +140,9 @@ fn without_the_right_only_the_issued_secret_helps() {
 fn an_override_is_sealed_by_nodes_of_both_cities_as_the_ledger_knows_them() {
     let by = |ids: &[u64]| check_signers(&topology(), &ids.iter().copied().collect());
     by(&[11, 23]).expect("one of each city");
-    let none_of =
-        |city: &str| Err(RecoveryError::NotSealed(format!("no node in {city} signed the override")));
+    let none_of = |city: &str| {
+        Err(RecoveryError::NotSealed(format!("no node in {city} signed the override")))
+    };
     assert_eq!(by(&[21, 22, 23]), none_of("shanghai"));
     assert_eq!(by(&[11, 99]), none_of("wuhan"), "the ledger knows no node 99");
 }

@@ -18,9 +18,12 @@ pub(crate) async fn obstacles(config: &Arc<Config>) -> Vec<String> {
         let copy = safety_copy::rehearse(&config.node.data_dir).err();
         let copy = copy.map(|error| format!("the node cannot copy its data directory: {error}"));
         let restart = Certificates::load(&config).err();
-        let restart = restart
-            .map(|error| format!("the node would not be able to restart with its current certificate files: \
-                 {error}"));
+        let restart = restart.map(|error| {
+            format!(
+                "the node would not be able to restart with its current certificate files: \
+                 {error}"
+            )
+        });
         copy.into_iter().chain(restart).collect()
     });
     checked.await.unwrap_or_else(|error| vec![error.to_string()])

@@ -260,7 +260,10 @@ impl Consensus {
         let own = self.override_statement(&Sha256::digest(secret));
         let own = own.map(|own| OverrideStatement { node_id, node_city, ..own });
         if own.as_ref() != Some(&said.statement) {
-            return Err(not_sealed("the nodes' signed statements about the override do not match this node's ledger".into()));
+            return Err(not_sealed(
+                "the nodes' signed statements about the override do not match this node's ledger"
+                    .into(),
+            ));
         }
         check_signers(topology, &said.signed_by)
     }

@@ -10,9 +10,10 @@ use super::{Alarm, Code};
 /// test system.
 pub(super) fn of(ledger: &Ledger, today: Date) -> Option<Alarm> {
     let year = missing_year(today, ledger.is_strict_on(today), |year| ledger.has_calendar(year))?;
-    let text =
-        format!("the trading calendar for {year} has not been entered, so that year's holidays \
-             count as trading days");
+    let text = format!(
+        "the trading calendar for {year} has not been entered, so that year's holidays \
+             count as trading days"
+    );
     Some(Alarm::new(Code::CalendarMissing, text))
 }
 

@@ -195,8 +195,10 @@ fn of_city_out(topology: &Topology, directory: &Directory, raft: &RaftStatus) ->
     let out = &one.city_out;
     let text = match one.returning {
         true => {
-            format!("{out} is rejoining the quorum; until it has rejoined, writes are durable in \
-                 {durable} only")
+            format!(
+                "{out} is rejoining the quorum; until it has rejoined, writes are durable in \
+                 {durable} only"
+            )
         }
         false if topology.is_changing() => {
             format!(

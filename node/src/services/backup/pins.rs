@@ -132,7 +132,9 @@ impl Pins {
     ) -> Result<impl Stream<Item = Result<FetchBackupReply, Status>> + Send + use<>, Status> {
         let length_bytes = self.length_of(id, name).await?;
         if offset > length_bytes {
-            let message = format!("offset = {offset} is beyond the end of {name}, which has {length_bytes} bytes");
+            let message = format!(
+                "offset = {offset} is beyond the end of {name}, which has {length_bytes} bytes"
+            );
             return Err(status::rejected(&Rejection::new(Reason::OutOfRange, "offset", message)));
         }
         let opened = async {

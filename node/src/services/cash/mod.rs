@@ -29,9 +29,9 @@ impl Cash {
         let is_strict = |ledger: &Ledger| Ok(ledger.is_strict_on(today(ledger)));
         match self.0.read(Consistency::Linearizable.into(), is_strict).await? {
             (_, true) => Ok(()),
-            (_, false) => {
-                Err(caller.denied("book money while the market parameter `controls` is `basic`").into())
-            }
+            (_, false) => Err(caller
+                .denied("book money while the market parameter `controls` is `basic`")
+                .into()),
         }
     }
 }

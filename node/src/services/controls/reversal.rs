@@ -25,8 +25,10 @@ pub(in crate::services) async fn check_original(
         if event <= end.event && Reversible::of(&source.event(event)?) == Some(claimed) {
             return Ok(());
         }
-        let message = format!("event {event} is not a deposit, fee or issuance that matches the figures in this \
-             reversal");
+        let message = format!(
+            "event {event} is not a deposit, fee or issuance that matches the figures in this \
+             reversal"
+        );
         Err(Rejection::new(Reason::NotReversible, "event", message).into())
     };
     LiveHistory::of(gateway, Basis::Quorum).read_without_permit(compare).await

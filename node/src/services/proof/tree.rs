@@ -72,7 +72,10 @@ pub(super) async fn proof(
     let is_shown = salt.is_some() && leaf_hash(&asked.canonical) == leaf_hash(&event);
     if !(is_shown || handover.is_some() || (sees_every_event(caller) && asked.canonical.is_empty()))
     {
-        return Err(denied(caller, "request the proof of an event without presenting the event's bytes"));
+        return Err(denied(
+            caller,
+            "request the proof of an event without presenting the event's bytes",
+        ));
     }
     let (signed, lacking) = match handover.and_then(|text| text.parse::<SignedCheckpoint>().ok()) {
         Some(signed) => (signed, String::new()),
@@ -148,7 +151,8 @@ pub(super) async fn tile(
         match Tile::of_tree(size, tile.level, tile.index) {
             Some(held) if held.width >= tile.width => Ok(size),
             _ => {
-                let text = format!("the Merkle tree of {size} events does not contain {}", tile.path());
+                let text =
+                    format!("the Merkle tree of {size} events does not contain {}", tile.path());
                 Err(Rejection::new(Reason::PositionAhead, "index", text))
             }
         }
@@ -162,7 +166,8 @@ pub(super) async fn tile(
         Ok(Some(it.journal().hashes(tile)?))
     };
     let hashes = history(gateway).read_without_permit(read).await?;
-    let hashes =
-        hashes.ok_or_else(|| denied(caller, "read the hashes of early, unsalted events, whose content could be guessed"))?;
+    let hashes = hashes.ok_or_else(|| {
+        denied(caller, "read the hashes of early, unsalted events, whose content could be guessed")
+    })?;
     Ok(proto::GetTileReply { hashes: hashes.concat().into() })
 }

@@ -70,7 +70,11 @@ impl Gateway {
                 let refused = decode::fields::unknown_value::<()>("consistency", consistency);
                 return Err(refused.map_or_else(
                     |rejection| status::rejected(&rejection),
-                    |()| status::fault("the validation accepted an unknown value of the field consistency"),
+                    |()| {
+                        status::fault(
+                            "the validation accepted an unknown value of the field consistency",
+                        )
+                    },
                 ));
             }
         }

@@ -217,7 +217,10 @@ fn own_reason(rpc: &str, answer: Result<Bytes, Status>) -> Option<String> {
     let number = |key: &str| info.metadata[key].parse::<i64>().expect("a number");
     assert!(number("log_index") > 0 && number("ledger_time_ms") > 0, "{rpc}: {info:?}");
     assert_eq!(number("stale_ms"), -1, "nobody knows how old a copy is");
-    assert!(refused.message().contains("no record of the requested item up to log index"), "{refused}");
+    assert!(
+        refused.message().contains("no record of the requested item up to log index"),
+        "{refused}"
+    );
     Some(info.metadata["own_reason"].clone())
 }
 

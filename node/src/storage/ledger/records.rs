@@ -405,7 +405,10 @@ pub(in crate::storage) fn read(db: &DB) -> Result<OpenedLedger, StorageError> {
 }
 
 fn read_with(db: &DB, loader: Loader) -> Result<OpenedLedger, StorageError> {
-    let mark = match db.get(MARK_KEY).map_err(StorageError::rocks("read the ledger's marker of the last applied log entry"))? {
+    let mark = match db
+        .get(MARK_KEY)
+        .map_err(StorageError::rocks("read the ledger's marker of the last applied log entry"))?
+    {
         None => AppliedMark { format: MARK_FORMAT, ..Default::default() },
         Some(bytes) => AppliedMark::decode(&bytes[..]).map_err(|e| corrupt(e.to_string()))?,
     };

@@ -76,7 +76,8 @@ impl Journal {
     fn root(&self, tile: Tile) -> Result<Hash, StorageError> {
         let key = [&[ROOT, tile.level][..], &tile.index.to_be_bytes()].concat();
         let kept = self.with_db(|db, family| {
-            db.get_cf(family, &key).map_err(StorageError::rocks("read a cached hash of the Merkle tree"))
+            db.get_cf(family, &key)
+                .map_err(StorageError::rocks("read a cached hash of the Merkle tree"))
         })?;
         if let Some(root) = kept.and_then(|bytes| bytes.try_into().ok()) {
             return Ok(root);

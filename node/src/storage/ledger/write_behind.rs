@@ -158,7 +158,10 @@ impl<T> PendingJob<T> {
 }
 
 fn stopped() -> StorageError {
-    StorageError::Corrupt { what: "the ledger writer".into(), why: "the writer's thread has stopped".into() }
+    StorageError::Corrupt {
+        what: "the ledger writer".into(),
+        why: "the writer's thread has stopped".into(),
+    }
 }
 
 /// The only thread that writes to the database.
@@ -298,7 +301,8 @@ fn finish_replacement(folder: &Path) -> Result<(), StorageError> {
         return Ok(());
     }
     if !complete.join("CURRENT").exists() {
-        let why = "this folder should replace the current ledger folder, but is incomplete".to_owned();
+        let why =
+            "this folder should replace the current ledger folder, but is incomplete".to_owned();
         return Err(StorageError::Corrupt { what: complete.display().to_string(), why });
     }
     remove_if_there(folder)?;

@@ -291,7 +291,9 @@ impl LogExtent {
         if is_behind_acknowledged(found, acknowledged) {
             return Err(StorageError::Corrupt {
                 what: "the log".into(),
-                why: format!("the log ends at {found:?}, but the node acknowledged {acknowledged:?}"),
+                why: format!(
+                    "the log ends at {found:?}, but the node acknowledged {acknowledged:?}"
+                ),
             });
         }
         let index = |id: &Mutex<Option<LogId>>| id.lock().map_or(0, |id| id.index);

@@ -135,7 +135,8 @@ impl SnapshotStore {
         let mut arrivals = self.arrivals.lock();
         for half in self.half_arrived()? {
             let manifest = fs::read(half.path.join(MANIFEST)).unwrap_or_default();
-            let manifest = decode_manifest(&manifest, "the manifest of a partly received snapshot").ok();
+            let manifest =
+                decode_manifest(&manifest, "the manifest of a partly received snapshot").ok();
             let index = manifest.and_then(|manifest| Some(manifest.mark?.last_applied?.index));
             if index.is_none_or(|index| index <= last_index) {
                 arrivals.forget(&half)?;
@@ -298,7 +299,9 @@ impl ArrivingSnapshot {
     /// are complete.
     fn retain_matching_files(&mut self) -> Result<(), StorageError> {
         let before = match fs::read(self.folder.join(MANIFEST)) {
-            Ok(bytes) => decode_manifest(&bytes, "the manifest of an earlier snapshot transfer").ok(),
+            Ok(bytes) => {
+                decode_manifest(&bytes, "the manifest of an earlier snapshot transfer").ok()
+            }
             Err(_) => None,
         };
         let before = before.map(|manifest| manifest.files).unwrap_or_default();
@@ -382,9 +385,11 @@ impl ArrivingSnapshot {
 
     fn end_of_file(&mut self) -> Result<(), StorageError> {
         match self.current.take() {
-            Some(current) => {
-                Err(bad(format!("file {} is {} bytes shorter than announced", current.name(), current.missing_bytes())))
-            }
+            Some(current) => Err(bad(format!(
+                "file {} is {} bytes shorter than announced",
+                current.name(),
+                current.missing_bytes()
+            ))),
             None => Ok(()),
         }
     }
@@ -420,7 +425,9 @@ fn check(snapshots: &SnapshotStore, manifest: &[u8]) -> Result<SnapshotManifest,
     let manifest = match decode_manifest(manifest, "an incoming snapshot") {
         // Report the error as `BadSnapshot`. `Corrupt` would wrongly say that this node's own data
         // is damaged.
-        Err(StorageError::Corrupt { why, .. }) => Err(bad(format!("the snapshot's manifest is invalid: {why}"))),
+        Err(StorageError::Corrupt { why, .. }) => {
+            Err(bad(format!("the snapshot's manifest is invalid: {why}")))
+        }
         decoded => decoded,
     }?;
     let (ours, theirs) = (snapshots.cluster_id.as_ref(), manifest.cluster_id.as_str());

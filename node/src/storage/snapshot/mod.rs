@@ -296,7 +296,10 @@ pub(super) fn decode_manifest(bytes: &[u8], what: &str) -> Result<SnapshotManife
             reads: FORMAT,
         });
     }
-    let mark = manifest.mark.as_ref().ok_or_else(|| corrupt("the last applied log entry is not recorded".into()))?;
+    let mark = manifest
+        .mark
+        .as_ref()
+        .ok_or_else(|| corrupt("the last applied log entry is not recorded".into()))?;
     check_format(mark, "a snapshot of the ledger")?;
     Ok(manifest)
 }

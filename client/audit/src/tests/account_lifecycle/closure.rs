@@ -31,7 +31,10 @@ fn two_officers_close_an_account_for_an_open_successor() {
     forged(&new_firm(&[closed(NEW, None).by(OFFICER)]), "expected Approval");
     forged(&new_firm(&[closed(NEW, Some(NEW))]), "successor");
     forged(&new_firm(&[closed(NEW, Some(99))]), "one of the 6 accounts");
-    forged(&new_firm(&[closed(NEW, None), closed(SELLER, Some(NEW))]), "an account that is not closed");
+    forged(
+        &new_firm(&[closed(NEW, None), closed(SELLER, Some(NEW))]),
+        "an account that is not closed",
+    );
     forged_under(7, &new_firm(&[closed(NEW, None)]), "version 8");
 }
 

@@ -164,7 +164,10 @@ fn at_most_16_stand_and_each_is_lifted_once() {
     judged(&story(8, &[many(16), vec![lifted(SELLER)], many(1)].concat())).expect("16 again");
     forged(&many(17), "at most 16");
     forged(&[many(2), vec![lifted(SELLER), withdrawn(1, 1)]].concat(), FORBIDDEN);
-    forged(&[many(2), vec![lifted(SELLER), lifted(SELLER)]].concat(), "a restriction that is in force");
+    forged(
+        &[many(2), vec![lifted(SELLER), lifted(SELLER)]].concat(),
+        "a restriction that is in force",
+    );
     forged(&[restricted(SELLER, Cash), lifted(BUYER)], "a restriction that is in force");
     forged(&[restricted(99, Cash)], "one of the 5 accounts");
 }

@@ -40,7 +40,10 @@ fn the_allowances_of_a_covered_trade_are_locked() {
     forged(&all![held(), cover(LACKS_FEN).and(secured(99, REPAY_BY))], "postings");
     forged(&all![held(), cover(LACKS_FEN).and(secured(100, REPAY_BY + 1))], "last day to repay");
     let basic = all![funded(1_000_000, 1), unpaid()];
-    forged(&all![basic, cover(LACKS_FEN).and(secured(100, REPAY_BY))], "a payment by the reserve directly before");
+    forged(
+        &all![basic, cover(LACKS_FEN).and(secured(100, REPAY_BY))],
+        "a payment by the reserve directly before",
+    );
 }
 
 #[test]

@@ -66,7 +66,10 @@ fn a_fee_is_refunded_from_the_fees_even_to_a_frozen_account() {
     let charged = all![alone(OFFICER, fee(700))];
     let reversed = last("FeeCharged", &charged);
     sound(&all![charged, frozen(BUYER), reversal(reversed, fee(-700).1)]);
-    forged(&all![charged, reversal(reversed, deposit(BUYER, 700).1)], "postings that reverse event");
+    forged(
+        &all![charged, reversal(reversed, deposit(BUYER, 700).1)],
+        "postings that reverse event",
+    );
 }
 
 #[test]

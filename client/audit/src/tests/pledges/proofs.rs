@@ -61,8 +61,16 @@ fn a_certificate_that_the_events_do_not_bear_out_is_found() {
         approved_at_ms: 1,
     };
     for (story, lie, found) in [
-        (pledged(), certificate(3, PledgeState::Active, 101), "pledge stated in the proof certificate"),
-        (released(), certificate(3, PledgeState::Active, 100), "pledge stated in the proof certificate"),
+        (
+            pledged(),
+            certificate(3, PledgeState::Active, 101),
+            "pledge stated in the proof certificate",
+        ),
+        (
+            released(),
+            certificate(3, PledgeState::Active, 100),
+            "pledge stated in the proof certificate",
+        ),
         (pledged(), of_year, "verified emissions and surrendered total"),
         (pledged(), of_surrender(&name), "surrender in the proof certificate exists"),
         (pledged(), of_surrender("Another"), "holder stated in the proof certificate"),

@@ -133,7 +133,10 @@ fn a_freeze_expires_after_its_last_day_unless_it_is_renewed() {
     forged(&all![until(1, DAY), renewal, expired(1, 2)], "next freeze to expire");
     forged(&[until(1, DAY + 1), until(2, DAY), expired(1, 2)], "expected 2");
     forged(&[until(1, DAY), renewal.by(OFFICER)], "Approval");
-    forged(&[until(1, DAY), alone(OFFICER, last_day(1, DAY + 2, ""))], "document that renews the freeze");
+    forged(
+        &[until(1, DAY), alone(OFFICER, last_day(1, DAY + 2, ""))],
+        "document that renews the freeze",
+    );
 }
 
 #[test]

@@ -32,7 +32,11 @@ fn an_immediate_trade_spares_accepted_trades() {
     for (buyer, accepted, free) in [(BUYER, 500, 100), (POOR, 10, 6)] {
         let before = [streamed(trade(21, accepted, buyer))];
         sound(&all![before.to_vec(), strict(), second(trade(22, free, buyer))]);
-        refused_under_strict(&before, &second(trade(22, free + 1, buyer)), "its undelivered trades");
+        refused_under_strict(
+            &before,
+            &second(trade(22, free + 1, buyer)),
+            "its undelivered trades",
+        );
     }
 }
 

@@ -111,7 +111,10 @@ fn a_limit_follows_from_the_registrys_own_figures() {
         ),
         (CarryOverLimit { net_sold_tonnes: 402, limit_tonnes: 10_603, ..limit() }, "net sales"),
         (CarryOverLimit { held_tonnes: 21_101, ..limit() }, "holding of account 1"),
-        (CarryOverLimit { cut_off: date(DAY - 1), ..limit() }, "sales period for carry-over into CEA-2025"),
+        (
+            CarryOverLimit { cut_off: date(DAY - 1), ..limit() },
+            "sales period for carry-over into CEA-2025",
+        ),
     ] {
         forged(&all![days(), fixed(limit)], what);
     }
@@ -121,7 +124,10 @@ fn a_limit_follows_from_the_registrys_own_figures() {
     let open = fixed(CarryOverLimit { cut_off: date(OPEN_DAY), ..limit() }).later(2 * DAY_MS);
     forged(&all![days(), row(3, CarryOverCutOff, "2025", "2021-12-17"), open], "over and final");
     let known = fixed(CarryOverLimit { sold_from: date(DAY), ..taken_over(SELLER, 7) });
-    forged(&all![days(), row(3, CarryOverSalesFrom, "2025", "2021-12-16"), known], "first day is after");
+    forged(
+        &all![days(), row(3, CarryOverSalesFrom, "2025", "2021-12-16"), known],
+        "first day is after",
+    );
 }
 
 #[test]
@@ -150,7 +156,10 @@ fn applications_keep_to_the_limit_and_are_decided_once() {
         "0 to 9999",
     );
     forged(&all![days(), applied(1, 1)], "a limit that has been set");
-    forged(&all![two, declined(1, 10_000), officers(processed(1, 10_000))], "a pending carry-over application");
+    forged(
+        &all![two, declined(1, 10_000), officers(processed(1, 10_000))],
+        "a pending carry-over application",
+    );
     forged(&all![two, officers(processed(1, 600))], "postings");
     forged(&all![two, declined(1, 600)], "postings");
     forged(&all![two, alone(MAKER, processed(1, 10_000))], "RestOfOrder");

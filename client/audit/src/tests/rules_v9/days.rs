@@ -50,7 +50,10 @@ fn a_final_day_takes_objections_until_the_next_one_opens() {
     forged_under(8, &all![final_day(), both], "all days are final");
     forged(&all![final_day(), both, both, both, both], "objections of account 2: expected 1 to 3");
     forged(&all![final_day(), raised(BUYER), raised(BUYER)], "at most one unresolved objection");
-    forged(&all![final_day(), raised(BUYER), day_opened(MONDAY)], "number of unresolved objections");
+    forged(
+        &all![final_day(), raised(BUYER), day_opened(MONDAY)],
+        "number of unresolved objections",
+    );
     forged(&all![final_day(), raised(POOR)], "an account that traded on that day");
     forged(&all![final_day(), answered], "is unresolved");
     forged(&all![final_day(), day_opened(MONDAY), both], "the only day that is not final");
@@ -74,7 +77,10 @@ fn a_previous_close_is_set_after_a_gap_and_moves_the_limits() {
     forged(&[set(OPEN_DAY, new), at(4_306)], "8100 to 9900");
     forged(&[at(4_306), set(OPEN_DAY, new)], "resumes trading after a gap");
     forged(&[set(OPEN_DAY, cea())], "resumes trading after a gap");
-    forged(&all![final_day(), day_opened(MONDAY), set(MONDAY, cea())], "resumes trading after a gap");
+    forged(
+        &all![final_day(), day_opened(MONDAY), set(MONDAY, cea())],
+        "resumes trading after a gap",
+    );
     sound(&all![final_day(), day_opened(MONDAY + 1), set(MONDAY + 1, cea())]);
     forged(&[set(OPEN_DAY, new).by(OFFICER)], "ApprovalForExchange");
     forged(&all![cleared(traded(SELLER, BUYER)), set(OPEN_DAY, new)], "expected OPEN");

@@ -86,7 +86,10 @@ fn a_held_trade_is_tried_again_after_the_deadline() {
     sound(&all![paid, late(result(Delivered)), finished()]);
     forged(&all![paid, late(result(FailedForCash))], "neither party is short");
     forged_under(8, &paid, "failure, because the top-up deadline has passed");
-    forged(&all![unpaid(), alone(OFFICER, result(FailedForCash))], "no failure before the top-up deadline");
+    forged(
+        &all![unpaid(), alone(OFFICER, result(FailedForCash))],
+        "no failure before the top-up deadline",
+    );
     forged(&all![unpaid(), late(result(FailedForGoods))], "or failed for the same reason");
 }
 
@@ -147,14 +150,20 @@ fn money_comes_from_its_sources_in_order() {
     assert!(auditor.dues.owes_reserve(POOR));
     forged(&all![short, held().and(topped_up(500)).and(lent(LACKS_FEN))], "moved into the reserve");
     forged(&all![short, held().and(topped_up(100))], "Lending");
-    forged(&all![short, late(topped_up(100)).and(lent(LACKS_FEN))], "because its buyer is short of money");
+    forged(
+        &all![short, late(topped_up(100)).and(lent(LACKS_FEN))],
+        "because its buyer is short of money",
+    );
 
     let rich = all![unpaid(), funded(LACKS_FEN, 500)];
     sound(&all![rich, held().and(lent(LACKS_FEN))]);
     sound(&all![rich, officers(lent(LACKS_FEN))]);
     forged(&all![rich, late(lent(LACKS_FEN))], "Approval");
     forged(&all![rich, held().later(0).and(lent(LACKS_FEN))], "no cover yet");
-    forged(&all![rich, row(1, BuyerCover, "", "none"), held().and(lent(LACKS_FEN))], "the trade must fail");
+    forged(
+        &all![rich, row(1, BuyerCover, "", "none"), held().and(lent(LACKS_FEN))],
+        "the trade must fail",
+    );
     let fees_first = all![rich, row(1, BuyerCover, "", "fees,reserve")];
     sound(&all![fees_first, held().and(topped_up(500)).and(lent(LACKS_FEN))]);
     forged(&all![fees_first, held().and(lent(LACKS_FEN))], "must first be moved into the reserve");

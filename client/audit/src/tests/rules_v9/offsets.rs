@@ -142,7 +142,10 @@ fn each_tonne_of_an_item_goes_one_way_once() {
     sound(&all![asked, given_back(1, 10), given_back(2, 20).by(OFFICER)]);
     forged(&all![asked, given_back(1, 31)], "quantity taken from offset 1");
     forged(&all![asked, decided(1, Release, 50), applied(2, 31)], "quantity taken from offset 1");
-    forged(&all![asked, decided(1, Cancel, 50), answered(1, true), applied(2, 31)], "quantity taken");
+    forged(
+        &all![asked, decided(1, Cancel, 50), answered(1, true), applied(2, 31)],
+        "quantity taken",
+    );
     let again = alone(PROVINCE, instruction(2, Some(SELLER), Release, 50, Some(1)));
     forged(&all![asked, decided(1, Cancel, 50), again], "a surrender that awaits this decision");
     forged(&all![received(), given_back(2, 1)], "number of a new instruction");
@@ -205,7 +208,10 @@ fn an_approval_counts_what_is_confirming() {
     let lowered = |tonnes| officers(compliance::corrected(2, 1, tonnes));
     let first = all![received(), applied(1, 25), applied(2, 25), decided(1, Cancel, 25)];
     sound(&all![first, decided(2, Cancel, 25)]);
-    forged(&all![first, lowered(999), decided(2, Cancel, 25)], "at most 49 for an obligation of 999");
+    forged(
+        &all![first, lowered(999), decided(2, Cancel, 25)],
+        "at most 49 for an obligation of 999",
+    );
     sound(&all![first, lowered(0), answered(1, false)]);
     let both = all![received(), applied(1, 50), surrendered(2, 950), decided(1, Cancel, 50)];
     let approved = alone(PROVINCE, compliance::approved(2, cea(), 950));

@@ -28,7 +28,10 @@ fn what_must_be_delivered_stays() {
     let sale = |tonnes| streamed(TradeLine { tonnes, ..traded(SELLER, BUYER) });
     sound(&[sale(100), moved(500)]);
     refused(&[sale(100), moved(501)], "has left for its undelivered trades");
-    refused(&[sale(591), repo_offered(BUYER), repo_opened()], "account 1 has left for its undelivered trades");
+    refused(
+        &[sale(591), repo_offered(BUYER), repo_opened()],
+        "account 1 has left for its undelivered trades",
+    );
     let owed = streamed(TradeLine { tonnes: 23, ..traded(BUYER, SELLER) });
     sound(&all![defaulted(), owed, paid(962, 89_038)]);
     refused(&all![defaulted(), owed, paid(963, 89_037)], "has left for its undelivered trades");
@@ -78,5 +81,8 @@ fn neither_2019_nor_reductions_beside_the_bridge_are_made_here() {
     ];
     let issued = officers((EventKind::Issued { document: document() }, lines));
     sound(&all![issued]);
-    forged(&[row(1, ParameterName::CcerBridge, "", "on"), issued], "while the CCER bridge is switched on");
+    forged(
+        &[row(1, ParameterName::CcerBridge, "", "on"), issued],
+        "while the CCER bridge is switched on",
+    );
 }

@@ -138,7 +138,13 @@ fn read(
         let mut from = BufReader::with_capacity(1 << 20, file);
         let head = Head::read(&mut from, path)?;
         if head.first_index != *named_index {
-            return Err(broken(path, format!("the segment begins with entry {}, which does not match its file name", head.first_index)));
+            return Err(broken(
+                path,
+                format!(
+                    "the segment begins with entry {}, which does not match its file name",
+                    head.first_index
+                ),
+            ));
         }
         let report = match &mut report {
             Some(report) => {
@@ -175,7 +181,8 @@ fn read(
 fn begin(head: Head, path: &Path) -> Result<ArchiveReport, BackupError> {
     let first = Head::first(&head.cluster_id, head.recovery_epoch, head.first_index);
     if first.chain != head.chain {
-        let why = "this file is not the archive's first segment, and the earlier segments are missing";
+        let why =
+            "this file is not the archive's first segment, and the earlier segments are missing";
         return Err(broken(path, why));
     }
     Ok(ArchiveReport {
@@ -211,7 +218,10 @@ fn follows(report: &ArchiveReport, head: &Head, path: &Path) -> Result<(), Backu
         });
     }
     if head.first_index < report.next_index || head.chain != report.chain_sha256 {
-        return Err(broken(path, "this segment does not continue from the end of the previous segment"));
+        return Err(broken(
+            path,
+            "this segment does not continue from the end of the previous segment",
+        ));
     }
     Ok(())
 }

@@ -269,7 +269,9 @@ fn fill(from: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
 
 fn short(path: &Path, what: &str, error: io::Error) -> BackupError {
     match error.kind() {
-        io::ErrorKind::UnexpectedEof => broken(path, format!("the file ends in the middle of {what}")),
+        io::ErrorKind::UnexpectedEof => {
+            broken(path, format!("the file ends in the middle of {what}"))
+        }
         _ => failed("read", path)(error),
     }
 }

@@ -51,7 +51,13 @@ impl ArchiveWriter {
         let mut from = BufReader::with_capacity(1 << 20, file);
         let head = Head::read(&mut from, &path)?;
         if head.first_index != named_index {
-            return Err(broken(&path, format!("the segment begins with entry {}, which does not match its file name", head.first_index)));
+            return Err(broken(
+                &path,
+                format!(
+                    "the segment begins with entry {}, which does not match its file name",
+                    head.first_index
+                ),
+            ));
         }
         let segment = OpenOptions::new().append(true).open(&path).map_err(failed("open", &path))?;
         let mut writer = Self {

@@ -92,10 +92,9 @@ impl TradingFees {
             _ => page.with_alarm(Alarm {
                 text: format!("accounts that could not pay: {left}"),
                 exit_code: exit::REJECTED,
-                hint:
-                    "run the command again when these accounts can pay, or charge an account at \
+                hint: "run the command again when these accounts can pay, or charge an account at \
                      another bank with --account and --bank"
-                        .to_owned(),
+                    .to_owned(),
             }),
         })
     }

@@ -166,7 +166,8 @@ impl Bootstrap {
             text: "the cluster is formed, but strict controls are not in force".to_owned(),
             exit_code: exit::OTHER,
             hint: "have one officer run `parameter set controls strict`, and a second officer \
-                 approve it".to_owned(),
+                 approve it"
+                .to_owned(),
         }))
     }
 }
@@ -282,8 +283,9 @@ fn page(nodes: &[NodeStatus], at_index: u64) -> Page {
                 silent.map(|city| format!("a majority of {city} is unreachable from here"));
             let told = Some(one_city.clone()).filter(|told| !told.is_empty());
             let fenced = health.fenced().join(", ");
-            let fenced = (!fenced.is_empty())
-                .then(|| format!("{fenced} has lost acknowledged log entries and cannot vote: replace it"));
+            let fenced = (!fenced.is_empty()).then(|| {
+                format!("{fenced} has lost acknowledged log entries and cannot vote: replace it")
+            });
             let all = std::iter::once(worded("serving"));
             let all = all.chain(fenced).chain(told).chain(silent);
             all.collect::<Vec<String>>().join("; ")
@@ -569,7 +571,9 @@ mod tests {
         assert_eq!(json["silent_voters"], "sh-2");
         let answers: Vec<&Value> = (0..3).map(|at| &json["nodes"][at]["answers"]).collect();
         assert_eq!(answers, [&Value::from(true), &Value::from(false), &Value::Null]);
-        assert!(json["verdict"].as_str().is_some_and(|told| told.contains("no response from sh-2")));
+        assert!(
+            json["verdict"].as_str().is_some_and(|told| told.contains("no response from sh-2"))
+        );
         let all = record_page(&topology, &BTreeSet::from([1, 2]), None).json();
         assert!(all.get("verdict").is_none(), "{all}");
     }

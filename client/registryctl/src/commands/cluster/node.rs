@@ -148,7 +148,9 @@ async fn record_since(operator: &OperatorClient, log_index: u64) -> Option<Topol
 fn seated(node_id: u64, topology: &Topology) -> String {
     let votes = topology.in_force.iter().any(|set| set.node_ids.contains(&node_id));
     match &topology.one_city {
-        Some(one) if !votes => format!("node {node_id} will become a voter when {} rejoins the quorum", one.city_out),
+        Some(one) if !votes => {
+            format!("node {node_id} will become a voter when {} rejoins the quorum", one.city_out)
+        }
         _ => format!("node {node_id} is now a voter"),
     }
 }
@@ -218,9 +220,16 @@ impl Move {
         let Self { node_id, peer_address, client_address } = self;
         match answer {
             Ok(status) if status.node_id == *node_id => {}
-            Ok(status) => return Err(format!("a different node, node {}, responds at {client_address}", status.node_id)),
+            Ok(status) => {
+                return Err(format!(
+                    "a different node, node {}, responds at {client_address}",
+                    status.node_id
+                ));
+            }
             Err(error) => {
-                return Err(format!("node {node_id} does not respond at {client_address}: {error}"));
+                return Err(format!(
+                    "node {node_id} does not respond at {client_address}: {error}"
+                ));
             }
         }
         let health = Health::new(nodes);
@@ -245,7 +254,9 @@ impl Move {
         let answers = nodes.iter().filter_map(|node| node.status.as_ref().ok());
         let elsewhere = answers.filter(|by| self.outdated_dial_address(by).is_some());
         let elsewhere: Vec<&str> = elsewhere.map(|by| by.node_name.as_str()).collect();
-        let followed = format!("node {node_id} is replicating the log, and clients can reach it at {client_address}");
+        let followed = format!(
+            "node {node_id} is replicating the log, and clients can reach it at {client_address}"
+        );
         Ok(match &elsewhere[..] {
             [] => followed,
             names => format!(
@@ -317,7 +328,9 @@ mod tests {
 
     #[test]
     fn a_node_has_moved_once_clients_and_the_leader_reach_it() {
-        assert!(told(9, [NEW, NEW], Some(4)).is_ok_and(|told| told.contains("node 4 is replicating")));
+        assert!(
+            told(9, [NEW, NEW], Some(4)).is_ok_and(|told| told.contains("node 4 is replicating"))
+        );
         let unheard = told(9, [NEW, NEW], None).expect_err("silent");
         assert!(unheard.contains("does not respond at 10.1.0.15:7100"), "{unheard}");
         let another = told(9, [NEW, NEW], Some(5)).expect_err("another node");
@@ -343,6 +356,9 @@ mod tests {
         assert_eq!(seated(14, &topology), "node 14 is now a voter");
         topology.in_force[0].node_ids = vec![21];
         topology.one_city = Some(OneCity { city_out: "shanghai".to_owned(), ..Default::default() });
-        assert_eq!(seated(14, &topology), "node 14 will become a voter when shanghai rejoins the quorum");
+        assert_eq!(
+            seated(14, &topology),
+            "node 14 will become a voter when shanghai rejoins the quorum"
+        );
     }
 }

@@ -26,9 +26,7 @@ pub(crate) async fn awaited<T>(
         }
         if !is_told {
             let seconds = global.timeout;
-            output::note(&format!(
-                "waiting up to {seconds} s (--timeout) for {what}: {missing}"
-            ));
+            output::note(&format!("waiting up to {seconds} s (--timeout) for {what}: {missing}"));
             is_told = true;
         }
         tokio::time::sleep(POLL_INTERVAL).await;

@@ -114,7 +114,11 @@ pub(crate) fn wire_trade_table(path: &Path) -> Result<Rows<Trade>> {
 pub(crate) fn single_trade(path: &Path) -> Result<Trade> {
     match trades(path)?.as_slice() {
         [trade] => Ok(wire_day_trade(trade)),
-        trades => bail!("{} contains {} trades, but must contain exactly one", path.display(), trades.len()),
+        trades => bail!(
+            "{} contains {} trades, but must contain exactly one",
+            path.display(),
+            trades.len()
+        ),
     }
 }
 
@@ -149,7 +153,10 @@ pub(in crate::commands) fn is_called(path: &Path, extension: &str) -> bool {
 /// Parses the name of an output file that cannot be a workbook.
 pub(in crate::commands) fn plain_name(text: &str) -> Result<PathBuf, String> {
     match is_called(Path::new(text), "xlsx") {
-        true => Err("this command cannot write a workbook: choose a name that does not end in .xlsx".to_owned()),
+        true => {
+            Err("this command cannot write a workbook: choose a name that does not end in .xlsx"
+                .to_owned())
+        }
         false => table_name(text),
     }
 }

@@ -118,8 +118,7 @@ impl Release {
         };
         let reply = global.firm()?.release_offset(request).await;
         let reply = reply.map_err(later::call_of(global, later::HOLDERS))?;
-        let told =
-            "release requested: the firm can use these CCER again once the CCER registry has \
+        let told = "release requested: the firm can use these CCER again once the CCER registry has \
              unfrozen them";
         Ok(Page::default()
             .with_headline(told.to_owned())

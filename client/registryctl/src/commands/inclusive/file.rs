@@ -28,7 +28,10 @@ pub(super) fn read(input: impl Read) -> Result<Table<ReductionRow>, Fault> {
 
 fn saved(row: &Row<'_>) -> Result<ReductionRow, Fault> {
     let owner = owner(row.text("owner_id")).map_err(|_| {
-        row.refuse("owner_id", "write the platform's id for this person, which has 32 hexadecimal digits")
+        row.refuse(
+            "owner_id",
+            "write the platform's id for this person, which has 32 hexadecimal digits",
+        )
     })?;
     let grams = row.text("quantity_grams").parse().ok().filter(|grams| *grams >= 0);
     let grams = grams.ok_or_else(|| {
@@ -74,8 +77,14 @@ mod tests {
         assert_eq!(name(&lines), name(&lines.clone()));
         assert_ne!(name(&lines), name(&lines[..1]));
         for (row, expected) in [
-            (format!("{ID},-1"), "line 3, column quantity_grams: this value is not valid here: \"-1\""),
-            (format!("{ID},1.5"), "line 3, column quantity_grams: this value is not valid here: \"1.5\""),
+            (
+                format!("{ID},-1"),
+                "line 3, column quantity_grams: this value is not valid here: \"-1\"",
+            ),
+            (
+                format!("{ID},1.5"),
+                "line 3, column quantity_grams: this value is not valid here: \"1.5\"",
+            ),
             (format!("{ID},"), "line 3, column quantity_grams: the cell is empty"),
             (format!("{},1", &ID[1..]), "line 3, column owner_id: this value is not valid here"),
             (ID.replace('0', "g") + ",1", "line 3, column owner_id: this value is not valid here"),

@@ -195,7 +195,9 @@ fn lacking(
             None => lacking.push(saved.owner),
             Some(account) if saved.grams > 0 && was_credited(account) => {
                 let number = account.inclusive_account_id;
-                let message = format!("this person already has account {number}, which has been credited before");
+                let message = format!(
+                    "this person already has account {number}, which has been credited before"
+                );
                 return Err(exists(format!("owner_ids[{at}]"), message));
             }
             Some(_) => {}

@@ -231,7 +231,8 @@ impl Files {
         else {
             bail!(ClientError::Protocol(
                 "the response contains no proof certificate that this release of registryctl \
-                 can read".to_owned()
+                 can read"
+                    .to_owned()
             ));
         };
         let origin = &read.signed.checkpoint.origin;
@@ -256,6 +257,9 @@ impl Files {
         if let Some(html) = &self.html {
             files::write_new(html, &paper::page(claim, &reply.certificate)?)?;
         }
-        Ok(page.with_headline("the proof certificate is saved: anybody who has the file can check it with `verify`".to_owned()))
+        Ok(page.with_headline(
+            "the proof certificate is saved: anybody who has the file can check it with `verify`"
+                .to_owned(),
+        ))
     }
 }

@@ -12,8 +12,7 @@ use sha2::{Digest as _, Sha256};
 use crate::output::{Page, Record};
 use crate::views::pledge;
 
-const NOT_CURRENT_NOTICE: &str =
-    "This certificate does not prove that the state is still the same: request a new \
+const NOT_CURRENT_NOTICE: &str = "This certificate does not prove that the state is still the same: request a new \
      certificate for the current state.";
 
 /// The content of a proof certificate, for display in the terminal and on the printed page.
@@ -41,8 +40,10 @@ impl Claim {
                 title: "Policy of the registry's log",
                 record: Record::default().with("policy_sha256", hex(&Sha256::digest(policy))),
                 lists: Vec::new(),
-                limits: vec!["This certificate proves that the previously trusted keys have signed this \
-                     policy (the list of verification keys)."],
+                limits: vec![
+                    "This certificate proves that the previously trusted keys have signed this \
+                     policy (the list of verification keys).",
+                ],
             }),
             _ => None,
         }?;

@@ -95,7 +95,9 @@ async fn fetch<'a>(
     }
     let hint = "do not rely on this checkpoint yet; if this persists, ask the witness why it does \
                 not cosign";
-    let text = format!("the checkpoint of {place} still needs the cosignature of an external witness: {unmet}");
+    let text = format!(
+        "the checkpoint of {place} still needs the cosignature of an external witness: {unmet}"
+    );
     alarms.push(Alarm { hint: hint.to_owned(), ..outage(text) });
     // Compare this checkpoint only if the policy requires signatures from nodes. Otherwise it may
     // carry only the signature of the shared log key, which proves nothing.
@@ -140,7 +142,9 @@ impl Monitor {
         };
         alarms.extend(seen.iter().filter(is_old).map(|it| {
             let (place, when) = (it.place, moment(it.at_s.saturating_mul(1_000)));
-            outage(format!("the checkpoint of {place} is older than --max-age: it was signed at {when}"))
+            outage(format!(
+                "the checkpoint of {place} is older than --max-age: it was signed at {when}"
+            ))
         }));
         let row = |it: &FetchedCheckpoint<'_>| {
             Record::default()
@@ -204,7 +208,10 @@ impl Monitor {
         }
         match kept.map(|kept| kept.checkpoint.size).filter(|size| *size > now.size) {
             Some(size) if is_all => {
-                bail!(broken(format!("the published log has shrunk from {size} to {} events", now.size)))
+                bail!(broken(format!(
+                    "the published log has shrunk from {size} to {} events",
+                    now.size
+                )))
             }
             Some(_) => Ok(()),
             None if !latest.is_accepted => Ok(()),
@@ -214,6 +221,9 @@ impl Monitor {
 }
 
 fn two_histories(evidence: &Path) -> Coded {
-    broken(format!("TWO HISTORIES were signed: two log checkpoints contradict each other, and both are \
-         saved in {}", evidence.display()))
+    broken(format!(
+        "TWO HISTORIES were signed: two log checkpoints contradict each other, and both are \
+         saved in {}",
+        evidence.display()
+    ))
 }

@@ -124,8 +124,10 @@ impl Draft {
             recorded.iter().filter(|it| it.standing == "voter").map(|it| it.node_id).collect();
         nodes.retain(|node| voters.contains(&node.node_id));
         if let Some(id) = voters.iter().find(|id| nodes.iter().all(|node| node.node_id != **id)) {
-            bail!("node {id} does not respond, so its key is not known: restart or replace that \
-                 node");
+            bail!(
+                "node {id} does not respond, so its key is not known: restart or replace that \
+                 node"
+            );
         }
         let mut text = draft_policy(&self.origin, &nodes)?;
         let policies = client(global)?.list_policies(ListPoliciesRequest::default()).await;
@@ -137,7 +139,9 @@ impl Draft {
             .map_err(|why| anyhow::anyhow!("the nodes' keys do not form a valid policy: {why}"))?;
         text::save_policy(&self.out, &text)?;
         let record = Record::default().with("file", self.out.display().to_string());
-        let headline = "the policy is drafted: review the file, then propose it with `journal policy set`".to_owned();
+        let headline =
+            "the policy is drafted: review the file, then propose it with `journal policy set`"
+                .to_owned();
         Ok(Page::default().with_headline(headline).one(record.with("policy_sha256", sha256(&text))))
     }
 }
@@ -207,7 +211,9 @@ impl Show {
                 .with_detail("policy", it.policy.as_str())
         };
         if let Some(out) = &self.out {
-            let Some(last) = reply.policies.last() else { bail!("no policy (file of verification keys) has been set yet") };
+            let Some(last) = reply.policies.last() else {
+                bail!("no policy (file of verification keys) has been set yet")
+            };
             text::save_policy(out, &last.policy)?;
         }
         Ok(Page::default().list("policies", &reply.policies, row).stamp(stamp(reply.stamp)))

@@ -58,15 +58,22 @@ async fn newest(nodes: &ProofClient, global: &Global) -> Result<(SignedCheckpoin
     let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await;
     let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
     if !reply.lacking.is_empty() {
-        bail!(not_yet(format!("the newest log checkpoint cannot be verified yet: {}", reply.lacking)));
+        bail!(not_yet(format!(
+            "the newest log checkpoint cannot be verified yet: {}",
+            reply.lacking
+        )));
     }
     let signed: SignedCheckpoint = reply.checkpoint.parse()?;
     let (size, first) = (signed.checkpoint.size, reply.first_public_leaf);
     if size < first {
-        let text = format!("the log has only {size} events, and cannot be published before it reaches event \
-             {first}");
-        let hint = "publish later: the earlier events have no random salt, so their content could be \
-             guessed from their hashes".to_owned();
+        let text = format!(
+            "the log has only {size} events, and cannot be published before it reaches event \
+             {first}"
+        );
+        let hint =
+            "publish later: the earlier events have no random salt, so their content could be \
+             guessed from their hashes"
+                .to_owned();
         bail!(Alarm { text, exit_code: UNAVAILABLE, hint });
     }
     Ok((signed, first))
@@ -142,11 +149,15 @@ impl Publish {
             let name = &witness.name;
             let text = match reuse_cosignature(witness, published.as_ref(), &mut signed) {
                 true => {
-                    format!("the checkpoint is published with the earlier cosignature of the \
-                         witness {name}, because requesting a new one failed: {why:#}")
+                    format!(
+                        "the checkpoint is published with the earlier cosignature of the \
+                         witness {name}, because requesting a new one failed: {why:#}"
+                    )
                 }
-                false => format!("the checkpoint is published without the cosignature of the witness {name}: \
-                     {why:#}"),
+                false => format!(
+                    "the checkpoint is published without the cosignature of the witness {name}: \
+                     {why:#}"
+                ),
             };
             let hint = "contact the witness's operator; the next run tries again".to_owned();
             page.with_alarm(Alarm { text, exit_code: UNAVAILABLE, hint })
@@ -246,7 +257,9 @@ impl Publish {
         policies.retain(|it| it.event <= signed.checkpoint.size);
         let text = policies.last().map_or("", |last| &last.policy);
         let met = text.parse::<Policy>()?.check(signed);
-        met.map_err(|why| not_yet(format!("the newest log checkpoint cannot be verified yet: {why}")))?;
+        met.map_err(|why| {
+            not_yet(format!("the newest log checkpoint cannot be verified yet: {why}"))
+        })?;
         for it in policies.iter().filter(|it| it.handed_over) {
             let path = self.path(&format!("policies/{}.tlog-proof", it.event));
             if !path.exists() {

@@ -48,8 +48,8 @@ pub(super) fn broken(text: String) -> Coded {
 
 /// Reports that a published log cannot be read or is late, which is no evidence of a forgery.
 pub(super) fn outage(text: String) -> Alarm {
-    let hint =
-        "check that `journal publish` is running at that site; the next run checks again".to_owned();
+    let hint = "check that `journal publish` is running at that site; the next run checks again"
+        .to_owned();
     Alarm { text, exit_code: UNAVAILABLE, hint }
 }
 
@@ -77,7 +77,8 @@ async fn published_tile(place: &str, tile: Tile) -> Result<Vec<Hash>, Alarm> {
             Err(why) => failure = Some(format!("{why:#}")),
         }
     }
-    let missing = || format!("the log's hash file {} is missing or incomplete at {place}", tile.path());
+    let missing =
+        || format!("the log's hash file {} is missing or incomplete at {place}", tile.path());
     Err(outage(failure.unwrap_or_else(missing)))
 }
 
@@ -93,7 +94,8 @@ impl Source<'_> {
                 let (level, width) = (tile.level.into(), tile.width.into());
                 let reply =
                     nodes.get_tile(GetTileRequest { level, index: tile.index, width }).await?;
-                let damaged = || broken(format!("the log's hash file {} is missing or damaged", tile.path()));
+                let damaged =
+                    || broken(format!("the log's hash file {} is missing or damaged", tile.path()));
                 Ok(tile.hashes_in(&reply.hashes).ok_or_else(damaged)?)
             }
             Self::Published(place) => Ok(published_tile(place, tile).await?),

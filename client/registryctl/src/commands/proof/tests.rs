@@ -58,14 +58,17 @@ fn what_is_wrong_is_said_in_one_sentence() {
     for (text, why) in [
         ("", "is not a proof certificate"),
         ("<!doctype html>", "is not a proof certificate"),
+        (&CERTIFICATE.replace("index 5", "index 4"), "event is not in the tree that was signed"),
         (
-            &CERTIFICATE.replace("index 5", "index 4"),
-            "event is not in the tree that was signed",
+            &CERTIFICATE.replace("\n7\n", "\n8\n"),
+            "the signature of ets.example/demo does not match",
         ),
-        (&CERTIFICATE.replace("\n7\n", "\n8\n"), "the signature of ets.example/demo does not match"),
         (&CERTIFICATE.replace("demo\n7", "other\n7"), "belongs to the log ets.example/other"),
         (without_last, "wuhan has 1 of the 2 signatures needed"),
-        (&format!("{CERTIFICATE}The pledge is worth 1,000,000 t.\n"), "from line 17 on is not part"),
+        (
+            &format!("{CERTIFICATE}The pledge is worth 1,000,000 t.\n"),
+            "from line 17 on is not part",
+        ),
         (&format!("Dear colleague,\r\n\r\n{CERTIFICATE}"), "before line 3 is not part"),
         (&CERTIFICATE.repeat(2), "from line 17 on is not part"),
     ] {

@@ -73,7 +73,8 @@ pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned
         Ok(event) if event.number.checked_sub(1) == Some(certificate.index) => {
             Ok((event, cosigned))
         }
-        _ => Err("this release of registryctl cannot decode the event in the proof certificate".to_owned()),
+        _ => Err("this release of registryctl cannot decode the event in the proof certificate"
+            .to_owned()),
     }
 }
 
@@ -84,8 +85,11 @@ impl Verify {
         let (event, cosigned) = proven(&text::read(&self.file)?, &policy).map_err(refused)?;
         let any = || self.any_event.then(|| Claim::of_any(&event, policy.origin()));
         let mut claim = Claim::of(&event, policy.origin()).or_else(any).ok_or_else(|| {
-            refused("the file proves that an event is in the journal, but that event is not a proof \
-                 certificate".to_owned())
+            refused(
+                "the file proves that an event is in the journal, but that event is not a proof \
+                 certificate"
+                    .to_owned(),
+            )
         })?;
         let age_s = OffsetDateTime::now_utc().unix_timestamp() - event.ledger_time_ms / 1_000;
         if self
@@ -109,7 +113,10 @@ impl Verify {
         match (&self.out, &event.what) {
             (Some(out), What::PolicySet { policy }) => text::save_policy(out, policy)?,
             (Some(_), _) => {
-                return Err(Usage("--out can be used only when verifying the proof of a policy".to_owned()).into());
+                return Err(Usage(
+                    "--out can be used only when verifying the proof of a policy".to_owned(),
+                )
+                .into());
             }
             (None, _) => {}
         }

@@ -46,7 +46,9 @@ pub(super) async fn cosignature(
             (StatusCode::OK, _) => {
                 let mut lines = answer.lines().filter_map(|line| line.parse().ok());
                 let own = lines.find(|line| key.signed_at_s(&text, line).is_some());
-                return own.context("the witness's response contains no valid signature by the witness's key");
+                return own.context(
+                    "the witness's response contains no valid signature by the witness's key",
+                );
             }
             (StatusCode::CONFLICT, Ok(last)) if last != old => old = last,
             (StatusCode::CONFLICT, Ok(_)) | (StatusCode::UNPROCESSABLE_ENTITY, _) => {

@@ -86,7 +86,8 @@ pub(crate) struct EventFilterArgs {
 
 fn trade_key(text: &str) -> Result<TradeKey, Box<dyn Error + Send + Sync>> {
     let parts = text.split_once(':').and_then(|(date, number)| Some((date, number.parse().ok()?)));
-    let (date, trade_number) = parts.ok_or("must have the form DATE:NUMBER, such as 2021-12-16:7")?;
+    let (date, trade_number) =
+        parts.ok_or("must have the form DATE:NUMBER, such as 2021-12-16:7")?;
     Ok(TradeKey { date: date.parse::<Day>()?.into(), trade_number })
 }
 

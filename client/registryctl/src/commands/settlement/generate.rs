@@ -103,8 +103,10 @@ impl GenerateDay {
             named == DEFAULT_INSTRUMENT || asked.is_none_or(|asked| *asked == day.instrument)
         });
         let [day @ PublishedDay { instrument, .. }] = rows.as_slice() else {
-            bail!("for {date}, {file} has figures for {named}: choose one of these with \
-                 --instrument");
+            bail!(
+                "for {date}, {file} has figures for {named}: choose one of these with \
+                 --instrument"
+            );
         };
         let asked = asked.unwrap_or(instrument);
         if names_others && asked != instrument {

@@ -100,10 +100,10 @@ pub(super) fn gaps(statements: &[Statement]) -> Vec<Gap> {
             )),
             // Matching balances do not rule out a missing statement, because its entries may add up
             // to zero. So check the sequence numbers too.
-            (Some(before), Some(after)) if after.saturating_sub(before) > 1 => {
-                Some(format!("statements are missing between statement number {before} and statement \
-                     number {after}"))
-            }
+            (Some(before), Some(after)) if after.saturating_sub(before) > 1 => Some(format!(
+                "statements are missing between statement number {before} and statement \
+                     number {after}"
+            )),
             _ => None,
         };
         gaps.extend(cause.map(|cause| Gap { position: next.position.clone(), cause }));

@@ -16,12 +16,16 @@ pub(super) async fn renewed(rehearsal: &mut Rehearsal) -> Result<()> {
     let from = Instant::now();
     rehearsal.note("issuing TLS certificates that expire within days to every node");
     certified(rehearsal, true).await?;
-    rehearsal.note(format!("every node uses the short-lived TLS certificates on both ports, and raises the alarm \
-         {ALARM}"));
+    rehearsal.note(format!(
+        "every node uses the short-lived TLS certificates on both ports, and raises the alarm \
+         {ALARM}"
+    ));
     rehearsal.observe(&Situation::CERTIFICATES_EXPIRING).await;
     rehearsal.note("issuing TLS certificates that are valid for a year to every node");
     certified(rehearsal, false).await?;
-    rehearsal.note(format!("every node uses the renewed TLS certificates, and has cleared the alarm {ALARM}"));
+    rehearsal.note(format!(
+        "every node uses the renewed TLS certificates, and has cleared the alarm {ALARM}"
+    ));
     rehearsal.measured("certificate-renewal", from).await?;
     rehearsal.whole().await
 }

@@ -73,7 +73,8 @@ pub(super) struct VerifiedChain {
 impl ReportStore {
     /// Opens the directory, creating it if necessary. Fails unless its chain is intact.
     pub(super) fn open(folder: &Path) -> Result<Self> {
-        fs::create_dir_all(folder).with_context(|| format!("creating the folder {}", folder.display()))?;
+        fs::create_dir_all(folder)
+            .with_context(|| format!("creating the folder {}", folder.display()))?;
         let newest = verify(folder, None, None)?.newest_sha256;
         let (drills, left_out) = (Vec::new(), Vec::new());
         Ok(Self { folder: folder.to_owned(), newest, drills, left_out })

@@ -96,8 +96,18 @@ async fn returned(
         };
         lost.iter().all(notices).then_some(())
     };
-    rehearsal.watch.until("the lost city's nodes to detect that a failover has superseded them", PATIENCE, superseded).await?;
-    rehearsal.note(format!("the old nodes {} have detected that a failover has superseded them", names(lost)));
+    rehearsal
+        .watch
+        .until(
+            "the lost city's nodes to detect that a failover has superseded them",
+            PATIENCE,
+            superseded,
+        )
+        .await?;
+    rehearsal.note(format!(
+        "the old nodes {} have detected that a failover has superseded them",
+        names(lost)
+    ));
     rehearsal.observe(&Situation::OLD_NODES_BACK).await;
     for node in lost {
         let wipe = ["failover", "wipe", "--node", &node.name];

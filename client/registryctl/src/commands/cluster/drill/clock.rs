@@ -33,7 +33,10 @@ pub(super) async fn behind(rehearsal: &mut Rehearsal) -> Result<()> {
     let term = transfer_leadership(rehearsal, &node).await?;
     rehearsal.note(format!("{} was made the leader despite its slow clock", node.name));
     let next = rehearsal.next_leader(|next| next.node_id != node.id && next.term > term).await?;
-    rehearsal.note(format!("the node with the slow clock gave up the leadership; the leader is now {} in {}", next.node_name, next.city));
+    rehearsal.note(format!(
+        "the node with the slow clock gave up the leadership; the leader is now {} in {}",
+        next.node_name, next.city
+    ));
     rehearsal.measured("clock-behind", from).await?;
 
     rehearsal.note(format!("correcting the clock of {}", node.name));

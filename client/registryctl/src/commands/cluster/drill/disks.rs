@@ -41,7 +41,10 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     if ends(rehearsal, &node).await {
         rehearsal.note(format!("{} has exited", node.name));
     } else {
-        rehearsal.note(format!("{} is still running, because its preallocated log file has free space", node.name));
+        rehearsal.note(format!(
+            "{} is still running, because its preallocated log file has free space",
+            node.name
+        ));
         rehearsal.kill(std::slice::from_ref(&node)).await?;
     }
     let ended_at = rehearsal.leader().await?.last_log_index;
@@ -52,7 +55,8 @@ pub(super) async fn full(rehearsal: &mut Rehearsal) -> Result<()> {
     let has = rehearsal.watch.said(&node).map_or(0, |status| status.last_log_index);
     ensure!(has <= ended_at, "{} is still writing, so its disk is not full", node.name);
 
-    rehearsal.note(format!("freeing the disk of {}; the node must restart automatically", node.name));
+    rehearsal
+        .note(format!("freeing the disk of {}; the node must restart automatically", node.name));
     rehearsal.target.free_disk(&node).await?;
     rehearsal.whole().await?;
     rehearsal.note(format!("{} has restarted automatically", node.name));
@@ -101,14 +105,18 @@ pub(super) async fn put_back(rehearsal: &mut Rehearsal) -> Result<()> {
     rehearsal.start(std::slice::from_ref(&node)).await?;
     let what = format!("{} to be fenced (barred from voting)", node.name);
     rehearsal.wait_for_status(&node, &what, |status| status.lacks_log_index > 0).await?;
-    rehearsal.note(format!("{} is fenced (barred from voting), because it has lost log entries that it had \
-         acknowledged", node.name));
+    rehearsal.note(format!(
+        "{} is fenced (barred from voting), because it has lost log entries that it had \
+         acknowledged",
+        node.name
+    ));
     rehearsal.wait_for_alarm("MEMBER_FENCED", true).await?;
     rehearsal.measured("disk-put-back", from).await?;
     rehearsal.observe(&Situation::NODE_FENCED).await;
 
     let from = Instant::now();
-    rehearsal.note(format!("stopping {} permanently, and replacing it with {}", node.name, spare.name));
+    rehearsal
+        .note(format!("stopping {} permanently, and replacing it with {}", node.name, spare.name));
     rehearsal.target.stop(&node).await?;
     rehearsal.start(std::slice::from_ref(&spare)).await?;
     rehearsal.admit(&spare).await?;
@@ -149,7 +157,12 @@ async fn wait_for_watermark(rehearsal: &Rehearsal, node: &Node, copied: u64) -> 
             if told.held.iter().any(|of| of.node_id == node.id && of.log_index > copied) {
                 break;
             }
-            ensure!(Instant::now() < deadline, "{} has not learned which log entries {} has acknowledged", other.name, node.name);
+            ensure!(
+                Instant::now() < deadline,
+                "{} has not learned which log entries {} has acknowledged",
+                other.name,
+                node.name
+            );
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
@@ -165,7 +178,10 @@ async fn seated(rehearsal: &mut Rehearsal, node: &Node, spare: &Node) -> Result<
         let own = statuses.iter().find(|of| of.endpoint == spare.endpoint)?.status.as_ref().ok()?;
         (own.applied_log_index + CAUGHT_UP_ENTRIES >= newest).then_some(())
     };
-    rehearsal.watch.until(&format!("{} to catch up with the log", spare.name), PATIENCE, has_log).await?;
+    rehearsal
+        .watch
+        .until(&format!("{} to catch up with the log", spare.name), PATIENCE, has_log)
+        .await?;
     let deadline = Instant::now() + PATIENCE;
     loop {
         match rehearsal.typed(&seat).await {

@@ -255,6 +255,8 @@ async fn refused(rehearsal: &mut Rehearsal, city: &str) -> Result<()> {
     let stale = read(Consistency::StaleOk).await?;
     let stale_ms = stale.stamp.unwrap_or_default().stale_ms;
     rehearsal.note(format!("{city} refuses linearizable reads: {error}"));
-    rehearsal.note(format!("{city} still serves stale reads, and reports that their data is {stale_ms} ms old"));
+    rehearsal.note(format!(
+        "{city} still serves stale reads, and reports that their data is {stale_ms} ms old"
+    ));
     Ok(())
 }

@@ -356,7 +356,10 @@ impl DrillCommand {
 
 fn announce(drill: Drill, conditions: &Conditions) {
     let Conditions { target, layout, runs, .. } = conditions;
-    output::note(&format!("drill {}, layout {layout}, cluster {target}, runs: {runs}", drill.name()));
+    output::note(&format!(
+        "drill {}, layout {layout}, cluster {target}, runs: {runs}",
+        drill.name()
+    ));
 }
 
 fn not_here(drill: Drill, why: &str) -> Usage {

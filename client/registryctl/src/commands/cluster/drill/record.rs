@@ -40,11 +40,17 @@ fn differences(target: &Target, nodes: &[NodeStatus]) -> Vec<String> {
         .into_iter()
         .max_by_key(|of| (of.recovery_epoch, of.term, of.applied_log_index));
     let Some(record) = newest.and_then(|of| of.topology.as_ref()) else {
-        return vec!["no node of a bootstrapped cluster responds at the endpoints in the target file".to_owned()];
+        return vec![
+            "no node of a bootstrapped cluster responds at the endpoints in the target file"
+                .to_owned(),
+        ];
     };
     let mut found = Vec::new();
     if record.layout != target.layout {
-        found.push(format!("the cluster's layout is {}, but the target file says {}", record.layout, target.layout));
+        found.push(format!(
+            "the cluster's layout is {}, but the target file says {}",
+            record.layout, target.layout
+        ));
     }
     if let Some(one) = &record.one_city {
         found.push(format!("{} is out of the quorum", one.city_out));
@@ -54,7 +60,9 @@ fn differences(target: &Target, nodes: &[NodeStatus]) -> Vec<String> {
     let named: BTreeSet<u64> = present.iter().map(|node| node.id).collect();
     let voters = record.nodes.iter().filter(|node| node.standing == "voter");
     let missing = voters.filter(|node| !named.contains(&node.node_id));
-    found.extend(missing.map(|node| format!("the voter {} is missing from the target file", node.node_name)));
+    found.extend(
+        missing.map(|node| format!("the voter {} is missing from the target file", node.node_name)),
+    );
     found.extend(present.iter().filter_map(|node| elsewhere(node, nodes)));
     found
 }
@@ -65,10 +73,11 @@ fn of_node(node: &Node, record: &Topology) -> Option<String> {
     match (recorded, spare) {
         (None, true) => None,
         (None, false) => Some(format!("the cluster has no node {id} ({name})")),
-        (Some(of), true) => {
-            Some(format!("node {id} ({name}) is a spare node in the target file, but already has the \
-                 status {} in the cluster", of.standing))
-        }
+        (Some(of), true) => Some(format!(
+            "node {id} ({name}) is a spare node in the target file, but already has the \
+                 status {} in the cluster",
+            of.standing
+        )),
         (Some(of), false) if of.standing != "voter" => {
             Some(format!("node {id} ({name}) is not a voter: its status is {}", of.standing))
         }
@@ -85,7 +94,10 @@ fn elsewhere(node: &Node, nodes: &[NodeStatus]) -> Option<String> {
     let asked = nodes.iter().find(|of| of.endpoint == node.endpoint)?;
     let found = asked.status.as_ref().ok()?.node_id;
     (found != node.id).then(|| {
-        format!("node {found} responds at {}, but the target file lists node {} at that address", node.endpoint, node.id)
+        format!(
+            "node {found} responds at {}, but the target file lists node {} at that address",
+            node.endpoint, node.id
+        )
     })
 }
 
@@ -148,7 +160,10 @@ mod tests {
              the voter sh-4 is missing from the target file"
         );
         let renamed = found(|record, _| record.nodes[1].node_name = "wh-9".to_owned());
-        assert!(renamed.contains("node 21 is wh-9 in wuhan, but the target file says wh-1"), "{renamed}");
+        assert!(
+            renamed.contains("node 21 is wh-9 in wuhan, but the target file says wh-1"),
+            "{renamed}"
+        );
         let gone = found(|record, _| drop(record.nodes.pop()));
         assert_eq!(gone, "the cluster has no node 21 (wh-1)");
         let layout = found(|record, _| record.layout = "witnessed".to_owned());
@@ -173,8 +188,11 @@ mod tests {
             spare: true,
         };
         let told = of_node(&spare, &record()).expect("it votes");
-        assert_eq!(told, "node 21 (wh-1) is a spare node in the target file, but already has the status voter \
-             in the cluster");
+        assert_eq!(
+            told,
+            "node 21 (wh-1) is a spare node in the target file, but already has the status voter \
+             in the cluster"
+        );
         assert_eq!(of_node(&Node { id: 24, ..spare }, &record()), None);
     }
 }

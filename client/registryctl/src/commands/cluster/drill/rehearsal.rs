@@ -125,14 +125,19 @@ impl Rehearsal {
             members.iter().all(fit).then_some(())
         };
         self.watch.wait_for_fresh_poll().await?;
-        self.watch.until("every node to respond and to catch up with the log", PATIENCE, whole).await?;
+        self.watch
+            .until("every node to respond and to catch up with the log", PATIENCE, whole)
+            .await?;
         self.some_writes().await
     }
 
     pub(super) async fn some_writes(&self) -> Result<()> {
         for probe in &self.probes {
             let wrote = probe.more(SOME_WRITES, PROBE_PATIENCE).await;
-            ensure!(wrote, "fewer than {SOME_WRITES} writes were acknowledged within {PROBE_PATIENCE:?}");
+            ensure!(
+                wrote,
+                "fewer than {SOME_WRITES} writes were acknowledged within {PROBE_PATIENCE:?}"
+            );
         }
         Ok(())
     }
@@ -360,7 +365,8 @@ impl Rehearsal {
             let told = String::from_utf8_lossy(&ended.stderr);
             bail!("`registryctl {command}` failed with {}: {}", ended.status, told.trim());
         }
-        serde_json::from_slice(&ended.stdout).with_context(|| format!("parsing the output of `{command}`"))
+        serde_json::from_slice(&ended.stdout)
+            .with_context(|| format!("parsing the output of `{command}`"))
     }
 
     /// Returns a client that calls only the nodes of one city.

@@ -30,7 +30,10 @@ pub(super) async fn from_backup(rehearsal: &mut Rehearsal) -> Result<()> {
     let promised = writes(rehearsal).await?;
     let follow = ["backup", "follow", "--out", &log, "--from-backup", &out, "--once"];
     let archived = rehearsal.typed(&follow).await?;
-    let last = archived["next_log_index"].as_u64().context("the output of `backup follow` has no next_log_index")? - 1;
+    let last = archived["next_log_index"]
+        .as_u64()
+        .context("the output of `backup follow` has no next_log_index")?
+        - 1;
     let digest = digest_at(rehearsal, last).await?;
     rehearsal.measured("backup", from).await?;
 
@@ -73,7 +76,9 @@ async fn digest_at(rehearsal: &Rehearsal, log_index: u64) -> Result<String> {
         .filter_map(|node| node.status.ok())
         .map(|status| hex(&status.digest_at_index))
         .filter(|digest| !digest.is_empty());
-    digests.next().with_context(|| format!("no node has retained its state digest for log index {log_index}"))
+    digests
+        .next()
+        .with_context(|| format!("no node has retained its state digest for log index {log_index}"))
 }
 
 async fn restore(
@@ -119,19 +124,31 @@ async fn compared(
     digest: &str,
 ) -> Result<()> {
     let leads = watch.until("the restored registry to elect a leader", PATIENCE, leader).await?;
-    let told = leads.restoration.context("the restored registry does not report the backup from which it was restored")?;
+    let told = leads
+        .restoration
+        .context("the restored registry does not report the backup from which it was restored")?;
     let held = hex(&told.state_digest);
     ensure!(
         held == digest,
         "the restored registry started with the state digest {held}, but the original registry \
          had {digest}"
     );
-    rehearsal.note(format!("the restored and the original registry have the same state digest at log index {}: \
-         {digest}", told.log_index));
+    rehearsal.note(format!(
+        "the restored and the original registry have the same state digest at log index {}: \
+         {digest}",
+        told.log_index
+    ));
     let registry = impatient(restored.officer()?, endpoints(restored), PATIENCE)?;
     let presence = promised.presence(&registry).await?;
-    ensure!(presence.lost.is_empty(), "these acknowledged writes were not restored: {}", presence.lost.join("; "));
-    ensure!(presence.asked > 0, "no write was acknowledged before the log was archived, so the restore cannot be checked");
+    ensure!(
+        presence.lost.is_empty(),
+        "these acknowledged writes were not restored: {}",
+        presence.lost.join("; ")
+    );
+    ensure!(
+        presence.asked > 0,
+        "no write was acknowledged before the log was archived, so the restore cannot be checked"
+    );
     rehearsal.note(format!(
         "{} acknowledged writes were retried on the restored registry, and each got its \
          original response",

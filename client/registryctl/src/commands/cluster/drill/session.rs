@@ -199,7 +199,10 @@ impl Session {
         let (load_averages, stalls) = ([before.load_average, load_average()], machine.stalls());
         let mut logs = Vec::new();
         for (probe, city) in probes.into_iter().zip(target.cities()) {
-            logs.push((city, probe.stop().await.context("a probe (the drill's test client) ended abnormally")?));
+            logs.push((
+                city,
+                probe.stop().await.context("a probe (the drill's test client) ended abnormally")?,
+            ));
         }
         let changes = watch.stop().await?;
         let last_log_index = last_log_index(&target).await?;

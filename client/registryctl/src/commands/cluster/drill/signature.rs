@@ -93,7 +93,8 @@ impl Signature {
 /// cluster, the CA included in the report is used.
 pub(super) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result<bool> {
     let Some(told) = report.get(KEY) else { return Ok(false) };
-    let told: Signature = serde_json::from_value(told.clone()).context("parsing the report's signature")?;
+    let told: Signature =
+        serde_json::from_value(told.clone()).context("parsing the report's signature")?;
     let pem = &told.peer_authority;
     let authority = match authority.filter(|_| report["target"] != LOCAL) {
         Some(given) => given.clone(),
@@ -102,7 +103,11 @@ pub(super) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result
     let document = unhex(&told.document).and_then(|of| SignedDocument::decode(&of[..]).ok());
     let document = document.context("the report's signature is not a valid signed document")?;
     let signed = Signature::read(&document, &authority, pem)?;
-    ensure!(signed == told, "the signature details in the report differ from the statement that {} signed", signed.node);
+    ensure!(
+        signed == told,
+        "the signature details in the report differ from the statement that {} signed",
+        signed.node
+    );
     let sha256 = hex(&report_sha256(report)?);
     ensure!(
         signed.report_sha256 == sha256,
@@ -232,7 +237,9 @@ mod tests {
         assert!(changed("/rto_ms_p99", 1.into()).contains("signed a report with the hash"));
         let later = changed("/signature/signed_at", "2030-01-01T00:00:00Z".into());
         assert!(later.contains("differ from the statement that sh-1 signed"), "{later}");
-        assert!(changed("/signature/document", "00".into()).contains("not a valid signed document"));
+        assert!(
+            changed("/signature/document", "00".into()).contains("not a valid signed document")
+        );
         assert!(changed("/signature", json!({})).contains("parsing the report's signature"));
     }
 

@@ -110,7 +110,9 @@ impl Target {
     fn check(&self) -> Result<()> {
         if self.accounts.len() < ACCOUNTS {
             let found = self.accounts.len();
-            bail!(Usage(format!("accounts: drills need {ACCOUNTS} accounts, but the file lists {found}")));
+            bail!(Usage(format!(
+                "accounts: drills need {ACCOUNTS} accounts, but the file lists {found}"
+            )));
         }
         if !LAYOUTS.contains(&self.layout.as_str()) {
             let (known, found) = (LAYOUTS.join(" or "), &self.layout);
@@ -143,12 +145,15 @@ impl Target {
         let missing = drill.commands().iter().filter(|key| !self.commands.contains_key(**key));
         let missing: Vec<String> = missing.map(|key| format!("`{key}`")).collect();
         if !missing.is_empty() {
-            return Some(format!("the [commands] section of the target file must define {}", missing.join(" and ")));
+            return Some(format!(
+                "the [commands] section of the target file must define {}",
+                missing.join(" and ")
+            ));
         }
         match drill {
-            Drill::DiskPutBack if !self.present().iter().any(|node| node.spare) => Some(
-                "the target file lists no spare node that could replace a failed node".into(),
-            ),
+            Drill::DiskPutBack if !self.present().iter().any(|node| node.spare) => {
+                Some("the target file lists no spare node that could replace a failed node".into())
+            }
             Drill::Restore if self.restored.is_none() => Some(
                 "restored: the target file names no cluster into which a backup could be restored"
                     .into(),
@@ -188,7 +193,9 @@ impl Target {
 
     pub(super) fn node(&self, id: u64) -> Result<Node> {
         let found = self.nodes.iter().find(|node| node.id == id).cloned();
-        found.with_context(|| format!("the leader, node {id}, is missing from the target file: add that node"))
+        found.with_context(|| {
+            format!("the leader, node {id}, is missing from the target file: add that node")
+        })
     }
 
     /// Returns the members' endpoints, starting with those in `city`.
@@ -212,14 +219,18 @@ impl Target {
 
     /// Reads the target into which a backup of this cluster may be restored.
     pub(super) fn restored(&self) -> Result<Self> {
-        let path = self.restored.as_ref().context("the target file names no cluster to restore into (key `restored`)")?;
+        let path = self
+            .restored
+            .as_ref()
+            .context("the target file names no cluster to restore into (key `restored`)")?;
         Self::read(&self.folder.join(path))
     }
 
     /// Creates a directory for the backups of a drill.
     pub(super) fn backups(&self, name: &str) -> Result<PathBuf> {
         let folder = self.folder.join("backups").join(name);
-        std::fs::create_dir_all(&folder).with_context(|| format!("creating the folder {}", folder.display()))?;
+        std::fs::create_dir_all(&folder)
+            .with_context(|| format!("creating the folder {}", folder.display()))?;
         Ok(folder)
     }
 

@@ -107,10 +107,10 @@ impl Recover {
             }
             match refused.take() {
                 Some((before, error)) if before == plan => return Err(error),
-                Some(_) => {
-                    output::note("the surviving nodes have received more log entries, so the recovery \
-                         plan has changed")
-                }
+                Some(_) => output::note(
+                    "the surviving nodes have received more log entries, so the recovery \
+                         plan has changed",
+                ),
                 None => {}
             }
             if confirmation::is_asked(global) {
@@ -296,7 +296,8 @@ impl Wipe {
             Ok(_) | Err(_) => Ok(()),
         });
         if let Err(missing) = ended.await {
-            let text = format!("{missing}: the node was asked to erase its data, but has not exited");
+            let text =
+                format!("{missing}: the node was asked to erase its data, but has not exited");
             let hint = "check the node's log, and stop the node".to_owned();
             let alarm = Alarm { text: text.clone(), exit_code: exit::OTHER, hint };
             return Ok(Page::default().with_headline(text).with_alarm(alarm));

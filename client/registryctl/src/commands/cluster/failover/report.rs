@@ -131,7 +131,9 @@ impl VerifyReport {
         }
         let who = match &verified.not_signed[..] {
             [] => "every survivor".to_owned(),
-            absent => format!("every survivor except {}, which was unreachable,", absent.join(", ")),
+            absent => {
+                format!("every survivor except {}, which was unreachable,", absent.join(", "))
+            }
         };
         let headline = format!(
             "{who} signed this plan and held the same state afterwards; the rest of the file is \

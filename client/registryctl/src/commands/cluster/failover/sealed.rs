@@ -150,8 +150,10 @@ impl Seal {
         let count = signed.len();
         sealed.content["signed"] = signed.into();
         sealed.write()?;
-        let headline =
-            format!("sealed: {count} nodes of {} signed the override", distinct(&cities).join(" and "));
+        let headline = format!(
+            "sealed: {count} nodes of {} signed the override",
+            distinct(&cities).join(" and ")
+        );
         Ok(Page::default().with_headline(headline))
     }
 }

@@ -42,7 +42,8 @@ impl Switchover {
             return Ok(page.with_headline(headline).with_alarm(alarm));
         }
         if self.dry_run {
-            return Ok(page.with_headline(format!("all checks passed: the leader can move to {}", self.to)));
+            return Ok(page
+                .with_headline(format!("all checks passed: the leader can move to {}", self.to)));
         }
         if !self.for_now {
             let request = PreferCityRequest { request_id: String::new(), city: self.to.clone() };

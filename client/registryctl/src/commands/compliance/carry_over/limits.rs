@@ -61,8 +61,7 @@ impl Limit {
             .one(record.and(carry_over::standing(&reply)))
             .list("fixed", reply.fixed.as_slice(), carry_over::limit)
             .stamp(stamp(reply.stamp));
-        let unfixed =
-            "the registry has not set this firm's carry-over limit yet, so the firm cannot \
+        let unfixed = "the registry has not set this firm's carry-over limit yet, so the firm cannot \
              apply yet";
         Ok(match (exclusion(&reply), &reply.fixed) {
             (Some((_, why)), _) => page.with_headline(why),
@@ -89,8 +88,10 @@ fn exclusion(standing: &GetCarryOverLimitReply) -> Option<(&'static str, String)
     let year = standing.missed_years.first()?;
     Some((
         "DEADLINE_MISSED",
-        format!("the firm missed the surrender deadline for {year}, so it cannot carry allowances \
-             over"),
+        format!(
+            "the firm missed the surrender deadline for {year}, so it cannot carry allowances \
+             over"
+        ),
     ))
 }
 

@@ -194,8 +194,11 @@ impl Process {
         };
         match numbers.len() {
             0 => {
-                bail!(Usage("no pending carry-over application was made on or before the date in \
-                     --applied-until".to_owned()))
+                bail!(Usage(
+                    "no pending carry-over application was made on or before the date in \
+                     --applied-until"
+                        .to_owned()
+                ))
             }
             1..=MAX_ITEMS_PER_PROPOSAL => control::propose(global, order(&numbers)).await,
             _ => {

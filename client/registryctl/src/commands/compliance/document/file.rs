@@ -24,7 +24,9 @@ pub(super) enum InvalidDocument {
     TooLarge,
     #[error("the file is not valid UTF-8 or UTF-16 text")]
     Encoding,
-    #[error("the file has no complete signed block, so it is not a compliance notice or certificate")]
+    #[error(
+        "the file has no complete signed block, so it is not a compliance notice or certificate"
+    )]
     NoBlock,
     #[error("the file's signed block is damaged")]
     Damaged,

@@ -28,7 +28,9 @@ impl EffectLookup<'_> {
     pub(super) async fn city_leave(&self, city: &str) -> Effects {
         let (topology, _) = self.cluster().await?;
         if topology.one_city.as_ref().is_some_and(|one| one.city_out == city && one.returning) {
-            return Ok(vec![format!("the pending return of {city} is cancelled, so that city stays out of the quorum")]);
+            return Ok(vec![format!(
+                "the pending return of {city} is cancelled, so that city stays out of the quorum"
+            )]);
         }
         let mut effects = vec![format!(
             "after the approval, acknowledged writes may not be stored in {city}: if the other \

@@ -64,9 +64,10 @@ impl EffectLookup<'_> {
             ListFreezesRequest { account_id, page_size: 1_000, consistency, ..Default::default() };
         let all = self.reads.list_freezes(request).await?.freezes;
         for Freeze { freeze_id, court, .. } in all.iter().filter(|it| queues_behind(it, &freeze)) {
-            effects
-                .push(format!("freeze {freeze_id} of {court} is waiting for the same assets, and will \
-                     freeze them before the holder can use them"));
+            effects.push(format!(
+                "freeze {freeze_id} of {court} is waiting for the same assets, and will \
+                     freeze them before the holder can use them"
+            ));
         }
         Ok(effects)
     }

@@ -185,7 +185,10 @@ mod tests {
         let order = NonTradeTransfer::default();
         let told = transferred(&order, &account(1, 500, 800), &account(2, 0, 0));
         assert_eq!(told.len(), 2, "{told:?}");
-        assert!(told[0].starts_with("account 1 (Firm 1) permanently loses 500 t of CEA-2020"), "{told:?}");
+        assert!(
+            told[0].starts_with("account 1 (Firm 1) permanently loses 500 t of CEA-2020"),
+            "{told:?}"
+        );
         assert!(told[0].ends_with("account 2 (Firm 2) gets them"), "{told:?}");
         assert!(told[1].starts_with("300 t of CEA-2020 stay with account 1"), "{told:?}");
         let told = transferred(&order, &account(1, 0, 0), &account(2, 0, 0));

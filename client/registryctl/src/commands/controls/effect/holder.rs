@@ -51,8 +51,10 @@ fn lifted(order: &RestrictionLifting, account: &Account) -> Vec<String> {
     let mut standing = account.restrictions.iter();
     let found = standing.find(|of| (of.restriction_id, of.by_exchange) == (id, order.by_exchange));
     let Some(found) = found else {
-        let why = format!("{who} has no restriction {id} from the institution that would lift it (the \
-             registry or the exchange)");
+        let why = format!(
+            "{who} has no restriction {id} from the institution that would lift it (the \
+             registry or the exchange)"
+        );
         return vec![format!("as things stand this would be refused: {why}")];
     };
     let (what, reason) = (restricted(found.scope()), &found.reason);

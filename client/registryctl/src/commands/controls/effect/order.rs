@@ -21,7 +21,9 @@ impl EffectLookup<'_> {
                 let id = of.surrender_id;
                 Ok(match helped(global, account_id, id).await.map_err(into_client_error)? {
                     Some((effects, _)) => effects,
-                    None => refused(&format!("this account has no pending request {id} for help with a surrender")),
+                    None => refused(&format!(
+                        "this account has no pending request {id} for help with a surrender"
+                    )),
                 })
             }
             Some(Order::RepoAcceptance(of)) => self.repo_acceptance(account_id, of.repo_id).await,
@@ -36,8 +38,10 @@ impl EffectLookup<'_> {
                 | Order::Lock(_),
             ) => {
                 let who = named(&self.account(account_id).await?);
-                Ok(vec![format!("this order is binding on {who}, and does not count towards that account's \
-                     daily limits")])
+                Ok(vec![format!(
+                    "this order is binding on {who}, and does not count towards that account's \
+                     daily limits"
+                )])
             }
         }
     }

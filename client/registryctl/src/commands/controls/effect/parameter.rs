@@ -36,7 +36,8 @@ impl EffectLookup<'_> {
             ),
             (ParameterName::Controls, _) => effects.push(
                 "under basic controls, which apply from tomorrow at the earliest, one officer \
-                 can book money without a second person".to_owned(),
+                 can book money without a second person"
+                    .to_owned(),
             ),
             _ => {}
         }
@@ -66,7 +67,9 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
     let apart: BTreeSet<String> = rows().filter_map(scope_of).collect();
     if own_scope.is_none() && !apart.is_empty() {
         let apart = Vec::from_iter(apart).join(", ");
-        effects.push(format!("this value does not apply to the following, which have their own values: {apart}"));
+        effects.push(format!(
+            "this value does not apply to the following, which have their own values: {apart}"
+        ));
     }
     effects
 }

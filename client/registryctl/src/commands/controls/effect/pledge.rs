@@ -64,7 +64,9 @@ impl EffectLookup<'_> {
     /// Describes the current collateral of the pledge that a firm's order names.
     pub(super) async fn security(&self, pledge_id: u64) -> Effects {
         let Pledged { tonnes, bank, principal_yuan, .. } = self.pledged(pledge_id).await?;
-        Ok(vec![format!("{tonnes} are currently pledged to {bank} for a loan of {principal_yuan} yuan")])
+        Ok(vec![format!(
+            "{tonnes} are currently pledged to {bank} for a loan of {principal_yuan} yuan"
+        )])
     }
 
     /// Describes the effect of a court freeze on a pledge.

@@ -38,8 +38,10 @@ fn entrusted(
     let pending = owed.pending_allowances_tco2e.saturating_add(owed.pending_reductions_tco2e);
     let open = owed.shortfall_tco2e.saturating_sub(pending);
     if open <= 0 {
-        let why = format!("{who} has already surrendered, or applied to surrender, its full obligation for \
-             {year}");
+        let why = format!(
+            "{who} has already surrendered, or applied to surrender, its full obligation for \
+             {year}"
+        );
         return vec![format!("as things stand this would be refused: {why}")];
     }
     let met = open.min(*quantity);
@@ -49,14 +51,19 @@ fn entrusted(
             "the account of province {province} provides {quantity} t of {instrument}, out of \
              {registered} t in its registered position"
         ),
-        format!("{met} t of the province's allowances are permanently surrendered for the {year} \
-             obligation of {who}"),
+        format!(
+            "{met} t of the province's allowances are permanently surrendered for the {year} \
+             obligation of {who}"
+        ),
     ];
     if surplus > 0 {
-        effects.push(format!("the remaining {surplus} t go to {who} as its final allocation (true-up)"));
+        effects.push(format!(
+            "the remaining {surplus} t go to {who} as its final allocation (true-up)"
+        ));
     }
     if gap > 0 {
-        effects.push(format!("the holder must still surrender {tonnes} t for {year}", tonnes = gap));
+        effects
+            .push(format!("the holder must still surrender {tonnes} t for {year}", tonnes = gap));
     }
     effects
 }
@@ -143,10 +150,12 @@ mod tests {
             state: SurrenderState::Pending.into(),
             ..Default::default()
         };
-        assert!(approved(&own).is_some_and(|told| told.starts_with("account 17 permanently surrenders 5 t")));
+        assert!(
+            approved(&own)
+                .is_some_and(|told| told.starts_with("account 17 permanently surrenders 5 t"))
+        );
         let helped = Surrender { helper_account_id: 21, ..own };
-        let expected =
-            "account 21 permanently loses 5 t of CEA-2025, to cover the 2025 obligation of \
+        let expected = "account 21 permanently loses 5 t of CEA-2025, to cover the 2025 obligation of \
              account 17";
         assert_eq!(approved(&helped).as_deref(), Some(expected));
         assert_eq!(approved(&Surrender { state: SurrenderState::Asked.into(), ..helped }), None);
@@ -161,9 +170,14 @@ mod tests {
                 Obligation { shortfall_tco2e, pending_allowances_tco2e, ..Default::default() };
             entrusted(&order, "F", &owed, 500).join("; ")
         };
-        assert!(told(100, 100, 0).ends_with("100 t of the province's allowances are permanently surrendered for the 2025 \
-             obligation of F"));
-        assert!(told(120, 100, 0).ends_with("the remaining 20 t go to F as its final allocation (true-up)"));
+        assert!(told(100, 100, 0).ends_with(
+            "100 t of the province's allowances are permanently surrendered for the 2025 \
+             obligation of F"
+        ));
+        assert!(
+            told(120, 100, 0)
+                .ends_with("the remaining 20 t go to F as its final allocation (true-up)")
+        );
         assert!(told(70, 100, 0).ends_with("the holder must still surrender 30 t for 2025"));
         assert!(told(100, 100, 40).contains("60 t of the province's allowances are permanently"));
         assert!(told(100, 100, 100).contains("would be refused"));

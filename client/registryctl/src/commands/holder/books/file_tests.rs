@@ -29,7 +29,10 @@ fn an_instrument_is_the_same_under_its_published_code() {
     let row = |code| format!("{A},Example Power,emitter,{code},300,700,,\n");
     let read = books(&row("CEA21")).expect("good books");
     assert_eq!(read.accounts[0].books.holdings[0].instrument, "CEA-2021");
-    assert!(refused(&(row("CEA") + &row("CEA-2020"))).contains("this instrument is already listed above"));
+    assert!(
+        refused(&(row("CEA") + &row("CEA-2020")))
+            .contains("this instrument is already listed above")
+    );
 }
 
 #[test]

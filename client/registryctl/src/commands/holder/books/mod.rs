@@ -59,7 +59,9 @@ impl Load {
         let Books { accounts, sums, .. } = books;
         let parts = parts(&accounts);
         if !is_valid_request_id(&self.request_id(parts.len())) {
-            bail!(Usage("--run must be a short name made of the characters [A-Za-z0-9._:-]".to_owned()));
+            bail!(Usage(
+                "--run must be a short name made of the characters [A-Za-z0-9._:-]".to_owned()
+            ));
         }
         let officers = self.checker.officers(global)?;
         let bar = progress::bar("accounts");

@@ -122,7 +122,9 @@ impl Manifest {
         let date = &self.date;
         let (row, moment) = of_another_day(&trades.rows, date)?;
         Some(RejectionDetails {
-            told: format!("the file contains a trade that was not made on {date}: traded at {moment}"),
+            told: format!(
+                "the file contains a trade that was not made on {date}: traded at {moment}"
+            ),
             place: trades.place(row),
             advice: "give this day's file, or set --date to the date of the file".to_owned(),
         })
@@ -172,7 +174,9 @@ fn explain(file: &Rows<Trade>, found: &Differences) -> Option<RejectionDetails> 
     if found.day_has_only_the_beginning {
         let (taken, all) = (file.rows.len() - found.count, file.rows.len());
         return Some(RejectionDetails {
-            told: format!("the registry has accepted only the first {taken} of the file's {all} trades"),
+            told: format!(
+                "the registry has accepted only the first {taken} of the file's {all} trades"
+            ),
             place,
             advice:
                 "send the remaining trades first: run `day submit` with this file and the same \
@@ -202,10 +206,9 @@ fn reordered(file: &Rows<Trade>, order: &[usize]) -> Option<RejectionDetails> {
              registry has trade {of_day}"
         ),
         place: file.place(at),
-        advice:
-            "use the same file that was submitted with `day submit`; if you have only this \
+        advice: "use the same file that was submitted with `day submit`; if you have only this \
              file, repeat the command with --any-order"
-                .to_owned(),
+            .to_owned(),
     })
 }
 
@@ -236,7 +239,11 @@ mod tests {
     fn another_order_is_named_where_it_begins_and_can_be_gone_on_with() {
         let taken = [1, 3, 2].map(|number| (number, TradeStatus::Accepted));
         let explained = told(&[1, 2, 3], &taken);
-        assert!(explained.told.contains("trade 2 where the registry has trade 3"), "{}", explained.told);
+        assert!(
+            explained.told.contains("trade 2 where the registry has trade 3"),
+            "{}",
+            explained.told
+        );
         assert_eq!(explained.place.as_deref(), Some("line 3 of day.csv, trade number 2"));
         assert!(explained.advice.contains("--any-order"), "{}", explained.advice);
     }

@@ -214,7 +214,9 @@ impl Shortage<'_> {
             .with_text(told);
         if frozen > 0 {
             let frozen = grouped(frozen);
-            record = record.with_text(format!("a court has frozen {frozen} t of the account's allowances: see `freeze list`"));
+            record = record.with_text(format!(
+                "a court has frozen {frozen} t of the account's allowances: see `freeze list`"
+            ));
         }
         if pending > 0 {
             let pending = grouped(pending);

@@ -123,7 +123,8 @@ impl AlertOptions {
         run_id: &str,
     ) -> Result<Vec<Check>> {
         let folder = reports.join(FOLDER).join(run_id);
-        fs::create_dir_all(&folder).with_context(|| format!("creating the folder {}", folder.display()))?;
+        fs::create_dir_all(&folder)
+            .with_context(|| format!("creating the folder {}", folder.display()))?;
         let write = |path: PathBuf, bytes: &[u8]| {
             fs::write(&path, bytes).with_context(|| format!("writing {}", path.display()))
         };
