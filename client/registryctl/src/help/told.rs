@@ -23,6 +23,9 @@ const CLAPS: [(&str, &str); 8] = [
     ("[OPTIONS]", "[选项]"),
 ];
 
+/// The punctuation after which a line of Chinese help may be broken.
+const BREAK_AFTER: [char; 6] = ['，', '。', '：', '；', '？', '）'];
+
 pub(super) fn in_chinese(command: Command) -> Command {
     let (about, long) = (told(command.get_about()), told(command.get_long_about()));
     let command = match about {
@@ -30,7 +33,7 @@ pub(super) fn in_chinese(command: Command) -> Command {
         None => command,
     };
     let command = match long {
-        Some(long) => command.long_about(long),
+        Some(long) => command.long_about(breakable(&long)),
         None => command,
     };
     command
@@ -42,6 +45,13 @@ pub(super) fn in_chinese(command: Command) -> Command {
 
 fn told(text: Option<&StyledStr>) -> Option<String> {
     text.map(|text| Language::Zh.say(&text.to_string()).into_owned())
+}
+
+/// Adds a space after each punctuation mark, because clap breaks lines only at spaces. [`print`]
+/// removes the spaces again.
+fn breakable(text: &str) -> String {
+    let parts = text.split_inclusive(BREAK_AFTER).map(|part| part.trim_start_matches(' '));
+    parts.collect::<Vec<_>>().join(" ")
 }
 
 /// Translates a flag's help. The default, environment variable and possible values are appended
@@ -82,8 +92,8 @@ fn argument(argument: Arg) -> Arg {
     }
     let is_listed = argument.get_action().takes_values();
     argument
-        .help(short)
-        .long_help(long)
+        .help(breakable(&short))
+        .long_help(breakable(&long))
         .help_heading(heading)
         .hide_default_value(is_listed)
         .hide_env(is_listed)
@@ -99,9 +109,7 @@ pub(super) fn print(shown: &clap::Error) -> io::Result<()> {
     for (en, zh) in CLAPS {
         text = text.replace(en, zh);
     }
-    // Remove the spaces after Chinese punctuation. The catalogue has them only because clap needs
-    // spaces to wrap lines.
-    for sign in ['，', '。', '：', '；', '？', '）'] {
+    for sign in BREAK_AFTER {
         text = text.replace(&format!("{sign} "), &sign.to_string());
     }
     match shown.use_stderr() {
