@@ -293,7 +293,11 @@ async fn what_is_refused_holds_up_nothing_and_nothing_counts_before_the_answer()
         told.extend(round(&mut bridge).await?.iter().map(ToString::to_string));
     }
     told.sort();
-    let expected = ["item malformed waits", "item own project is given", "item wrong account is"];
+    let expected = [
+        "item own project is returned",
+        "item wrong account is returned",
+        "offset item malformed is pending",
+    ];
     assert_eq!(told.len(), expected.len(), "{told:?}");
     assert!(told.iter().zip(expected).all(|(told, begin)| told.starts_with(begin)), "{told:?}");
     assert_eq!(other.books().unacknowledged(), ["malformed"]);

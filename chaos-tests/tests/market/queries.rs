@@ -284,7 +284,7 @@ async fn days_and_trades(of: &Parties, market: Market) -> anyhow::Result<()> {
     let foreign = foreign.map_or(0, |trade| trade.trade_number);
     assert_eq!(reason(firm.get_trade_history(history(foreign, 1)).await), "UNKNOWN_TRADE");
     let none = firm.get_trade_history(history(1 << 40, 1)).await.expect_err("there is none");
-    assert!(none.to_string().contains("is not one of account 1"), "as another's: {none}");
+    assert!(none.to_string().contains("account 1 has no trade"), "as another's: {none}");
     assert_eq!(reason(firm.get_trade_history(history(own, 2)).await), DENIED);
     assert_eq!(reason(of.bank.get_trade_history(history(own, 1)).await), DENIED);
     Ok(())

@@ -24,7 +24,7 @@ async fn cities_too_far_apart_for_the_heartbeat_are_told() -> anyhow::Result<()>
         raft.heartbeat_interval_ms = Some(10);
     })?;
     let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
-    let told = alarmed(&cluster, "heartbeats go out every 10 ms", true).await?;
+    let told = alarmed(&cluster, "heartbeats time out after 10 ms", true).await?;
     assert!(told.contains("raise raft.heartbeat_interval_ms"), "{told}");
     Ok(())
 }
@@ -40,17 +40,17 @@ async fn a_return_that_waits_says_for_whom() -> anyhow::Result<()> {
     }
     let back = ["failover", "return", "--city", "shanghai", "--document", "change 7 is done"];
     cluster.by_two_operators(&back).await?;
-    let told = alarmed(&cluster, "do not answer: sh-1 (node 11), sh-2 (node 12)", true).await?;
-    assert!(told.contains("once most of its nodes have the log"), "{told}");
+    let told = alarmed(&cluster, "do not respond: sh-1 (node 11), sh-2 (node 12)", true).await?;
+    assert!(told.contains("when a majority of its nodes has caught up"), "{told}");
     cluster.restart(11).await?;
     record(&cluster, "both cities", |topology| topology.one_city.is_none()).await?;
-    alarmed(&cluster, "do not answer", false).await?;
+    alarmed(&cluster, "do not respond", false).await?;
 
     // Two of three are enough, but another one must not be lost.
-    let told = alarmed(&cluster, "voters are away: sh-2 (node 12);", true).await?;
-    assert!(told.contains("start them"), "{told}");
+    let told = alarmed(&cluster, "voters are unreachable: sh-2 (node 12);", true).await?;
+    assert!(told.contains("start or replace them"), "{told}");
     cluster.restart(12).await?;
-    alarmed(&cluster, "voters are away", false).await?;
+    alarmed(&cluster, "voters are unreachable", false).await?;
     Ok(())
 }
 

@@ -85,7 +85,8 @@ async fn a_registry_begins_with_the_newest_rules_that_every_member_knows() -> an
 
     cluster.stop(earlier).await?;
     cluster.restart(earlier).await?;
-    let told = format!("every node knows version {known} of the rules, and version 3 is in force");
+    let told =
+        format!("every node supports version {known} of the rules, but version 3 is in force");
     let operator = cluster.operator()?;
     eventually("the leader to tell that later rules wait", DEADLINE, || async {
         let leader = cluster.leader().await?.node_id;

@@ -46,7 +46,7 @@ async fn a_leader_whose_clock_runs_ahead_transfers_leadership_and_moves_no_ledge
     let endpoint = cluster.endpoint(wrong)?;
     eventually("the node to notice its clock", DEADLINE, || async {
         let alarms = operator.status(&endpoint, 0).await?.alarms;
-        Ok(alarms.iter().any(|alarm| alarm.contains("ms ahead of most others")).then_some(()))
+        Ok(alarms.iter().any(|alarm| alarm.contains("ms ahead of a majority")).then_some(()))
     })
     .await?;
     let (working, machine) = (probes(&cluster)?, Machine::watch(&cluster)?);

@@ -58,7 +58,7 @@ async fn a_node_that_cannot_join_is_refused_and_nothing_changes() -> anyhow::Res
     assert!(refused.contains("does not respond") && refused.contains("start it"), "{refused}");
     cluster.restart(14).await?;
     let refused = cluster.admit(14, "wuhan").await.expect_err("another city").to_string();
-    assert!(refused.contains("configured for shanghai, not for wuhan"), "{refused}");
+    assert!(refused.contains("configured for the city shanghai, not for wuhan"), "{refused}");
     let refused = seat(&cluster, "14", "11").await.expect_err("not admitted").to_string();
     assert!(refused.contains("UNKNOWN_NODE"), "{refused}");
     assert_eq!(cluster.operator()?.statuses(0).await.len(), 6);

@@ -84,8 +84,8 @@ async fn a_switchover_is_not_begun_when_the_preflight_finds_something() -> anyho
     }
     let told = switchover(&cluster, to).await.expect_err("no quorum there").to_string();
     assert!(
-        told.contains("quorum after the step: 3 of 3 answer; 1 of 3 answer")
-            || told.contains("quorum after the step: 1 of 3 answer; 3 of 3 answer"),
+        told.contains("quorum after the step: 3 of 3 voters respond; 1 of 3 voters respond")
+            || told.contains("quorum after the step: 1 of 3 voters respond; 3 of 3 voters respond"),
         "{told}"
     );
     for id in &down {

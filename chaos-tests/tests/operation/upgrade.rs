@@ -165,7 +165,7 @@ async fn a_node_that_does_not_know_the_new_rules_stops_and_goes_on_once_upgraded
 
     // Once it has the new rules, its own ledger says so.
     cluster.stop(behind).await?;
-    refuses(&mut cluster, behind, "the ledger in the data folder goes by version 2").await?;
+    refuses(&mut cluster, behind, "the ledger in the data folder uses version 2").await?;
     cluster.restart(behind).await?;
 
     // The one that was away gets a snapshot: it is looked at before it takes its place.
@@ -180,7 +180,7 @@ async fn a_node_that_does_not_know_the_new_rules_stops_and_goes_on_once_upgraded
         }
     })
     .await?;
-    refuses(&mut cluster, away, "that arrived goes by version 2").await?;
+    refuses(&mut cluster, away, "the received snapshot at log index").await?;
     let others = cluster.agreed_state(DEADLINE).await?;
     cluster.restart(away).await?;
     let caught_up = cluster.applied(away, others.log_index, DEADLINE).await?;

@@ -54,7 +54,7 @@ async fn no_key_vouches_for_a_policy_that_its_operator_has_not_accepted() -> any
     let policy = scene.policies().await?[1].take();
     assert_eq!(policy["handed_over"], false);
     let early = format!("journal proof --event {} --out early.txt", policy["event"]);
-    scene.fails(BANK, &early, (4, "lacks the policy")).await?;
+    scene.fails(BANK, &early, (4, "does not list the policy")).await?;
     scene.fails(ANYBODY, "verify early.txt --policy first.txt", (7, "too few signatures")).await?;
 
     accept(&format!("{first}\n{sha256}  weak.txt\n"))?;

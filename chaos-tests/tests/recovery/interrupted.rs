@@ -53,11 +53,11 @@ async fn a_recovery_is_finished_with_those_who_are_there_and_takes_the_others_in
         })
         .await?;
         assert_eq!((status.recovery_epoch, status.superseded_by_epoch), (0, 0));
-        let alarm = status.alarms.iter().find(|alarm| alarm.contains("waits to be finished here"));
+        let alarm = status.alarms.iter().find(|alarm| alarm.contains("has not finished here"));
         assert!(alarm.is_some(), "{:?}", status.alarms);
         let wipe = ["failover", "wipe", "--node", &survivor.node_name, "--endpoints", &endpoint];
         let refused = cluster.registryctl_alone("operator-1", wipe).await.expect_err("of the plan");
-        assert!(refused.to_string().contains("waits to be finished here"), "{refused}");
+        assert!(refused.to_string().contains("has not finished here"), "{refused}");
     }
     // A node of the lost city that turns up meanwhile is told, and stops nobody.
     cluster.restart(lost[0]).await?;

@@ -80,7 +80,7 @@ async fn even_a_stale_read_is_refused(cluster: &Cluster, id: u64) -> anyhow::Res
     let stale = GetAccountRequest { account_id: 1, consistency: Consistency::StaleOk.into() };
     let refused = near.with_timeout(Duration::from_secs(2)).reads().get_account(stale).await;
     let refused = refused.expect_err("what it knows may be wrong").to_string();
-    assert!(refused.contains("went on in recovery epoch 1 without this node"), "{refused}");
+    assert!(refused.contains("continued in recovery epoch 1 without this node"), "{refused}");
     Ok(())
 }
 
@@ -170,7 +170,7 @@ async fn a_lost_city_is_given_up_and_new_nodes_bring_it_back() -> anyhow::Result
 
     // A second time there is nothing to give up.
     let again = recover(&cluster, "shanghai", &[]).await.expect_err("done already").to_string();
-    assert!(again.contains("shanghai is out of the quorum already"), "{again}");
+    assert!(again.contains("shanghai is already out of the quorum"), "{again}");
 
     // The lost nodes turn up again: they notice, serve nobody and are wiped on demand.
     for id in &lost {
@@ -300,7 +300,7 @@ async fn a_city_that_lives_or_a_city_without_the_right_is_refused() -> anyhow::R
     assert!(told.contains("there would be two ledgers"), "the risk is said plainly: {told}");
     // The override was for the epoch that is over.
     let again = recover(&cluster, "wuhan", &["--override", &sealed]).await;
-    assert!(again.expect_err("used").to_string().contains("out of the quorum already"));
+    assert!(again.expect_err("used").to_string().contains("already out of the quorum"));
     Ok(())
 }
 
@@ -312,7 +312,7 @@ async fn one_survivor_goes_on_only_when_the_possible_loss_is_accepted() -> anyho
         cluster.kill(id)?;
     }
     let refused = recover(&cluster, "shanghai", &[]).await.expect_err("one of three").to_string();
-    assert!(refused.contains("1 of 3 voters survived, 2 must"), "{refused}");
+    assert!(refused.contains("1 of 3 voters survived, but 2 are needed"), "{refused}");
     let told = recover(&cluster, "shanghai", &["--accept-loss"]).await?;
     assert!(told.contains("wh-2, wh-3 together can continue to acknowledge"), "{told}");
     assert!(told.contains("may exist only on wh-2, wh-3"), "{told}");

@@ -32,7 +32,7 @@ async fn most_of_the_city_that_goes_on_alone_is_lost_as_well() -> anyhow::Result
     cluster.kill(23)?;
     // They might live, and go on.
     let refused = recover(&cluster, "shanghai", &[]).await.expect_err("one of three");
-    assert!(refused.to_string().contains("1 of 3 voters survived, 2 must"), "{refused}");
+    assert!(refused.to_string().contains("1 of 3 voters survived, but 2 are needed"), "{refused}");
     let told = recover(&cluster, "shanghai", &["--accept-loss"]).await;
     cluster.with_logs(told)?;
     cluster.registryctl("operator-1", ["failover", "prefer", "--city", "wuhan"]).await?;

@@ -79,7 +79,7 @@ async fn is_fenced(cluster: &Cluster, id: u64) -> anyhow::Result<GetStatusReply>
     let fenced = cluster.with_logs(found.await)?;
     assert!(fenced.last_log_index < fenced.lacks_log_index, "{fenced:?}");
     assert_eq!((fenced.raft_state.as_str(), fenced.leader_id), ("fenced", 0));
-    let told = fenced.alarms.iter().find(|alarm| alarm.contains("put back from an older copy"));
+    let told = fenced.alarms.iter().find(|alarm| alarm.contains("restored from an older copy"));
     assert!(
         told.is_some_and(|alarm| alarm.contains("runbook node-replaced")),
         "{:?}",
@@ -153,7 +153,7 @@ async fn survivors_whose_disks_were_put_back_do_not_pass_for_everything() -> any
     // One of three is whole: nothing is written, and everybody is told what to do.
     let stopped = eventually("the alarm", DEADLINE, || async {
         let alarms = status(&cluster, 21).await?.alarms;
-        Ok(alarms.into_iter().find(|alarm| alarm.contains("nothing is written any more")))
+        Ok(alarms.into_iter().find(|alarm| alarm.contains("writes have stopped")))
     });
     assert!(cluster.with_logs(stopped.await)?.contains("runbook city-lost"));
     let told = cluster.registryctl("operator-1", ["cluster", "status"]).await;

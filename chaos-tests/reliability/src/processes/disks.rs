@@ -118,8 +118,7 @@ pub(super) async fn flip_bit(bed: &mut Bed, is_log: bool) -> anyhow::Result<u64>
         }
         Err(told) => {
             let told = format!("{told:#}");
-            let is_noticed =
-                ["but this node acknowledged", "orrupt", "checksum", "not what was written"];
+            let is_noticed = ["but this node acknowledged", "orrupt", "checksum"];
             ensure!(
                 is_noticed.iter().any(|why| told.contains(why)),
                 "no word of the damage: {told}"

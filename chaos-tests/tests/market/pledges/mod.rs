@@ -226,7 +226,7 @@ async fn told_to_its_parties(bed: &Bed, steps: usize) -> anyhow::Result<()> {
     }
     for (user, maker) in [("bank-102", false), ("firm-1", false), ("auditor-1", true)] {
         let told = bed.cluster.registryctl(user, ["pledge", "show", "1"]).await?;
-        for step in ["offered 1,000 t", "in force and recognised", "frozen by 武汉市", "has ended"]
+        for step in ["offered 1,000 t", "in force in both cities", "frozen by 武汉市", "has ended"]
         {
             assert!(told.contains(step), "{user}: no {step} in {told}");
         }

@@ -195,6 +195,6 @@ fn a_node_shows_the_restrictions_and_limits_that_stand() {
     assert_eq!(shown(SELLER, vec![restriction.clone()], limits(5, "0.07")), Ok(()));
     assert_eq!(shown(BUYER, vec![], limits(0, "0.00")), Ok(()), "under second-person");
     assert_eq!(shown(SELLER, vec![], limits(5, "0.07")), Err("restrictions of account 1".into()));
-    assert_eq!(shown(SELLER, vec![restriction], None), Err("limits of account 1".into()));
-    assert_eq!(shown(BUYER, vec![], limits(1, "0.00")), Err("limits of account 2".into()));
+    assert_eq!(shown(SELLER, vec![restriction], None), Err("daily limits of account 1".into()));
+    assert_eq!(shown(BUYER, vec![], limits(1, "0.00")), Err("daily limits of account 2".into()));
 }
