@@ -88,12 +88,12 @@ async fn on_the_command_line(cluster: &Cluster, days: [&str; 2]) -> anyhow::Resu
     assert!(named("Firm 1").await?.contains(&credit_code(1)));
     assert!(named("Firm 99").await.expect_err("nobody").to_string().contains("`account find`"));
     let denied = run("firm-1", "account list").await.expect_err("not for firms").to_string();
-    assert!(denied.contains("these roles may do it: registry, auditor;"), "{denied}");
+    assert!(denied.contains("these roles may do this: registry, auditor;"), "{denied}");
     let refused = run("firm-1", &format!("account get --account {code}")).await;
     assert!(refused.expect_err("another's").to_string().contains("UNKNOWN_ACCOUNT"));
     let told = cluster.registryctl("operator-1", ["cluster", "can-stop", "sh-2"]).await?;
     assert!(told.starts_with("yes: sh-2 can be stopped"), "{told}");
     let both = cluster.registryctl("operator-1", ["cluster", "can-stop", "sh-2", "sh-3"]).await;
-    assert!(both.expect_err("a no").to_string().contains("stop one after the other"));
+    assert!(both.expect_err("a no").to_string().contains("stop one node at a time"));
     Ok(())
 }

@@ -101,7 +101,7 @@ async fn a_recovery_is_finished_with_those_who_are_there_and_takes_the_others_in
     })
     .await?;
     let again = recover(&cluster, "shanghai", &[]).await.expect_err("it is done").to_string();
-    assert!(again.contains("out of the quorum already"), "{again}");
+    assert!(again.contains("already out of the quorum"), "{again}");
     Ok(())
 }
 

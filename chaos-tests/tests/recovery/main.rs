@@ -184,7 +184,11 @@ async fn a_lost_city_is_given_up_and_new_nodes_bring_it_back() -> anyhow::Result
         Ok((status.superseded_by_epoch == 1).then_some(status))
     })
     .await?;
-    assert!(status.alarms.iter().any(|alarm| alarm.contains("wipe it")), "{:?}", status.alarms);
+    assert!(
+        status.alarms.iter().any(|alarm| alarm.contains("wipe this node")),
+        "{:?}",
+        status.alarms
+    );
     even_a_stale_read_is_refused(&cluster, old).await?;
     let name = cluster.config(old)?.node.name.clone();
     let wipe = async |node: &str, endpoint: &str| {

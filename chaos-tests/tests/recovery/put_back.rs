@@ -105,7 +105,9 @@ async fn a_node_whose_disk_was_put_back_is_fenced_and_another_takes_its_place() 
     deposits(&cluster, 3).await?;
     let named = eventually("the leader to name it", DEADLINE, || async {
         let alarms = cluster.leader().await?.alarms;
-        Ok(alarms.into_iter().find(|alarm| alarm.contains("wh-3 (node 23) came back with less")))
+        Ok(alarms
+            .into_iter()
+            .find(|alarm| alarm.contains("wh-3 (node 23) restarted without log entries")))
     });
     cluster.with_logs(named.await)?;
     let told = cluster.registryctl("operator-1", ["cluster", "status"]).await?;

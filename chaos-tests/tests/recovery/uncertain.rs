@@ -108,7 +108,7 @@ async fn a_city_that_dies_while_it_leaves_is_no_dead_end() -> anyhow::Result<()>
     // Unless it was quicker, and Wuhan goes on already.
     if let Err(refused) = recover(&cluster, "shanghai", &[]).await {
         let refused = refused.to_string();
-        assert!(refused.contains("shanghai is out of the quorum already"), "{refused}");
+        assert!(refused.contains("shanghai is already out of the quorum"), "{refused}");
     }
     let prefer = ["failover", "prefer", "--city", "wuhan"];
     cluster.registryctl("operator-1", prefer).await?;
