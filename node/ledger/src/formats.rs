@@ -130,8 +130,8 @@ impl ClearingHasher {
         Self(hasher)
     }
 
-    /// Adds the number of lines that follow. Call it before the allowance lines, and again before
-    /// the cash lines.
+    /// Feeds the length of the next list into the hash. Call it before the allowance lines, and
+    /// again before the cash lines.
     pub(crate) fn count(&mut self, lines: usize) {
         self.0.update(count_bytes(lines));
     }

@@ -165,8 +165,8 @@ impl Ledger {
         };
         match known {
             Ok(Some(answer)) => answer,
-            // The request id is invalid, or was already used for a different request. This
-            // rejection is therefore not stored under the id.
+            // The request id is invalid or belongs to a different request, so this rejection cannot
+            // be stored under that id.
             Err(rejection) => self.answer(entry, Err(rejection)),
             Ok(None) => {
                 if let Err(rejection) = self.check_signature(entry) {

@@ -21,7 +21,7 @@ stored_enum! {
         Instruction = 2 {
             instruction: OffsetInstruction,
         }
-        /// Carry-over limits were fixed.
+        /// Firms' carry-over limits were set.
         Limits = 3 {
             limits: Vec<CarryOverLimit>,
         }

@@ -44,7 +44,7 @@ pub enum Receipt {
     Holding(InstrumentCode, Holding),
     /// The balance after the change.
     Cash(BankId, CashBalance),
-    /// The day after the change.
+    /// The settlement day's summary after the command.
     Day(DaySummary),
     /// A chunk of trades was accepted.
     Chunk {

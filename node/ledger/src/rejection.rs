@@ -16,8 +16,8 @@ impl HeldReason {
     }
 }
 
-/// A command's refusal by the rules. It is replicated like any response and changes no balance. A
-/// retry with the same request id gets the same rejection.
+/// The response to a command that the rules refuse. It is replicated like any response and changes
+/// no balance. A retry with the same request id gets the same rejection.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Rejection {
@@ -170,7 +170,7 @@ reasons! {
     TopupDeadline = 71, "TOPUP_DEADLINE";
     /// The time for top-ups is not over yet.
     TopupOpen = 72, "TOPUP_OPEN";
-    /// Trades are still held.
+    /// The day still has held trades, which are waiting for a top-up.
     TradesHeld = 73, "TRADES_HELD";
     /// Statements have not been issued.
     StatementsMissing = 74, "STATEMENTS_MISSING";
@@ -441,7 +441,7 @@ reasons! {
     /// The signature does not match this request and this cluster.
     SignatureWrong = 287, "SIGNATURE_WRONG";
 
-    /// Under `strict`, one officer may not do this alone.
+    /// Under `strict` controls, this command needs a second officer's approval.
     SecondOfficerNeeded = 290, "SECOND_OFFICER_NEEDED";
     /// Under `strict` controls, only the bank itself may book the money that it receives and report
     /// its balance.

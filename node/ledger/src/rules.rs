@@ -141,9 +141,10 @@ pub(crate) const ENFORCEMENT_CAN_END: u32 = 8;
 ///   `docs/internals/decisions/0004-settlement-day.md` lists
 pub const RULES_V9: u32 = 9;
 
-/// Since version 10, fewer records are written. Opening a day rewrites no account's balances, and
-/// the short responses of one log entry share records. The only visible difference is in the
-/// digests.
+/// Since version 10, the ledger writes fewer records. Opening a day does not rewrite account
+/// balances, and several short responses of one log entry are packed into one record.
+///
+/// From outside, the only visible change is that the digests have different values.
 pub const COMPACT_RECORD_UPDATES: u32 = 10;
 
 /// Since version 11, the ledger has signing policies for log checkpoints, proof certificates, and

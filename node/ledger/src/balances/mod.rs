@@ -32,7 +32,7 @@ pub(crate) struct Balances {
     /// The holdings, sorted by instrument.
     holdings: SmallVec<[(InstrumentCode, Holding); 1]>,
     cash: CashByBank,
-    /// How many settlement days had been opened when these balances last changed, or 0 if that is
+    /// The count of settlement days opened so far, taken when these balances last changed. 0 means
     /// unknown.
     changed_on: u32,
     /// The number of the last batch of changes in which this entry was handed to the store. This

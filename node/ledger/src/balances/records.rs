@@ -12,8 +12,8 @@ use crate::records::{Marked, Record, TYPICAL_RECORD_BYTES, holding_of, positions
 use crate::types::{AccountId, BankId, Fen};
 
 const FORMAT: u8 = 2;
-/// The format tag of a record that begins with the day on which its pending allowances were bought.
-/// The rest of the record is the same as with `FORMAT`.
+/// The format tag of a balances record that has one extra field at its start: the day on which the
+/// account bought its pending allowances. The remaining fields are the same as in `FORMAT`.
 const FORMAT_WITH_DAY: u8 = 3;
 
 impl Record for record::Balances {

@@ -23,7 +23,7 @@ pub struct PaymentInstructions {
     /// One line for each account with a delivered trade or a repo leg at the bank, in order of
     /// account.
     pub lines: Vec<PaymentLine>,
-    /// Sum of the positive lines.
+    /// The total that accounts receive, which is the sum of the positive amounts in `lines`.
     pub received: Fen,
     /// Sum of the negative lines, as a positive amount.
     pub paid: Fen,

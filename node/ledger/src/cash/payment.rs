@@ -206,8 +206,8 @@ impl Ledger {
         Err(Rejection::new(Reason::PaymentBooked, FIELD, message))
     }
 
-    /// Returns the record of a payment in suspense, with `amount` subtracted from the part that is
-    /// still in suspense.
+    /// Returns a payment's record as it will be after `amount` of the payment is taken out of the
+    /// suspense account.
     fn less_in_suspense(
         &self,
         bank: BankId,

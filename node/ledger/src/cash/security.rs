@@ -212,8 +212,8 @@ impl Ledger {
     }
 }
 
-/// Returns the postings that unlock allowances. They are pending until the next day opens, like any
-/// purchase.
+/// Returns the postings that unlock allowances which secured a debt. The allowances move to
+/// `pending_in` and, like any purchase, become tradable when the next day opens.
 fn unlocked(account: AccountId, instrument: InstrumentCode, quantity: Quantity) -> [Posting; 2] {
     [
         less_of(account, instrument, Position::Pledged, quantity),

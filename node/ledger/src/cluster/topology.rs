@@ -171,8 +171,8 @@ pub struct Topology {
     pub members: BTreeMap<u64, ClusterMember>,
     /// The voters that the leader last confirmed.
     ///
-    /// There is one exception. If a city is stopped while it rejoins the quorum, this includes that
-    /// city's voters until the next confirmation, because Raft may already count them.
+    /// If a city's return to the quorum is cancelled, this also includes that city's voters until
+    /// the next confirmation, because Raft may already count them.
     pub in_force: VoterSets,
     /// Set while a city is out of the quorum.
     pub one_city: Option<OneCity>,

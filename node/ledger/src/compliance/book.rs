@@ -73,7 +73,7 @@ impl<T> Default for Book<T> {
 }
 
 impl<T: Entry> Book<T> {
-    /// Returns the number of the last entry, which is also the number of entries.
+    /// Returns the number of the last entry, which equals the count of entries.
     pub(crate) fn last(&self) -> u64 {
         u64::try_from(self.entries.len()).unwrap_or(u64::MAX)
     }

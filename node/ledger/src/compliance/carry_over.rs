@@ -141,8 +141,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Returns an account's net sales on the final days from `from` to `to`, counting only vintages
-    /// earlier than `before`.
+    /// Returns an account's sales minus its purchases on the finalized settlement days from `from`
+    /// to `to`. Only vintages earlier than `before` count.
     pub(super) fn net_sold(&self, account: AccountId, before: u16, from: Date, to: Date) -> i128 {
         let days = self.days.range(from..).take_while(|(date, _)| **date <= to);
         days.fold(0_i128, |net, (_, day)| net.saturating_add(day.net_sold(account, before)))

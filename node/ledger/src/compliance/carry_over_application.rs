@@ -45,8 +45,8 @@ impl Ledger {
         }
     }
 
-    /// Applies for a carry-over. The application is accepted even after the old vintage's last
-    /// usable day, because that is when firms normally apply.
+    /// Records a firm's application for a carry-over. It is accepted even after the old vintage's
+    /// last usable day, because firms normally apply after that day.
     fn apply_carry_over(
         &mut self,
         account: AccountId,

@@ -135,8 +135,8 @@ impl Ledger {
         Ok(held.min(saturated(self.firms_limit(account, sector, vintage, net_sold.0.into(), days))))
     }
 
-    /// Returns a firm's carry-over limit, without yet capping it at the quantity that the firm
-    /// holds. `sector` is used only if no sectors are recorded for the firm.
+    /// Returns a firm's carry-over limit, before it is capped at the firm's holdings. `sector` is a
+    /// fallback for a firm that has no recorded sectors.
     pub(super) fn firms_limit(
         &self,
         account: AccountId,
@@ -155,8 +155,8 @@ impl Ledger {
         )
     }
 
-    /// Checks that the account may carry over: it must be a key emitter that has missed no
-    /// surrender deadline of the relevant earlier years.
+    /// Checks that the account may carry allowances over into `vintage`. It must belong to a key
+    /// emitter that met its surrender deadlines for the years in `CarryOverTerms::years`.
     pub(super) fn require_may_carry_over(
         &self,
         account: AccountId,

@@ -46,8 +46,8 @@ impl Ledger {
         self.compliance.offsets.get(surrender.offset()?).cloned()
     }
 
-    /// Issues an instruction to the CCER registry for part of an offset. Increments the offset's
-    /// `parts` counter and stores the offset.
+    /// Instructs the CCER registry to cancel or release `quantity` of an offset. Also increments
+    /// the offset's count of instructions (`parts`) and stores the offset.
     pub(super) fn instruct(
         &mut self,
         offset: &mut Offset,

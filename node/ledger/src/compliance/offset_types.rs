@@ -64,7 +64,8 @@ pub struct Offset {
     pub received_at: LedgerTime,
 }
 
-/// The action that the CCER registry is instructed to take on frozen reductions.
+/// The action that the CCER registry is instructed to take on the CCER that it has frozen for a
+/// firm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InstructionKind {
     Cancel,

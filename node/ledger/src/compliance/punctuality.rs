@@ -31,8 +31,8 @@ impl Ledger {
         self.was_late_with(line, None, deadline, today)
     }
 
-    /// Returns whether a firm that is on time would become late if one of its surrenders were made
-    /// smaller. `reduced` is that surrender with its new quantity.
+    /// Returns whether reducing the quantity of one surrender would make the firm miss a deadline
+    /// that it currently meets. `reduced` is that surrender with its new quantity.
     pub(super) fn would_become_late(&self, line: &Obligation, reduced: &Surrender) -> bool {
         let (deadline, today) = (self.surrender_terms(line.year).deadline, self.today());
         !self.was_late(line, deadline, today)
@@ -63,8 +63,9 @@ impl Ledger {
         })
     }
 
-    /// Returns a due date and a quantity for each entry of the firm's verified emissions in the
-    /// year. If a later correction lowered the emissions, the lower quantity is used.
+    /// Returns how much the firm must have surrendered by which date, with one pair for each entry
+    /// of its verified emissions in the year. Each quantity is capped by any later downward
+    /// correction.
     fn dues(&self, line: &Obligation, deadline: Date) -> Vec<(Date, i64)> {
         let filter = EntryFilter { account: Some(line.account), province: None };
         let entries = self.emissions_after(filter, 0, usize::MAX).into_iter().rev();
@@ -72,9 +73,9 @@ impl Ledger {
         let dues = entries.filter(|entry| entry.year == line.year).map(|entry| {
             lowest = lowest.min(entry.verified.0);
             let recorded_on = self.date_of(entry.recorded_at);
-            // Under `basic` controls, a firm's first entry of emissions gets no grace period, even
-            // if it is recorded after the deadline. Arrears of earlier years are imported as such
-            // entries.
+            // Under `basic` controls, the first entry of a firm's emissions for a year gets no
+            // grace period, even if it is recorded after the deadline. The reason is that overdue
+            // obligations of earlier years are imported in this way.
             let has_grace = entry.corrects.is_some() || self.is_strict_on(recorded_on);
             let due = if has_grace { self.end_of_grace(recorded_on) } else { deadline };
             (due.max(deadline), lowest)
@@ -84,8 +85,8 @@ impl Ledger {
 
     fn applications(&self, line: &Obligation, reduced: Option<&Surrender>) -> Vec<Application> {
         let filter = EntryFilter { account: Some(line.account), province: None };
-        // Ignore a request for help that was withdrawn or that the helper declined, because no
-        // allowances were ever set aside for it.
+        // Ignore a request that another holder surrender for the firm, if the firm withdrew it or
+        // that holder declined it. No allowances were ever set aside for such a request.
         let counts = |it: &&Surrender| {
             (it.account, it.year) == (line.account, line.year)
                 && it.state != SurrenderState::Asked

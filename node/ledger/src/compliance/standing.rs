@@ -16,8 +16,8 @@ pub struct YearStanding {
     pub obligation: Obligation,
     /// The approved surrendered quantity of each instrument, sorted by instrument.
     pub surrendered: Vec<(InstrumentCode, Quantity)>,
-    /// The part of the approved quantity that was applied for on time. A province's delay does not
-    /// count against the firm.
+    /// The part of the approved quantity for which the firm applied on time. It counts as on time
+    /// even if the province approved it after the deadline.
     pub in_time: Quantity,
     /// The time of the last approval.
     pub last_approved_at: Option<LedgerTime>,
@@ -45,8 +45,9 @@ impl Ledger {
         }
     }
 
-    /// Returns whether the firm has missed the surrender deadline, by applying for too little
-    /// before it passed. Declined applications do not count.
+    /// Returns whether the firm has missed the surrender deadline, which means that its
+    /// applications up to the deadline add up to less than its obligation. Declined applications do
+    /// not count.
     ///
     /// Since version 12 of the rules, grace periods can extend the deadline.
     pub(super) fn has_missed(&self, line: &Obligation, today: Date) -> bool {

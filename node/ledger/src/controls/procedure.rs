@@ -27,7 +27,7 @@ enum Procedure {
     /// The command books incoming money. Only the receiving bank may submit it, and must give its
     /// payment reference.
     Receipt(BankId),
-    /// Only the bank may report its balance.
+    /// The command reports a bank's balance. Only that bank may submit it.
     Report(BankId),
 }
 
@@ -76,8 +76,9 @@ impl Ledger {
         entry: &Entry,
         command: &Command,
     ) -> Result<Receipt, Rejection> {
-        // Opening a day and declining a pledge need a second officer only in some states. Accept an
-        // order for them in any state, because the state may have changed since it was proposed.
+        // Opening a day and declining a pledge need a second officer only in some states of the
+        // ledger. Accept these two commands regardless of the current state, because it may have
+        // changed since the first officer proposed them.
         let depends_on_state = matches!(command, Command::OpenDay { .. })
             || (matches!(command, Command::Pledge(PledgeCommand::Decline { .. }))
                 && self.rules_version() >= TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES);

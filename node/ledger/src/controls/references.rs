@@ -49,7 +49,8 @@ impl Ledger {
         Err(Rejection::new(Reason::DocumentUsed, "document", message))
     }
 
-    /// Records that the next event issues this instrument to this account under this document.
+    /// Remembers that `document` is used to issue this instrument to this account, so that a second
+    /// use can be detected. Call it just before recording the issuance event.
     pub(crate) fn note_issuance(
         &mut self,
         account: AccountId,

@@ -63,8 +63,8 @@ impl Bytes {
         Cow::Owned(bytes)
     }
 
-    /// Returns the stored bytes without decompressing them. Only the first [`RESULT_BYTES`] bytes
-    /// are meaningful, because compression leaves those unchanged.
+    /// Returns the stored bytes without decompressing them. Callers may use only the first
+    /// [`RESULT_BYTES`] bytes, which compression leaves unchanged.
     pub(crate) fn start(&self) -> &[u8] {
         match self {
             Self::Whole(bytes) | Self::Packed(bytes) => bytes,

@@ -72,8 +72,8 @@ impl Freeze {
         Err(Rejection::new(Reason::InsufficientHolding, "freeze_id", message))
     }
 
-    /// Returns how much stays frozen after `quantity` is transferred, split into the part that came
-    /// from `registered` and the part that came from `trading`.
+    /// Returns the allowances that stay frozen after `quantity` is transferred. The result has two
+    /// parts, by the position that the allowances were frozen from: `registered`, then `trading`.
     fn less(&self, quantity: Quantity) -> Result<(Quantity, Quantity), Rejection> {
         let from_registered = quantity.min(self.registered);
         let left = |of: Quantity, taken| of.checked_sub(taken).filter(|left| left.0 >= 0);

@@ -34,8 +34,10 @@ impl Ledger {
         }
     }
 
-    /// Returns how much of `amount` can be frozen immediately. Rejects the freeze if that is not
-    /// all of it, unless `queues` is set and other freezes hold the rest.
+    /// Returns how much of `amount` can be frozen immediately.
+    ///
+    /// If the account has less than `amount` available, the freeze is rejected. The exception is a
+    /// freeze that may queue (`queues`), provided that other freezes hold the missing money.
     pub(super) fn freezable_money(
         &self,
         (account, bank): (AccountId, BankId),

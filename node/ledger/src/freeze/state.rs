@@ -106,7 +106,8 @@ impl Table<record::Freeze> for Freezes {
         self.by_id.keys().copied().map(record::Freeze)
     }
 
-    /// Changes a freeze in place. Its target must not change, because the index is not updated.
+    /// Changes a freeze in place. The caller must not change which assets the freeze targets,
+    /// because the index is not updated.
     fn change(&mut self, record::Freeze(id): record::Freeze, change: impl FnOnce(&mut Freeze)) {
         if let Some(freeze) = self.by_id.get_mut(&id) {
             change(freeze);

@@ -88,8 +88,8 @@ impl Pending {
     }
 }
 
-/// Finds the events that accepted, attempted or settled a day's trades. It caches the last event
-/// read, so lookups in order of acceptance are cheap.
+/// Finds the events in which a day's trades were accepted, first tried for delivery, or settled. It
+/// caches the last event read, so looking trades up in order of acceptance is cheap.
 pub(super) struct SettlementEventFinder<'a, S> {
     source: &'a S,
     date: Date,
@@ -97,7 +97,7 @@ pub(super) struct SettlementEventFinder<'a, S> {
     tried: Option<SequenceRangeEvent>,
 }
 
-/// An event that covers a range of consecutive sequence numbers.
+/// An event that concerns a range of a day's trades with consecutive sequence numbers.
 struct SequenceRangeEvent {
     first: u64,
     count: u64,

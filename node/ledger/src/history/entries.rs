@@ -9,12 +9,12 @@ use crate::journal::{Event, EventKind, Posting, Subject};
 use crate::query::views::TradeRecord;
 use crate::types::{AccountId, Date, LedgerTime, Trade, TradeNumber, TradeStatus};
 
-/// A position among an account's entries: an event, and a trade within that event.
+/// A cursor into an account's statement: an event, and a trade within that event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct EntryPlace {
     /// The event's number.
     pub event: u64,
-    /// The trade's sequence number in its day, or 0 if the entry is not about a trade.
+    /// The trade's sequence number in its day, or 0 if the statement entry is not about a trade.
     pub sequence: u64,
 }
 
@@ -33,8 +33,8 @@ pub enum About {
     Event(EventKind),
     /// One trade, with the status that the event gave it.
     Trade(Date, TradeRecord),
-    /// A trade was replaced or voided. `before` and `after` are each set only if the account is a
-    /// party to that version of the trade.
+    /// A trade was replaced or voided. `before` is set only if the account was a party to the old
+    /// trade, and `after` only if it is a party to the replacement.
     Amended {
         date: Date,
         /// The trade before the amendment.
@@ -47,7 +47,7 @@ pub enum About {
     Released(Date),
 }
 
-/// One entry of an account.
+/// One entry of an account's statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AccountEntry {
     pub place: EntryPlace,
@@ -63,7 +63,7 @@ pub struct AccountEntry {
     pub postings: Vec<Posting>,
 }
 
-/// One page of an account's entries.
+/// One page of the entries of an account's statement.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EntryPage {
     /// The entries, in order of position.
@@ -72,7 +72,8 @@ pub struct EntryPage {
     pub more: bool,
 }
 
-/// The position and kind of an entry whose content has not been read yet.
+/// Locates an entry of an account's statement, and gives its kind, before the entry's content is
+/// read.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct EntryLocation {
     place: EntryPlace,
@@ -81,7 +82,7 @@ struct EntryLocation {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum EntryKind {
-    /// An event that names the account. It yields all of the account's entries in that event.
+    /// An event that refers to the account. One such event can produce several statement entries.
     Event,
     /// The first delivery attempt of one of the account's trades, and the status that it gave the
     /// trade.

@@ -48,12 +48,12 @@ pub trait Source {
     /// Fails if the index cannot be read.
     fn about(&self, subject: Subject, after: u64, limit: usize) -> Result<Vec<u64>, Self::Error>;
 
-    /// Finds the event that accepted, or first tried to deliver, the trade whose day and sequence
-    /// number are in `places`.
+    /// Finds the event that accepted a trade, or that first tried to deliver it. `places` says
+    /// which of the two is wanted, and gives the trade's day and sequence number.
     ///
     /// Such an event covers a range of trades, and is indexed by the range's first sequence number.
-    /// This returns the day's last range that starts at or before the given number. The caller
-    /// checks that the range extends far enough.
+    /// This returns the event of the day's last range that starts at or before the trade. The
+    /// caller must check that the range includes the trade.
     ///
     /// # Errors
     /// Fails if the index cannot be read.

@@ -256,8 +256,8 @@ impl Holding {
         }
     }
 
-    /// Returns the holding after moving `quantity` between two positions, or `None` if `from` holds
-    /// too little.
+    /// Returns the holding as it would be after `quantity` moves from one position to another, or
+    /// `None` if `from` holds too little.
     pub(crate) fn moved(self, from: Position, to: Position, quantity: Quantity) -> Option<Self> {
         let mut after = self;
         let less = after.position_mut(from);

@@ -42,7 +42,8 @@ pub(crate) fn is_of_another_firm(actor: &str, other: &str) -> bool {
     firm_of(actor).is_some_and(|firm| firm_of(other) != Some(firm))
 }
 
-/// Returns the account number in a firm actor's name, as text.
+/// Extracts the account number, as text, from a firm's actor name. For example, `firm/12-alice`
+/// gives `12`.
 pub(crate) fn firm_of(actor: &str) -> Option<&str> {
     let name = actor.strip_prefix("firm/")?;
     Some(name.split_once('-').map_or(name, |(number, _)| number))

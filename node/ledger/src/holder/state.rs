@@ -18,7 +18,7 @@ pub enum Authority {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Restricted {
     Trading,
-    /// Blocks transferring allowances, or tying them up in a pledge or a lock.
+    /// The account may not transfer allowances, pledge them or lock them.
     Units,
     /// Blocks outflows of money.
     Cash,

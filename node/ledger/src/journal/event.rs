@@ -565,8 +565,8 @@ stored_enum! {
             /// The number of the new row in the ledger's list of parameter settings.
             parameter: u64,
             name: ParameterName,
-            /// The instrument to which the value applies. If this and `year` are both `None`, the
-            /// value applies generally.
+            /// The instrument to which the parameter's value applies. If `instrument` and `year`
+            /// are both `None`, the value applies to all instruments and years.
             instrument: Option<InstrumentCode>,
             year: Option<ComplianceYear>,
             value: String,
@@ -718,7 +718,7 @@ stored_enum! {
             batch: u64,
             /// Number of lines in the batch.
             count: u32,
-            /// Total grams of all lines.
+            /// Total grams credited by the batch.
             grams: Grams,
             /// SHA-256 of the lines, as specified in `docs/formats.md`.
             lines_sha256: [u8; 32],
@@ -1157,7 +1157,8 @@ stored_enum! {
             quantity: Quantity,
             amount: Fen,
         }
-        /// A queued freeze took hold of allowances or money that another freeze had just released.
+        /// Allowances or money that one freeze had just released passed to the next freeze in the
+        /// queue.
         FreezeAdvanced = 182 {
             freeze: FreezeId,
             account: AccountId,

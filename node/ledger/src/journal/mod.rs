@@ -62,8 +62,8 @@ impl Ledger {
         std::mem::take(&mut self.journal.sealed)
     }
 
-    /// Sets the actor, log index and salt that the following events will carry, from the log entry
-    /// that is being applied.
+    /// Copies the actor, log index and salt from the log entry that is being applied, so that the
+    /// events recorded next carry them.
     pub(crate) fn attribute_events(&mut self, entry: &Entry) {
         self.attribute_events_to(&entry.actor, entry.log_index, &entry.salt);
     }

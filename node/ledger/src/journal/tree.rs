@@ -22,8 +22,8 @@ pub struct Tree {
 }
 
 impl Tree {
-    /// Rebuilds a stored tree. Returns `None` if the edge's length does not match the number of
-    /// leaves.
+    /// Rebuilds a stored Merkle tree from its leaf count and its subtree roots (`edge`). Returns
+    /// `None` if the number of roots is wrong for that leaf count.
     pub(crate) fn from_parts(leaves: u64, edge: Vec<[u8; 32]>) -> Option<Self> {
         (u32::try_from(edge.len()) == Ok(leaves.count_ones())).then_some(Self { leaves, edge })
     }

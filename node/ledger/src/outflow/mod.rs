@@ -88,8 +88,8 @@ impl Ledger {
         self.blocker_at(stage, outflow).map_or(Ok(()), |it| Err(it.rejection(outflow, field)))
     }
 
-    /// Returns the first claim that blocks this outflow at this stage, according to the outflow
-    /// table. Every outflow check goes through this function.
+    /// Returns the first account condition, such as a freeze or a debt, that blocks this outflow at
+    /// this stage according to the outflow table. Every outflow check calls this function.
     #[inline]
     fn blocker_at(&self, stage: Stage, outflow: Outflow) -> Option<Blocker> {
         let Outflow { account, purpose, asset } = outflow;

@@ -95,7 +95,8 @@ macro_rules! purposes {
             #[cfg(test)]
             pub(super) const ALL: &[Self] = &[$(Self::$purpose),+];
 
-            /// Returns the claims that block this purpose, in the order in which they are checked.
+            /// Returns this purpose's row of the outflow table: the account conditions that block
+            /// such an outflow, in the order in which they are checked.
             #[inline]
             pub(super) fn row(self) -> &'static [Cell] {
                 match self {
@@ -117,8 +118,7 @@ purposes! {
     /// The acceptance of a trade. It is checked for both parties, but only for a party that was
     /// already restricted when the trade was made (`Holders::bars`).
     TradeAcceptance: [on_execution(Restriction(&[Trading]), ACCOUNT_LIFECYCLE)];
-    /// The seller's side of a trade, unless the trade is part of the seller's own auction or is a
-    /// sale of pledged collateral.
+    /// A sale by trade, except a sale in the seller's own auction or a sale of pledged collateral.
     OrdinarySale: [on_execution(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION)];
     AuthorityAuction: [
         on_execution(Freeze, RULES_V9),
@@ -128,8 +128,8 @@ purposes! {
     Delivery: [FREEZE];
     /// A single trade that settles immediately, ahead of the day's undelivered trades.
     ///
-    /// It is checked for the buyer's money. It is also checked for the seller's allowances, unless
-    /// they come from a pledge.
+    /// The check applies to the buyer's money. It also applies to the seller's allowances, unless
+    /// they are pledged collateral.
     ImmediateTrade: [
         Cell { only_strict: true, ..on_execution(UndeliveredTrades, TRADES_BIND_IMMEDIATE_TRADES) },
     ];
@@ -176,7 +176,8 @@ purposes! {
     Help: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     Cancellation: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     CarryOver: [FREEZE];
-    /// A province allocates allowances, or entrusts their surrender to the registry.
+    /// A province allocates allowances to a firm, or instructs the registry to surrender them on
+    /// the firm's behalf.
     Allocation: [on_execution(Freeze, FREEZE_BINDS_PROVINCES)];
     /// A merger, a division or a succession.
     Reorganisation: [restriction(&[Units]), FREEZE, DEBT, RECALL];

@@ -9,10 +9,11 @@ use crate::compliance::ComplianceYear;
 /// The text form of an empty list.
 const NONE: &str = "none";
 
-/// A source of the money or allowances that a party is short of when its trade must settle.
+/// A source from which the registry takes money or allowances when a buyer or seller has too little
+/// to settle a trade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// The seller's own registered allowances.
+    /// The allowances in the seller's own `registered` position.
     Registered,
     /// The reserve's money at the buyer's bank, or the allowances in the reserve's account.
     Reserve,
@@ -20,8 +21,8 @@ pub enum Source {
     Fees,
 }
 
-/// The sources that cover a shortfall, in the order in which they are used. No source appears
-/// twice.
+/// The sources from which the registry takes the money or allowances that a party to a trade is
+/// short of, in order of use. No source appears twice.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sources(pub(super) Vec<Source>);
 

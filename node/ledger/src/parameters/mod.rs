@@ -207,8 +207,9 @@ impl Ledger {
         self.parameters.rows.values()
     }
 
-    /// Returns the row that is in force on a day. A row for exactly this `scope` takes precedence
-    /// over a row for all scopes. `None` means that the default applies.
+    /// Returns the parameter's row (a value that officers set) that is in force on a day. A row for
+    /// exactly this `scope` takes precedence over a row for all scopes. `None` means that the
+    /// default applies.
     #[must_use]
     pub fn parameter_row(
         &self,

@@ -59,10 +59,11 @@ impl Ledger {
         })
     }
 
-    /// Returns a message if a list of closed days cannot work as intended.
+    /// Returns an error message if a list of closed days would not have the intended effect, which
+    /// happens in two cases:
     ///
-    /// That is the case if it names 29 February in a common year, or names a day before the row
-    /// takes effect. Such a day would remain a trading day.
+    /// - The list names 29 February in a year that is not a leap year.
+    /// - The list takes effect on `from` but names an earlier day, which would stay a trading day.
     fn closed_days_problem(
         &self,
         year: ComplianceYear,

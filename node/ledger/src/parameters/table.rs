@@ -25,7 +25,7 @@ pub enum Scope {
 /// The scopes that a parameter supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scoped {
-    /// Only one value for the whole registry.
+    /// The parameter has one value for the whole registry. It cannot be set per instrument or year.
     Never,
     ByInstrument,
     ByYear,
@@ -80,7 +80,8 @@ macro_rules! parameters {
                 match self { $(Self::$name => Dated::$dated,)+ }
             }
 
-            /// Returns the value that applies if there is no row.
+            /// Returns the parameter's default value, which applies if officers have not set a
+            /// value.
             pub(super) fn default_of(self, year: u16, on: Date) -> Value {
                 match self {
                     $(Self::$name => {

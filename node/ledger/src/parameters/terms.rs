@@ -31,14 +31,15 @@ pub(crate) struct TradingTerms {
 pub struct SurrenderTerms {
     /// The last day to surrender.
     pub deadline: Date,
-    /// Whether the deadline has passed, so that any shortfall is in arrears.
+    /// Whether the surrender deadline has passed, so that any unmet obligation is overdue.
     pub is_late: bool,
     pub vintages: Vintages,
     /// Maximum share of the obligation that may be offset with CCER.
     pub ccer_share: Percent,
 }
 
-/// The registration dates that decide which CCER can be used for a year.
+/// The dates that decide which CCER are eligible for a compliance year, based on when the CCER were
+/// registered.
 pub(crate) struct OffsetTerms {
     pub(crate) registered_from: Date,
     pub(crate) old_before: Date,
@@ -61,9 +62,9 @@ pub(crate) struct CoverTerms {
 pub struct CarryOverTerms {
     pub sold_from: Date,
     pub cut_off: Date,
-    /// The last day to apply.
+    /// The last day to apply for a carry-over.
     pub deadline: Date,
-    /// Years whose surrender deadlines a firm must have met.
+    /// The compliance years whose surrender deadlines a firm must have met in order to carry over.
     pub years: Vintages,
 }
 

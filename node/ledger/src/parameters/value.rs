@@ -74,16 +74,17 @@ pub enum Value {
 /// The type and range of the values that a parameter accepts.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Form {
-    /// A percentage within an inclusive range, in hundredths of a per cent.
+    /// A percentage. The fields are the lowest and the highest value allowed, in hundredths of a
+    /// per cent.
     Percent(u32, u32),
-    /// A quantity with this minimum.
+    /// A quantity in tonnes. The field is the lowest value allowed.
     Tonnes(i64),
     Day,
     Vintages,
     Hours,
     Days,
     Switch,
-    /// A whole number within an inclusive range.
+    /// A whole number. The fields are the lowest and the highest value allowed.
     Whole(u32, u32),
     /// A list of one or both of these two sources in any order, or an empty list.
     Sources([Source; 2]),

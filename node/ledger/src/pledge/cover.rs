@@ -64,8 +64,8 @@ fn value(quantity: Quantity, price: Price) -> i128 {
     i128::from(quantity.0).saturating_mul(i128::from(price.0))
 }
 
-/// Returns whether the principal is within the contract's loan-to-value ratio at this quantity and
-/// price.
+/// Returns whether `quantity` of collateral at `price` is enough for the loan's principal, under
+/// the contract's loan-to-value ratio.
 pub(super) fn covers(terms: &PledgeTerms, quantity: Quantity, price: Price) -> bool {
     let lent = i128::from(terms.principal.0).saturating_mul(WHOLE_BP);
     let share = i128::from(terms.loan_to_value_bp);

@@ -30,7 +30,8 @@ impl Ledger {
         })
     }
 
-    /// Stores a holding computed by [`Ledger::pledgeable`], and returns the postings.
+    /// Moves allowances into the `pledged` position, and returns the postings. `after` is the
+    /// resulting holding, as computed by [`Ledger::pledgeable`].
     pub(super) fn put_pledged(
         &mut self,
         goods: Goods,

@@ -169,9 +169,9 @@ impl Ledger {
         }
         self.change_pledge(id, |pledge| {
             pledge.quantity = left;
-            // The margin-call threshold is the contract's quantity times the warning price. Cap
-            // that quantity at the remaining collateral, so that a release lowers the threshold
-            // too.
+            // A margin call is made when the collateral is worth less than `contract_quantity`
+            // times the warning price. Cap `contract_quantity` at the remaining collateral, so that
+            // releasing collateral also lowers this threshold.
             pledge.contract_quantity = pledge.contract_quantity.min(left);
             if left == Quantity(0) {
                 pledge.state = PledgeState::Released;

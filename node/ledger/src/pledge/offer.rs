@@ -283,7 +283,8 @@ impl Ledger {
         self.pledge_receipt(id)
     }
 
-    /// Ends at most `most` expired offers of pledges and of substitute collateral.
+    /// Ends up to `most` offers that have expired. These can be offers of a pledge or of substitute
+    /// collateral.
     pub(crate) fn expire_offers(&mut self, most: usize) {
         for id in self.pledges.ended_by(self.now(), most) {
             match self.pledge(id).map(|pledge| pledge.state) {

@@ -130,8 +130,8 @@ pub struct Pledge {
     /// The quantity currently pledged.
     pub quantity: Quantity,
     /// The quantity of collateral that the contract requires. A margin call is made if the
-    /// collateral is worth less than this quantity at the warning price. Adding collateral does not
-    /// raise it.
+    /// collateral's value falls below this quantity times the warning price. Adding collateral does
+    /// not change it.
     pub contract_quantity: Quantity,
     /// The position from which the allowances were taken, and to which they return if the offer is
     /// declined or expires.
@@ -219,8 +219,8 @@ impl Pledge {
         [(self.instrument, self.quantity)].into_iter().chain(offered)
     }
 
-    /// Returns the expiry time of the pledge's own offer or of its offer of substitute collateral,
-    /// if any.
+    /// Returns the time at which the open offer expires, if there is one. This is either the offer
+    /// of the pledge itself, or an offer of substitute collateral.
     fn offer_ends(&self) -> Option<LedgerTime> {
         match self.state {
             PledgeState::Proposed => Some(self.expires_at),

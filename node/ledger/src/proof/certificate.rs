@@ -83,8 +83,8 @@ pub(crate) struct LastCertificate {
 stored_struct!(LastCertificate: event, at, content_sha256);
 
 impl CertificateSubject {
-    /// Returns the key under which the subject's last certificate is stored: the number of the
-    /// certificate's `EventKind` variant, and the subject's id.
+    /// Returns the key under which the latest proof certificate about this subject is stored. The
+    /// key is a pair: the certificate's `EventKind` number, and the subject's id.
     fn key(&self) -> (u32, u64) {
         match self {
             Self::Pledge(id) => (151, id.0),

@@ -58,7 +58,7 @@ impl ProofCommand {
 
 impl Ledger {
     /// # Errors
-    /// `RULES_VERSION` before version 11.
+    /// Rejects with `RULES_VERSION` if the rules in force are older than version 11.
     pub fn require_proofs(&self) -> Result<(), Rejection> {
         self.require_rules(PROOFS)
     }

@@ -84,8 +84,8 @@ pub struct Signed {
 /// Returns whether a command must be signed when the caller's role is required to sign.
 fn needs_signature(command: &Command) -> bool {
     if let Command::Approve(approval) = command {
-        // Removing the officers' own signing requirement needs no signature. Otherwise officers who
-        // have lost their keys would be locked out permanently.
+        // Officers need not sign the approval that lifts their own duty to sign. Otherwise officers
+        // who have lost their keys would be locked out permanently.
         return !matches!(
             approval.content.as_ref().map(|(_, command)| &**command),
             Some(Command::Proof(ProofCommand::Demand {

@@ -88,7 +88,7 @@ pub struct ComplianceGroup {
 pub struct ComplianceSummary {
     pub minimum_group: usize,
     pub groups: Vec<ComplianceGroup>,
-    /// Number of firms that are in no group.
+    /// Number of firms that the summary omits, because they are in no published group.
     pub left_out: u64,
 }
 
@@ -153,7 +153,8 @@ impl Ledger {
     /// Returns the daily report for `date`, or for the last closed day if `date` is `None`.
     ///
     /// # Errors
-    /// `UNKNOWN_DAY`, or `DAY_STATE` while the day's trades can still change.
+    /// Rejects with `UNKNOWN_DAY` if there is no such day, or with `DAY_STATE` while the day's
+    /// trades can still change.
     pub fn daily_report(&self, date: Option<Date>) -> Result<DailyReport, Rejection> {
         let day = match date {
             Some(date) => self.known_day(date)?,

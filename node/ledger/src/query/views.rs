@@ -44,8 +44,8 @@ pub struct BankView {
     pub proceeds: Fen,
     /// The bank's latest balance report.
     pub reported: Option<ReportedBalance>,
-    /// The balance that the bank had to hold at the end of the day to which its latest report
-    /// refers.
+    /// The balance that the bank should have held, according to the ledger, on the date of its
+    /// latest balance report (at the end of that day).
     pub expected_as_reported: Option<Fen>,
     /// The actor that submitted the bank's latest balance report. It is unknown for a report that
     /// was made before version 12 of the rules.
@@ -99,7 +99,7 @@ pub enum StatusFilter {
     Delivered,
     /// Held for any reason.
     Held,
-    /// Failed for any reason.
+    /// Matches all failed trades, regardless of the reason.
     Failed,
     /// Voided while the day was disputed.
     Voided,

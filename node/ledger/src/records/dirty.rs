@@ -110,7 +110,7 @@ impl DirtySet {
 /// Record keys in order. Balances are stored as plain account numbers, because there may be
 /// millions of them.
 pub(crate) struct SortedKeys {
-    /// The numbers of the accounts whose balances are included, in ascending order.
+    /// The numbers of the accounts whose balance records are among these keys, in ascending order.
     pub(crate) balances: Vec<u32>,
     others: Vec<RecordKey>,
 }

@@ -76,7 +76,7 @@ records! {
     12 Clearing(date: Date) in days: Days;
     /// An objection, keyed by day, account and its number within that account.
     13 Objection(date: Date, account: AccountId, number: u32) in days: Days;
-    /// Stored responses, keyed by the record's ordinal.
+    /// A record of responses that are stored for retries, keyed by its sequence number.
     14 Answer(number: u64), by hand;
     /// The Merkle tree over all events.
     15 Journal(), by hand;
@@ -219,8 +219,8 @@ changed_by_hand! {
     // lives in `Answers`. `Answers::begin_record` increments the field, so it requires a `Clock`
     // token.
     Clock opens LedgerTime;
-    // Opening an account appends to both `Account` and `Balances`. A trade updates two `Balances`
-    // entries in place, and each entry caches its hash.
+    // Opening an account appends to both the `Account` list and the `Balances` list. A trade
+    // updates two `Balances` entries in place, and each entry caches its hash.
     Account opens Segmented<account::Account>;
     Balances opens Segmented<balances::Balances>;
     // These two have no `Table`, because `Answers` is a queue of encoded responses and `Tree` is an

@@ -28,7 +28,7 @@ pub(crate) struct Digests {
     /// Duplicates are avoided through `Balances::changes_round`. A set of millions of accounts
     /// would cost a cache miss for each lookup.
     changed_balances: Vec<AccountId>,
-    /// Number of calls of `take_changes` so far.
+    /// How many times `take_changes` has been called.
     rounds: u32,
     /// A reusable buffer for encoding one record.
     scratch: Writer,

@@ -34,8 +34,9 @@ pub(crate) struct Recorded<T> {
 #[must_use]
 pub(crate) struct Marked<K>(PhantomData<K>);
 
-/// Implemented by a kind of record whose `Marked` token gives mutable access to the [`Recorded`]
-/// state `T`. The module `kinds` lists the implementations.
+/// Declares that marking a record of this kind as dirty permits changes to the [`Recorded`] state
+/// `T`. The `Marked` token is the proof of that marking. The module `kinds` lists the
+/// implementations.
 #[diagnostic::on_unimplemented(
     message = "the mark of `{Self}` does not open `{T}`",
     note = "use `put`, `change` or `remove`, or see `changed_by_hand!` in records/kinds.rs"
@@ -228,7 +229,7 @@ impl<K: Key<Numbers = ()>, V: Clone> Table<K> for Option<V> {
     }
 }
 
-/// Implements `Table` for kinds with exactly one value.
+/// Implements `Table` for the kinds of record that have exactly one value.
 macro_rules! singles {
     ($($record:ident: $value:ty;)+) => {$(
         impl Table<record::$record> for $value {

@@ -60,8 +60,8 @@ fn batch_at(day: &Day, first: u32) -> Option<(Batch, Range<usize>)> {
     Some((*day.trades.batches.get(at)?, usize::try_from(first).ok()?..end))
 }
 
-/// The record of trades that arrived together. If they came in a chunk, it also holds the chunk's
-/// number and the day's count of trades up to that chunk.
+/// The stored record of a batch, which is a group of trades that arrived together. For a chunk, it
+/// also holds the chunk's number and how many trades the day had accepted up to that chunk.
 impl Record for record::Batch {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         write_batch(writer, &ledger.days.get(&self.0)?.whole(), self.1)

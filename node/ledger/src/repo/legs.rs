@@ -32,7 +32,8 @@ pub(super) struct Moved {
     taker_holding: Holding,
     giver_cash: CashBalance,
     taker_cash: CashBalance,
-    /// New interbank positions of the paying and the receiving bank, if they are different banks.
+    /// The new net amounts that the paying bank and the receiving bank have received from other
+    /// banks. `None` if both parties use the same bank.
     interbank: Option<(Fen, Fen)>,
 }
 

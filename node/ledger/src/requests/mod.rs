@@ -42,8 +42,8 @@ const FULL_BYTES: usize = 4_096;
 /// The stored responses.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Answers {
-    /// The response records, oldest first. They stay encoded, because a response is rarely read
-    /// again.
+    /// The records of responses that are stored for retries, oldest first. They stay encoded,
+    /// because a response is rarely read again.
     records: VecDeque<Bytes>,
     /// The newest record, which is kept apart from `records` so that more responses can be appended
     /// to it. Empty if there is no such record.
@@ -89,7 +89,8 @@ impl Answers {
         self.records.len().saturating_add((!self.newest.as_slice().is_empty()).into())
     }
 
-    /// Returns the oldest record's ordinal. Ordinals have no gaps, because records expire in order.
+    /// Returns the sequence number (ordinal) of the oldest response record. Ordinals have no gaps,
+    /// because records expire in order.
     fn first_ordinal(&self) -> u64 {
         self.next_ordinal.saturating_sub(u64::try_from(self.len()).unwrap_or(u64::MAX))
     }

@@ -154,8 +154,9 @@ impl Ledger {
         Err(Rejection::new(Reason::NotTradingDay, "date", message))
     }
 
-    /// Validates the applicant. For a provincial authority, returns the postings that move enough
-    /// allowances into its trading position. Other applicants need no postings.
+    /// Validates the account that applied to hold the auction. If it is a province's account,
+    /// returns the postings that move enough allowances into its trading position. Otherwise
+    /// returns no postings.
     fn check_applicant(
         &self,
         notice: &AuctionNotice,
@@ -198,8 +199,8 @@ impl Ledger {
         notices.map(|((_, number), notice)| (*number, notice))
     }
 
-    /// Returns the total quantity traded in an auction. Voided trades are not counted, and neither
-    /// is the trade with the number `but`.
+    /// Returns the total quantity traded in an auction, excluding voided trades. If `but` is set,
+    /// the trade with that number is excluded too.
     #[must_use]
     pub fn auctioned(&self, notice: &AuctionNotice, but: Option<TradeNumber>) -> Quantity {
         let Some(day) = self.days.get(&notice.date) else { return Quantity(0) };

@@ -165,8 +165,9 @@ impl Trades {
 #[derive(Default)]
 struct NewNumbers {
     greatest: TradeNumber,
-    /// The chunk's trade numbers so far, each with its index. Ascending numbers cannot repeat, so
-    /// this map is built only when a number arrives out of order.
+    /// The trade numbers seen so far in the chunk, each with its trade's index. The map is built
+    /// only once a number arrives out of order, because ascending numbers cannot contain a
+    /// duplicate.
     seen: Option<BTreeMap<TradeNumber, usize>>,
 }
 

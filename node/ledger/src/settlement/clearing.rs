@@ -96,7 +96,8 @@ struct NetsByAccount {
     more_cash: ExtraNets<BankId>,
 }
 
-/// The net amounts of accounts for any instrument or bank other than their first.
+/// The net amounts that do not fit in `Nets`, which holds only one instrument and one bank per
+/// account. Keyed by account and by instrument or bank.
 type ExtraNets<K> = BTreeMap<(AccountId, K), i64>;
 
 impl NetsByAccount {

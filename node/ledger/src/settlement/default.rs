@@ -83,8 +83,9 @@ impl Ledger {
         results
     }
 
-    /// Works out how a held trade's shortfall can be covered, without changing any state. If it
-    /// cannot be covered now, returns whether the trade waits or fails.
+    /// Plans how to supply the money or allowances that a held trade is missing, without changing
+    /// any state. If that is not possible now, the error says whether the trade stays held or
+    /// fails.
     fn cover_of(
         &self,
         date: Date,
@@ -141,8 +142,8 @@ impl Ledger {
         })
     }
 
-    /// Returns whether a buyer or seller still has time to top up. Its deadline is `own_ms` after
-    /// the start of the day's top-up window.
+    /// Returns whether a buyer or seller still has time to top up. `own_ms` is the time that this
+    /// party is allowed, counted from the start of the day's top-up window.
     fn has_time(&self, date: Date, own_ms: i64) -> bool {
         self.days.get(&date).is_some_and(|day| {
             let longer = own_ms.saturating_sub(day.topup_window_ms);

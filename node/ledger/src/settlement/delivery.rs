@@ -24,8 +24,8 @@ pub(crate) struct Legs {
     buyer_cash: CashBalance,
     /// Whether the buyer had no pending allowances of this instrument before the trade.
     first_pending_in: bool,
-    /// New interbank positions of the buyer's and the seller's bank, or `None` if both use the same
-    /// bank.
+    /// The new net amounts that the buyer's bank and the seller's bank have received from other
+    /// banks. `None` if both parties use the same bank.
     interbank: Option<(Fen, Fen)>,
 }
 
@@ -64,8 +64,8 @@ impl Ledger {
         Ok(Receipt::Delivered { from_sequence, trade_count, results })
     }
 
-    /// If the day's trades were evicted to disk, returns the statuses of those in this index range.
-    /// Such a day is final, so there is nothing left to deliver.
+    /// Returns the statuses of the trades in this index range if the day was evicted to disk, and
+    /// `None` otherwise. An evicted day is finalized, so it has nothing left to deliver.
     fn evicted_results(&self, date: Date, first: u64, end: u64) -> Option<Vec<TradeResult>> {
         let day = self.days.get(&date).filter(|day| day.is_evicted())?;
         let places = usize::try_from(first).ok()?..usize::try_from(end).ok()?;
@@ -73,8 +73,8 @@ impl Ledger {
         Some(day.whole().trades.slots.range(places).map(result).collect())
     }
 
-    /// Attempts to deliver the trades in this index range that have not been attempted yet, and
-    /// returns the statuses of all of them.
+    /// Attempts to deliver each trade in this index range, unless its delivery was attempted
+    /// before. Returns the statuses of all trades in the range.
     fn deliver_in_turn(&mut self, date: Date, first: u64, end: u64) -> Vec<TradeResult> {
         let places = usize::try_from(first).ok().zip(usize::try_from(end).ok());
         let Some((places, day)) = places.map(|(first, end)| first..end).zip(self.days.get(&date))
@@ -126,9 +126,10 @@ impl Ledger {
         results
     }
 
-    /// Records one event for the trades whose delivery was just attempted, which are those with
-    /// sequence numbers above `tried_from`. The first item of `results` is the trade at index
-    /// `first`.
+    /// Records one event for the trades whose delivery was just attempted for the first time.
+    ///
+    /// `results` starts at the day's trade with index `first`. Trades with sequence numbers up to
+    /// `tried_from` were attempted by an earlier step, and are left out of the event.
     fn record_delivery(
         &mut self,
         date: Date,

@@ -71,15 +71,16 @@ impl TradesByAccount {
         all
     }
 
-    /// Sorts one block's trade indexes by account, and appends each account's start offset.
+    /// Sorts by account the trade indexes that belong to one block of consecutive accounts. Appends
+    /// to `starts` the offset at which each account's indexes begin.
     fn sort_block(&mut self, range: Range<usize>, ids_in_block: &[u16]) {
         let first = u32::try_from(range.start).unwrap_or(u32::MAX);
         let Some(places) = self.places.get_mut(range) else { return };
         let unsorted = places.to_vec();
         let mut next = starts(BLOCK, || ids_in_block.iter().map(|id| usize::from(*id)));
         let begin = |at: &usize| first.saturating_add(u32::try_from(*at).unwrap_or(u32::MAX));
-        // Drop the last offset. It is the previous block's end, and this block adds the same value
-        // again as its first start.
+        // The last element of `starts` is the end of the previous block. Drop it, because this
+        // block starts at the same offset and adds that offset again.
         self.starts.truncate(self.starts.len().saturating_sub(1));
         self.starts.extend(next.iter().map(begin));
         for (id, place) in ids_in_block.iter().zip(unsorted) {

@@ -46,8 +46,8 @@ impl Ledger {
         self.day_receipt(date)
     }
 
-    /// Returns the previous settlement day, if the instrument had listed trades on it and no
-    /// trading day has been skipped since.
+    /// Returns the last settlement day before `date`. Returns `None` if the instrument had no
+    /// listed trades on that day, or if a trading day lies between the two dates.
     fn listed_without_gap(&self, instrument: InstrumentCode, date: Date) -> Option<Date> {
         let (last, day) = self.days.range(..date).next_back()?;
         day.prices.get(&instrument)?.range?;

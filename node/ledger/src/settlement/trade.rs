@@ -18,7 +18,7 @@ use crate::types::{InstrumentCode, Price, Quantity, Trade, TradeKind};
 pub(crate) enum Place {
     /// In a chunk, at this zero-based index.
     Chunk(usize),
-    /// The only trade of an immediate settlement request.
+    /// The trade was sent alone, in a request for immediate settlement.
     Immediate,
     /// The replacement in an amendment.
     Replacement,
@@ -34,7 +34,8 @@ impl Place {
     }
 }
 
-/// Rejects trade number 0, and a number that an `earlier` trade has already used.
+/// Rejects a trade whose number is 0 or already in use. `earlier` is the existing trade with the
+/// same number, if there is one.
 pub(crate) fn check_number(
     trade: &Trade,
     earlier: Option<&Trade>,

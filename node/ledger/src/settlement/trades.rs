@@ -47,7 +47,7 @@ pub(crate) enum DayTrades {
     Away(Away),
 }
 
-/// The data that stays in memory for an evicted day's trades.
+/// The summary that stays in memory after a day's trades are evicted to disk.
 #[derive(Clone, Debug)]
 pub(crate) struct Away {
     /// Number of trades, including voided trades.
