@@ -1,4 +1,4 @@
-//! Classifies the failures of a call as final or retryable.
+//! Classifies the failures of a call as permanent or retryable.
 
 use std::error::Error as StdError;
 
@@ -17,7 +17,7 @@ const ERROR_DOMAIN: &str = "carbon-registry";
 /// One attempt's failure, as the retry loop sees it.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// The failure is final, and a retry cannot help.
+    /// The call has failed permanently, and a retry cannot help.
     Final(ClientError),
     /// Another attempt may help.
     Retry(Retry),
@@ -52,20 +52,21 @@ pub(crate) struct Retry {
     pub(crate) lacks_it: bool,
     /// Whether the attempt timed out at this node.
     pub(crate) hangs: bool,
-    /// Description of the failure, for the final error.
+    /// Description of the failure, for the error that the call eventually returns.
     pub(crate) cause: String,
 }
 
-/// Decides whether a failed attempt is final or can be retried. No other code makes this decision.
+/// Decides whether a failed attempt ends the call or can be retried. No other code makes this
+/// decision.
 pub(crate) fn classify(status: &Status) -> Failure {
     let details = status.get_error_details();
     let info = details.error_info().filter(|info| info.domain == ERROR_DOMAIN);
     let reason = info.map_or("", |info| info.reason.as_str());
     let metadata = |key: &str| info.and_then(|info| info.metadata.get(key)).cloned();
 
-    // A transport failure has a source error, and its status code was not chosen by a node. The
-    // outcome of the request is then unknown. The same applies when a proxy refuses the request
-    // without a reason code.
+    // A status with a source error is a transport failure, and its code does not come from a node.
+    // The outcome of the request is then unknown. The outcome is also unknown if a proxy refuses
+    // the request without a reason code.
     let is_answer = StdError::source(status).is_none()
         && (status.code() != Code::ResourceExhausted || !reason.is_empty());
     match (status.code(), reason) {
@@ -189,9 +190,9 @@ fn or_code(reason: &str, code: Code) -> String {
         return reason.to_owned();
     }
     match code {
-        // Only tonic returns this code without a reason, when a message exceeds the size limit of
-        // the client or the node. Responses to writes are small, so for a write it is the request
-        // that was too large.
+        // `OutOfRange` without a reason code comes only from tonic, when a message exceeds the size
+        // limit of the client or the node. Responses to writes are small, so for a write it is the
+        // request that was too large.
         Code::OutOfRange => "MESSAGE_TOO_LARGE".to_owned(),
         other => format!("{other:?}").to_uppercase(),
     }

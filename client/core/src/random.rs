@@ -20,7 +20,8 @@ impl Random {
         random
     }
 
-    /// Creates the stream of a seed, without mixing in a purpose.
+    /// Creates a random stream directly from a seed, without mixing in a purpose as [`Random::new`]
+    /// does.
     pub fn of(seed: u64) -> Self {
         Self { state: seed }
     }

@@ -64,7 +64,7 @@ pub struct VerifiedRecovery {
 /// - The signers are a majority of the survivors that the plan lists.
 ///
 /// # Errors
-/// Returns the first check that fails.
+/// Returns the error of the first check that fails.
 pub fn verify_reports(
     documents: &[SignedDocument],
     authority: &PeerAuthority,

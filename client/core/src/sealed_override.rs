@@ -55,7 +55,7 @@ pub struct VerifiedOverride {
 /// Checks that nodes of this CA signed the statements, and that the statements agree.
 ///
 /// # Errors
-/// Returns the first check that fails.
+/// Returns the error of the first check that fails.
 pub fn verify_override(
     documents: &[SignedDocument],
     authority: &PeerAuthority,

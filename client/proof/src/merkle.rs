@@ -55,11 +55,11 @@ pub fn extends(earlier: (u64, Hash), later: (u64, Hash), proof: &[Hash]) -> bool
         && both_roots(earlier.0, later.0, Some(earlier.1), proof) == Some((earlier.1, later.1))
 }
 
-/// Computes two roots from a consistency proof: that of the first `old` leaves, and that of all
-/// `size` leaves.
+/// Computes two Merkle roots from a consistency proof: the root of the first `old` leaves, and the
+/// root of all `size` leaves.
 ///
-/// A proof does not contain the earlier tree's root. It is passed as `known` for as long as the
-/// subtree starts at the first leaf.
+/// A proof omits the earlier tree's root, so the caller passes that root as `known`. The recursion
+/// passes `known` on to left subtrees, and `None` to right subtrees.
 fn both_roots(old: u64, size: u64, known: Option<Hash>, proof: &[Hash]) -> Option<(Hash, Hash)> {
     if old == size {
         return match (known, proof) {

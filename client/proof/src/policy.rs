@@ -138,7 +138,7 @@ impl Policy {
     /// Checks whether these witnesses form a quorum.
     ///
     /// # Errors
-    /// [`Unmet::TooFew`] if they do not.
+    /// Returns [`Unmet::TooFew`] if the witnesses do not form a quorum.
     pub fn is_met_by(&self, witnesses: &BTreeSet<&str>) -> Result<(), Unmet> {
         let mut met = witnesses.clone();
         let has = |group: &Group, met: &BTreeSet<&str>| {

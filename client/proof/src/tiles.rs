@@ -96,8 +96,8 @@ impl Tiles for BTreeMap<Tile, Vec<Hash>> {
     }
 }
 
-/// The tree of the first `size` leaves. Its results are unverified: check each proof against a
-/// signed root.
+/// The Merkle tree over the first `size` leaves, read from tiles. The tiles are not verified, so
+/// check each resulting proof against a signed root.
 pub struct TiledTree<'a, T> {
     /// The source of tiles. Only tiles of a tree of `size` leaves are requested.
     pub tiles: &'a T,

@@ -11,7 +11,7 @@ const BURST: Duration = Duration::from_millis(200);
 
 pub(super) struct Throttle {
     bytes_per_s: u64,
-    /// The earliest time at which the bytes transferred so far are within the rate limit.
+    /// The time until which the next transfer must wait to stay within the rate limit.
     free_at: Instant,
 }
 

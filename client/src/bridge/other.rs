@@ -131,7 +131,8 @@ fn is_loopback(address: &str) -> bool {
 }
 
 fn no_answer(status: &Status) -> CallFailure {
-    // A transport failure has a source error, and its status code was not chosen by the server.
+    // A status with a source error is a transport failure. Its code does not come from the server,
+    // so it is not a refusal.
     let is_refusal = status.source().is_none()
         && matches!(
             status.code(),

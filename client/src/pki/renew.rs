@@ -192,8 +192,8 @@ pub fn replace_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiErro
 /// verify the list.
 ///
 /// # Errors
-/// `File`, naming a certificate of the replaced CA that has not been renewed. Nothing is changed in
-/// that case.
+/// Returns `File` if a certificate from the replaced CA has not been renewed yet. The error names
+/// that certificate, and nothing is changed.
 pub fn forget_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError> {
     if let Some(left) = list(dir)?.into_iter().find(|issued| issued.by_former && issued.of == of) {
         let cause =

@@ -50,11 +50,14 @@ fn unreadable(path: &Path) -> PkiError {
     PkiError::File { path: path.to_owned(), cause: io::Error::other("the file is damaged") }
 }
 
-/// Revokes all certificates in a holder's history. Serial numbers are derived from the key here, so
-/// a renewal with the same key stays revoked.
+/// Revokes every certificate that a holder has ever had.
+///
+/// This PKI derives a certificate's serial number from its key, so a later certificate with the
+/// same key is revoked too.
 fn revoke(dir: &Path, of: AuthorityOf, path: &Path) -> Result<PathBuf, PkiError> {
     let history = history::file_of(dir, path);
-    // A holder whose file was deleted can still be revoked from its history.
+    // A holder whose certificate file was deleted can still be revoked, using the copies in its
+    // history file.
     if path.exists() || !history.exists() {
         history::record(dir, path)?;
     }
@@ -63,7 +66,8 @@ fn revoke(dir: &Path, of: AuthorityOf, path: &Path) -> Result<PathBuf, PkiError>
     for der in CertificateDer::pem_slice_iter(text.as_bytes()) {
         let der = der.map_err(|_| unreadable(&history))?;
         let (_, certificate) = X509Certificate::from_der(&der).map_err(|_| unreadable(&history))?;
-        // A holder's file may include its chain, and the CA must not be revoked with the holder.
+        // Skip CA certificates. A holder's file may include its CA's certificate, which must not be
+        // revoked together with the holder.
         if !certificate.is_ca() {
             entries.push(entry(certificate.raw_serial(), OffsetDateTime::now_utc()));
         }

@@ -29,7 +29,7 @@ pub struct VotersLeft {
 pub struct Stopping {
     /// The checks, all of which must pass.
     pub checks: Vec<Check>,
-    /// The remaining part of each voter set.
+    /// For each voter set, the voters that would remain after the stop.
     pub left: Vec<VotersLeft>,
     /// Node id of the leader, or 0 if there is no leader.
     pub leader_id: u64,

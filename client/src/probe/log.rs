@@ -124,7 +124,8 @@ impl ProbeLog {
     /// same response with the same log index.
     ///
     /// # Errors
-    /// Returns the first error, other than a rejection, that prevents a write from being checked.
+    /// Fails if a retry ends with an error other than a rejection, because that write then cannot
+    /// be checked.
     pub async fn presence(&self, registry: &RegistryClient) -> Result<Presence, ClientError> {
         let registry = &registry.with_timeout(RECHECK_TIMEOUT);
         let acknowledged = self.writes.iter().enumerate().filter_map(|(number, sample)| {

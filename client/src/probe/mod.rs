@@ -63,7 +63,7 @@ impl ProbeAccount {
             Ok(stamp) => return Ok(log_index(stamp)),
             Err(error) => error,
         };
-        // Only a rejection that went through the log has a log index.
+        // A rejection has a log index only if it was recorded in the Raft log.
         let committed_at = match &error {
             ClientError::Rejected(rejected)
                 if self.bank_id == NONEXISTENT_BANK

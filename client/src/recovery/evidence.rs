@@ -80,8 +80,8 @@ impl Survey {
         }
     }
 
-    /// Returns, for each node, the highest log position that it is known to have acknowledged. The
-    /// records come from survivors that have not started a new recovery epoch.
+    /// Returns the highest log position that each node is known to have acknowledged. This
+    /// knowledge comes from the survivors that have not started a new recovery epoch.
     pub(super) fn held(&self) -> BTreeMap<u64, LogPosition> {
         held(self.replies().filter_map(|reply| reply.evidence.as_ref()))
     }

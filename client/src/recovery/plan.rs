@@ -93,7 +93,7 @@ pub enum PlanError {
         survivors: String,
         /// Names of the survivors that do not respond.
         missing: String,
-        /// Description of the requirement that is not satisfied.
+        /// Description of the unsatisfied condition for finishing the recovery.
         needed: String,
     },
     /// Some nodes started a recovery, but the other survivors have since continued with the
@@ -118,9 +118,9 @@ pub enum PlanError {
          override and --accept-loss"
     )]
     Uncertain {
-        /// The node whose log shows the uncertainty.
+        /// The node whose log shows that the cluster topology may have changed.
         node_name: String,
-        /// Description of the uncertainty.
+        /// Description of why the survivors' view of the cluster topology may be out of date.
         what: String,
     },
     /// Another city has the right to recover.
@@ -132,7 +132,7 @@ pub enum PlanError {
     NoRight {
         /// The city of the survivors.
         own: String,
-        /// The city that has the right to recover.
+        /// The city that may continue alone if the other city is lost.
         holder: String,
     },
     /// The survivors belong to different clusters or recovery epochs.
@@ -262,9 +262,9 @@ impl Survey {
     /// survivor.
     ///
     /// # Errors
-    /// `Unfinished` if the responding nodes cannot continue yet, because they are not a majority of
-    /// the plan's survivors or none of them has the newest log. `GoneOn` if the plan can never be
-    /// completed.
+    /// - `Unfinished` if the recovery cannot continue yet. Either the responding nodes are not a
+    ///   majority of the plan's survivors, or none of those nodes has the newest log.
+    /// - `GoneOn` if the plan can never be completed.
     pub fn unfinished(&self) -> Result<Option<RecoveryPlan>, PlanError> {
         let replies = || self.survivors.iter().map(|(_, reply)| reply);
         let plans = replies().flat_map(|reply| [&reply.kept_plan, &reply.later_plan]);
@@ -415,11 +415,11 @@ fn seated(topology: &Topology) -> impl Iterator<Item = u64> {
     nodes.map(|node| node.node_id)
 }
 
-/// Returns `(survivors, voters, needed)` for the voter set that has enough survivors, or else for
-/// the set with the most survivors.
+/// Counts the survivors in a voter set, and returns `(survivors, voters, needed)`.
 ///
-/// `needed` is the number of survivors that guarantees a node in common with every majority of the
-/// set, for example 2 of 3.
+/// `needed` is the smallest number of nodes that overlaps every majority of the set, for example 2
+/// of 3. The function prefers a set that has at least `needed` survivors, and then the set with the
+/// most survivors.
 ///
 /// During a membership change, the result describes the desired voters if too few of them survived.
 /// Otherwise it describes the current voters.

@@ -258,7 +258,9 @@ impl OperatorClient {
 }
 
 /// Turns `MEMBER_UNREACHABLE` into an error that is not retried, because only the operator can fix
-/// its cause. A retry at another node would fail in the same way, and would make that node the
+/// its cause.
+///
+/// A retry at another node would fail in the same way. It would also make that other node the
 /// bootstrapping node.
 fn make_unreachable_final(status: Status) -> Status {
     let reason = status.get_details_error_info().map(|info| info.reason);

@@ -95,9 +95,9 @@ impl PlatformClient {
         let batches = (first_batch..).zip(lines.chunks(INCLUSIVE_LINES_PER_REQUEST));
         for (part, (number, few)) in batches.enumerate() {
             let mut request = credit_request(platform, number, few)?;
-            // The request id contains the batch's position in the run, not its batch number. If a
-            // run is repeated with other batch numbers, it is then rejected instead of being
-            // credited twice.
+            // The request id contains the batch's index within the run, not its batch number. A run
+            // that is repeated with different batch numbers therefore reuses its request ids, and
+            // is rejected instead of being credited twice.
             request.request_id = format!("inclusive:{run}:credit:{part}");
             self.credit_inclusive(request).await?;
             credited += few.len();

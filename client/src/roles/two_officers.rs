@@ -222,8 +222,8 @@ mod tests {
     use crate::Connector;
     use crate::transport::fake_node::{FakeNode, Script, outcome_unknown, status};
 
-    /// Suspends a day with a scripted approval. Returns the outcome and the withdrawals that the
-    /// node received.
+    /// Suspends a day at a fake node, which responds to the approval with `approve`. Returns the
+    /// outcome, and the node's record of requests to withdraw the proposal.
     async fn suspend(
         approve: impl Fn() -> Result<ApproveReply, Status> + Send + Sync + 'static,
     ) -> (Result<Day, ClientError>, Vec<String>) {

@@ -84,8 +84,10 @@ struct Target {
 }
 
 impl Target {
-    /// Searches all pairs of prices for a solution with two trades. Below 300,000 t a third trade
-    /// is impossible, so this search decides whether the figures are feasible.
+    /// Searches all pairs of prices for two block trades that match the published totals.
+    ///
+    /// A block trade is at least 100,000 t, so a total below 300,000 t cannot be split into three
+    /// trades. For such a total, this search decides whether any solution exists.
     fn two_trades(&self) -> Option<Vec<Fill>> {
         let least = i128::from(BLOCK_MIN_TCO2E);
         let most = i128::from(self.quantity) - least;
@@ -94,8 +96,9 @@ impl Target {
         }
         let mut looked_at = 0;
         for (lower, above) in self.lower_prices() {
-            // The excess amount `above` equals the quantity at the upper price x the difference
-            // between the two prices.
+            // `above` is the part of the total amount that exceeds the whole quantity valued at
+            // `lower`. It must equal the tonnes at the upper price x the difference between the two
+            // prices.
             let nearest = ceil_div(above, most).max(1);
             let farthest = (above / least).min(i128::from(self.high - lower));
             for distance in nearest..=farthest {
@@ -131,9 +134,10 @@ impl Target {
                 if looked_at > SEARCH_LIMIT {
                     return None;
                 }
-                // First try one trade at `lower`, and two at `lower + distance` and one tick
-                // higher. The excess amount `above` equals the two upper trades' tonnes x
-                // `distance`, plus the tonnes at the highest price.
+                // First try three trades at the prices `lower`, `lower + distance` and `lower +
+                // distance + 1`. `above` is the part of the total amount that exceeds the whole
+                // quantity valued at `lower`. It must equal `distance` x the tonnes of the two
+                // upper trades, plus the tonnes of the highest trade.
                 let from = ceil_div(above + least, distance + 1).max(2 * least);
                 let to =
                     (above - least).checked_div(distance).unwrap_or(quantity).min(quantity - least);
@@ -166,8 +170,8 @@ impl Target {
         None
     }
 
-    /// Iterates over candidates for the lower price, from the average downwards. Each comes with
-    /// the amount that would be left over if the whole quantity traded at that price.
+    /// Iterates over candidates for the lower price, from the average price downwards. Each item is
+    /// a price, and the total amount minus the value of the whole quantity at that price.
     fn lower_prices(&self) -> impl Iterator<Item = (i64, i128)> {
         let average = i64::try_from(self.total / i128::from(self.quantity)).unwrap_or(self.high);
         (self.low..=average.min(self.high))

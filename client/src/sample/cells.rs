@@ -138,9 +138,9 @@ impl Values for Row<'_> {
 pub fn credit_code<'r>(row: &'r Row<'_>, column: &str) -> Result<&'r str, Fault> {
     let code = row.text(column);
     let checked = uscc::validate(code);
-    // A spreadsheet may have rounded the code, which turns its last digits into zeros. One in 31
-    // such codes still has a correct final check character, so the inner check character is
-    // verified too.
+    // A spreadsheet may have rounded the credit code, which turns its last digits into zeros. One
+    // in 31 rounded codes still has a correct last check character, so the check character of the
+    // embedded organisation code is verified too.
     let body = code.get(8..16).and_then(uscc::organisation_check_character);
     let is_whole = checked.is_ok() && body == code.chars().nth(16);
     if !is_whole && registry_tables::looks_rounded(code) {
@@ -175,8 +175,8 @@ mod tests {
     use super::*;
     use crate::sample::read_trades;
 
-    /// Matches exhaustively, as programs written for an earlier release do. Adding a variant breaks
-    /// this function.
+    /// Matches every variant without a wildcard, as programs written for an earlier release do. If
+    /// a variant is added, this function stops compiling, as those programs would.
     fn kind(error: &SampleFileError) -> &'static str {
         match error {
             SampleFileError::Csv(_) => "csv",

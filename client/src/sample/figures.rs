@@ -129,7 +129,7 @@ impl DayFigures {
 /// read unchanged, and [`super::contradictions`] lists the violations.
 ///
 /// # Errors
-/// Returns the first bad row, with the column, its value and how to correct it.
+/// Fails at the first bad row. The error gives the column, its value and how to correct it.
 pub fn read_figures<R: Read>(input: R) -> Result<Vec<DayFigures>, SampleFileError> {
     Ok(read_figure_table(input)?.rows)
 }
@@ -404,7 +404,7 @@ mod tests {
         }
     }
 
-    /// These are the forms in which Excel saves the values.
+    /// The alternative spellings below are the forms in which Excel saves these values.
     #[test]
     fn other_spellings_mean_the_same_figures() {
         let expected = read(&GOOD).unwrap();

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 
 use registry_core::random::Random;
 
-/// A quantity at a price.
+/// The quantity and price of a generated trade that has no parties or time yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Fill {
     pub(super) quantity_tco2e: i64,
@@ -107,7 +107,8 @@ fn shift_all(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> Option<i12
     if worth(-span) > total_fen || worth(span) < total_fen {
         return None;
     }
-    // Binary search for the largest shift that does not exceed the total. `worth` is monotonic.
+    // Use binary search to find the largest price shift at which the fills' value does not exceed
+    // the total. That value, `worth`, is monotonic in the shift.
     let (mut fits, mut too_much) = (-span, span + 1);
     while too_much - fits > 1 {
         let middle = fits + (too_much - fits) / 2;
@@ -124,8 +125,8 @@ fn shift_all(fills: &mut [Fill], total_fen: i128, bounds: &Bounds) -> Option<i12
     Some(missing)
 }
 
-/// Raises the prices of adjustable fills by one tick, largest fill first, as long as their value
-/// stays within the target total. Returns the amount still missing.
+/// Raises prices by one fen per tonne, starting with the largest fill, to add at most `missing` fen
+/// to the total value. Fills with a fixed price are skipped. Returns the amount still missing.
 fn raise_some(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> i128 {
     let mut order: Vec<usize> = (0..fills.len()).collect();
     order.sort_by_key(|index| std::cmp::Reverse(fills[*index].quantity_tco2e));
@@ -143,7 +144,8 @@ fn raise_some(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> i128 {
 /// Moves quantity from cheaper to more expensive fills until their value has risen by exactly
 /// `missing` fen. Returns whether it succeeded.
 fn move_tonnes(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> bool {
-    // Each iteration removes most of the shortfall. The bound is only a safeguard.
+    // Each iteration removes most of the missing amount. The limit on iterations is only a
+    // safeguard.
     for _ in 0..128 {
         if missing == 0 {
             return true;
@@ -159,11 +161,11 @@ fn move_tonnes(fills: &mut [Fill], mut missing: i128, bounds: &Bounds) -> bool {
     missing == 0
 }
 
-/// Finds the transfer of quantity between two fills that adds the most value without exceeding
-/// `missing`.
+/// Finds the best way to move tonnes from a cheaper fill to a more expensive fill. The best move
+/// adds the most value without adding more than `missing` fen.
 ///
-/// It considers adjacent prices, and the lowest and the highest price. Quantity moves from the
-/// largest fill at the lower price to the smallest fill at the higher price.
+/// It considers each pair of adjacent prices, and the pair of the lowest and the highest price.
+/// Tonnes move from the largest fill at the lower price to the smallest fill at the higher price.
 fn best_move(fills: &[Fill], missing: i128, bounds: &Bounds) -> Option<(usize, usize, i64)> {
     let mut levels: BTreeMap<i64, (usize, usize)> = BTreeMap::new();
     for (index, fill) in fills.iter().enumerate() {

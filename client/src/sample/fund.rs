@@ -219,8 +219,10 @@ impl Held {
     }
 }
 
-/// Returns whether the buyer could pay for the trade from the proceeds of its earlier trades, even
-/// if it started with only the cash that those trades need.
+/// Returns whether the buyer is certain to have enough cash for the trade at index `place`.
+///
+/// The buyer is assumed to start the day with the minimum cash that its earlier trades need, and to
+/// keep the proceeds of its earlier sales.
 fn pays_from_proceeds(trades: &[DayTrade], place: usize) -> bool {
     let buyer = trades[place].buyer_account;
     let mut balance = 0;
@@ -296,7 +298,8 @@ impl Needs {
         for place in &held.cash_short {
             let trade = &trades[*place];
             let need = &mut self.accounts[index_of(trade.buyer_account)];
-            // This is the account's last trade, so `balance` includes its full payment.
+            // The held trade is the buyer's last trade of the day, so `balance` is the buyer's
+            // balance after paying for that trade in full.
             let full = -need.balance;
             let shortage = full - need.cash;
             need.cash += shortage / 2;
@@ -319,6 +322,6 @@ fn amount_fen(trade: &DayTrade) -> i128 {
 }
 
 fn index_of(account_id: u64) -> usize {
-    // `check` has found the account, and ids start at 1.
+    // `check` has already verified that the account exists, and account ids start at 1.
     account_id as usize - 1
 }

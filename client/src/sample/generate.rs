@@ -107,7 +107,8 @@ pub enum GenerateError {
     TooManyTrades {
         /// The requested or needed number of trades.
         requested: u64,
-        /// The maximum: the listed quantity in tonnes, capped at `MAX_LISTED_TRADES`.
+        /// The maximum number of listed trades. It is one per tonne of the listed quantity, and at
+        /// most `MAX_LISTED_TRADES`.
         at_most: u64,
     },
     /// A trade needs two firms.
@@ -249,8 +250,8 @@ impl Parties {
             return self.greatest_group[self.random.below(self.greatest_group.len())];
         }
         let count = self.by_activity.len();
-        // Taking the smaller of two random numbers favours the most active firms, without using
-        // floating point.
+        // The firms are ranked by activity. Taking the smaller of two random ranks favours the most
+        // active firms, without using floating point.
         let rank = self.random.below(count).min(self.random.below(count));
         self.by_activity[rank]
     }

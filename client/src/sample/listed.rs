@@ -61,8 +61,8 @@ fn trade_count(
     Ok(usize::try_from(requested).unwrap_or(usize::MAX))
 }
 
-/// Rounds down to two significant digits (1803 to 1800). The real number of trades is unknown, so a
-/// round number is used.
+/// Rounds down to two significant digits, for example 1803 to 1800. It is applied to the number of
+/// trades, because the real number is unknown.
 fn two_significant_digits(number: u64) -> u64 {
     let unit = 10_u64.pow(number.checked_ilog10().unwrap_or(0).saturating_sub(1));
     number / unit * unit
@@ -89,7 +89,8 @@ fn draw(
         .map(|(quantity, price)| Fill::new(quantity, price))
         .collect();
     for (place, price_fen) in &marked {
-        // A large trade at the day's extreme price could pull the average too far.
+        // Prefer a small quantity for the trades at the open, the high and the low. A large trade
+        // at an extreme price could move the average too far.
         let smallest =
             (0..8).map(|_| random.below(count)).min_by_key(|index| fills[*index].quantity_tco2e);
         let swapped = smallest.unwrap_or(*place);
@@ -104,8 +105,8 @@ fn draw(
     fills
 }
 
-/// Returns `wanted` distinct indexes below `count`, at most three. The first index is always 0, and
-/// the others are random.
+/// Returns `wanted` distinct indexes below `count`, where `wanted` is at most three. The first
+/// index is always 0, and the other indexes are random.
 fn distinct_places(count: usize, wanted: usize, random: &mut Random) -> Vec<usize> {
     let mut places = vec![0];
     if wanted > 1 && count > 1 {
@@ -157,7 +158,8 @@ fn walk(
 /// If any trades can match the figures, this day can. It therefore decides whether the figures are
 /// feasible, and is the fallback when no random day fits.
 struct PlainDay {
-    /// The prices that must be traded: the open, then the high and the low, without duplicates.
+    /// The prices at which at least one trade must occur: the open, then the high and the low,
+    /// without duplicates.
     marks: Vec<i64>,
     lower_price_fen: i64,
     at_lower_tco2e: i64,
@@ -193,7 +195,8 @@ impl PlainDay {
         let amount_of_rest = amount - marked_fen;
         let lower = amount_of_rest.checked_div_euclid(rest.into()).unwrap_or(0);
         let at_upper = amount_of_rest - lower * i128::from(rest);
-        // Both values are within the figures' own ranges, so the conversions cannot fail.
+        // Both values are bounded by the published figures, which fit into `i64`, so the
+        // conversions cannot fail.
         let at_upper_tco2e = i64::try_from(at_upper).unwrap_or(0);
         Ok(Self {
             marks,
@@ -203,7 +206,7 @@ impl PlainDay {
         })
     }
 
-    /// Returns the minimum number of trades that this day can be split into.
+    /// Returns the minimum number of trades into which the day's listed quantity can be split.
     fn least_count(&self) -> u64 {
         if self.marks.len() == 1 {
             let all = self.at_lower_tco2e + self.at_upper_tco2e + 1;

@@ -13,7 +13,7 @@ use super::names::{
 use super::uscc;
 use registry_core::random::Random;
 
-/// Number of firms in the national market that sample days are made for.
+/// Default number of firms in a sample day, which is the number of firms in the national market.
 pub const DEFAULT_FIRM_COUNT: usize = 3_768;
 
 /// Number of firms in the largest corporate group when there are `DEFAULT_FIRM_COUNT` firms. The
@@ -116,8 +116,8 @@ impl Population {
     /// Reads firms from a file.
     ///
     /// # Errors
-    /// Returns the first bad row, with the column, its value and how to correct it. Accounts must
-    /// be numbered 1, 2, 3, ..., and credit codes must be unique.
+    /// Fails at the first bad row. The error gives the column, its value and how to correct it.
+    /// Accounts must be numbered 1, 2, 3, ..., and credit codes must be unique.
     pub fn read<R: Read>(input: R) -> Result<Self, SampleFileError> {
         Ok(Self::read_table(input)?.0)
     }

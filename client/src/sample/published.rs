@@ -88,7 +88,7 @@ impl PublishedDay {
 /// two auction columns may be empty or absent.
 ///
 /// # Errors
-/// Returns the first bad row, with the column, its value and how to correct it.
+/// Fails at the first bad row. The error gives the column, its value and how to correct it.
 pub fn read_published_days<R: Read>(input: R) -> Result<Table<PublishedDay>, Fault> {
     let mut seen = BTreeSet::new();
     registry_tables::read(input, WITH_AUCTIONS, |row| {

@@ -135,8 +135,8 @@ impl From<&SampleTrade> for DayTrade {
 /// Only the format is checked. The registry decides whether a trade satisfies the market's rules.
 ///
 /// # Errors
-/// Returns the first bad row, with the column, its value and how to correct it. Trade numbers must
-/// be unique.
+/// Fails at the first bad row. The error gives the column, its value and how to correct it. Trade
+/// numbers must be unique.
 pub fn read_trades<R: Read>(input: R) -> Result<Vec<SampleTrade>, SampleFileError> {
     let table = read_as(input, |trade, row| {
         let remedy = "write listed (挂牌协议) or block (大宗协议)";

@@ -66,7 +66,7 @@ pub fn check_character(body: &str) -> Result<char, UsccError> {
 /// Checks that a code has 18 valid characters and the correct check character.
 ///
 /// # Errors
-/// Returns the first problem, checking from left to right.
+/// Returns the first error found in the code, checking from left to right.
 pub fn validate(code: &str) -> Result<(), UsccError> {
     let length = code.chars().count();
     let Some((last, found)) = code.char_indices().next_back().filter(|_| length == 18) else {

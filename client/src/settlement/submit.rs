@@ -87,8 +87,10 @@ pub(crate) async fn submit_trades(
     sent
 }
 
-/// Sends every chunk. `on_ack` also gets the request id of the next unacknowledged chunk, which is
-/// empty after the last chunk.
+/// Sends every chunk, and calls `on_ack` for each acknowledgement.
+///
+/// `on_ack` also receives the request id of the next unacknowledged chunk. That id is empty after
+/// the last chunk.
 async fn send_window<I: Iterator<Item = Vec<Trade>>>(
     connector: &Connector,
     signer: Option<Signer>,
@@ -149,7 +151,7 @@ async fn chunks_accepted(connector: &Connector, date: &str) -> Result<u32, Clien
     }
 }
 
-/// The chunks that are still unacknowledged after a response.
+/// The chunks that are still unacknowledged after the node has responded to a chunk.
 struct Unacknowledged<'a> {
     front_id: Option<&'a str>,
     /// Whether some of these chunks were sent over a stream that broke, so that their outcome is
@@ -226,8 +228,8 @@ pub(crate) struct Window<I> {
     limit: usize,
     /// Number of the last chunk that is sent on its own, without pipelining.
     alone_through: u32,
-    /// Whether the first supplied chunk leaves no gap: the registry has either accepted it already
-    /// or expects it next.
+    /// Whether the first supplied chunk leaves no gap in the chunk numbers. That is true if the
+    /// registry has already accepted that chunk or expects it next.
     follows_the_day: bool,
     chunks: Fuse<I>,
     next_number: u32,
@@ -261,20 +263,22 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
             unanswered: VecDeque::new(),
             in_doubt: 0,
         };
-        // This adds only the first chunk, because it is not yet known how many chunks the registry
-        // has accepted.
+        // `fill` adds only the first chunk here. Pipelining starts once it is known how many chunks
+        // the registry has accepted.
         window.fill();
         Ok(window)
     }
 
-    /// Enables pipelining for the chunks after the day's last accepted chunk.
+    /// Allows chunks with a number above `chunks_accepted` to be sent without waiting for each
+    /// acknowledgement.
     pub(crate) fn pipeline_after(&mut self, chunks_accepted: u32) {
         self.alone_through = chunks_accepted;
         self.follows_the_day = self.front_number() <= chunks_accepted.saturating_add(1);
         self.fill();
     }
 
-    /// Fills the window, and returns the chunks that were added.
+    /// Encodes chunks until the window of unacknowledged chunks is full, and returns the chunks
+    /// that were added.
     fn fill(&mut self) -> Vec<SubmitTradesRequest> {
         let mut taken = Vec::new();
         while self.has_room() {
@@ -306,7 +310,7 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
         self.unanswered.front().map_or("", |request| request.request_id.as_str())
     }
 
-    /// Encodes the next chunk into the window.
+    /// Encodes the next chunk, and adds it to the window of unacknowledged chunks.
     fn take(&mut self) -> Option<SubmitTradesRequest> {
         let trades = self.chunks.next()?;
         let chunk_number = self.next_number;
@@ -320,8 +324,8 @@ impl<I: Iterator<Item = Vec<Trade>>> Window<I> {
         Some(request)
     }
 
-    /// Removes the first chunk after its acknowledgement, and returns the chunks that can now be
-    /// sent.
+    /// Removes the oldest chunk from the window after its acknowledgement, and returns the chunks
+    /// that can now be sent.
     pub(crate) fn answered(&mut self) -> Vec<SubmitTradesRequest> {
         self.unanswered.pop_front();
         self.in_doubt = self.in_doubt.saturating_sub(1);

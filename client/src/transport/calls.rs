@@ -35,8 +35,10 @@ macro_rules! write_calls {
     };
 }
 
-/// Adds the signature header to a request. `$operation` is unused: it is passed only so that
-/// `write_calls!` repeats this call for signed operations alone.
+/// Adds the signature header to a request.
+///
+/// The macro ignores `$operation`. `write_calls!` must pass it, because that argument makes the
+/// call expand only for the methods that are marked `signed as`.
 macro_rules! signed {
     ($operation:ident, $message:ident, $signature:expr) => {
         crate::identity::signer::with_header($message, $signature.as_ref())

@@ -121,12 +121,12 @@ pub(crate) struct Attempts<'a> {
 #[derive(Debug)]
 struct FailedAttempt {
     reach: Reach,
-    /// Whether the node was unable to act as leader at that time.
+    /// Whether the node was unable to act as leader during this attempt.
     could_not_lead: bool,
     /// Whether the node had no quorum and did not find the requested item in its own state.
     lacked_it: bool,
-    /// For a node that timed out, how many more responses must name it as the leader before it is
-    /// tried again.
+    /// How many more responses must name this node as the leader before the client tries the node
+    /// again. Set only for a node that timed out.
     names_missing: Option<usize>,
     at: Instant,
     cause: String,
@@ -162,8 +162,8 @@ impl<'a> Attempts<'a> {
     /// Waits for the back-off delay, then returns the next attempt.
     ///
     /// # Errors
-    /// `Unavailable` or `Unknown` once the deadline has passed, or immediately if the call must not
-    /// be retried.
+    /// Returns `Unavailable` or `Unknown` once the deadline has passed. Returns that error
+    /// immediately if the call must not be retried.
     pub(crate) async fn next(&mut self) -> Result<Attempt, ClientError> {
         if self.wait > Duration::ZERO {
             tokio::time::sleep_until((Instant::now() + self.wait).min(self.deadline)).await;
@@ -203,7 +203,7 @@ impl<'a> Attempts<'a> {
     /// Records a failed attempt.
     ///
     /// # Errors
-    /// The call's final error, when another attempt cannot help.
+    /// Returns the error that ends the call, if another attempt cannot help.
     pub(crate) fn failed(&mut self, attempt: &Attempt, status: &Status) -> Result<(), ClientError> {
         self.connector.heard(status.metadata());
         let classified = classify(status);
@@ -280,8 +280,8 @@ impl<'a> Attempts<'a> {
 
     /// Records an attempt that timed out, and abandons it.
     pub(crate) fn silent(&mut self, attempt: &Attempt) {
-        // An attempt just before the deadline may have been too short to show that the node is
-        // slow.
+        // Mark the node as slow only if it had enough time to respond. An attempt just before the
+        // deadline may have had a very short timeout.
         if attempt.timeout >= hedge::HEDGE_DELAY {
             self.connector.hanging().note(attempt.node);
         }
@@ -325,8 +325,8 @@ impl<'a> Attempts<'a> {
         self.backoff = Backoff::new();
         self.wait = Duration::ZERO;
         self.followed = false;
-        // The next request is for a different item, so forget which nodes did not know the previous
-        // item.
+        // The next request is for a different item, so clear the record of which nodes could not
+        // find the previous item.
         self.met.values_mut().for_each(|met| met.lacked_it = false);
         self.call.request_id = request_id.map(str::to_owned);
     }

@@ -47,10 +47,11 @@ impl<'p> PlanBooks<'p> {
         })
     }
 
-    /// Compares the books with the day's current state.
+    /// Compares the exchange's own totals and hashes with those that the registry has for the day.
     ///
     /// # Errors
-    /// `ClearingDiffers` while the difference can still be disputed, otherwise `OtherTrades`.
+    /// Returns `ClearingDiffers` if the day differs and the exchange can still dispute its
+    /// clearing. Returns `OtherTrades` for any other difference.
     pub(super) fn must_match(&self, day: &Day) -> Result<(), WorkflowError> {
         match day.state() {
             DayState::Open => self.must_begin_with_chunks(day),

@@ -57,8 +57,8 @@ impl LoadOptions {
         }
     }
 
-    /// Adds to each seller's registered position the allowances that its trading position is short
-    /// of for the day's sales. A held sale can then be topped up by a move (划转), as on a real day.
+    /// Gives each seller enough `registered` allowances to cover its shortfall in `trading` for the
+    /// day. A move (划转) can then top up a held sale, as on a real day.
     #[must_use]
     pub fn with_reserves_for(self, population: &Population, trades: &[SampleTrade]) -> Self {
         self.with_reserves_for_day(population, &DayTrade::all_of(trades))
@@ -286,7 +286,8 @@ async fn register_instrument(
     compare_instrument(officers.maker(), options).await
 }
 
-/// Checks that the base price for the next day's price limits is the requested reference price.
+/// Checks that an instrument that already exists has the reference price of this load as its last
+/// closing price.
 async fn compare_instrument(
     registry: &RegistryClient,
     options: &LoadOptions,

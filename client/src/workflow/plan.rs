@@ -64,7 +64,7 @@ pub enum Stage {
     Held,
     /// The registry issues statements.
     Statements,
-    /// The registry makes the day final.
+    /// The registry finalizes the day.
     Finalize,
 }
 

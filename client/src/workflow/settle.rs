@@ -1,4 +1,4 @@
-//! Settles a day, from the exchange's trades to its final state.
+//! Settles a day, from submitting the exchange's trades to finalizing the day.
 //!
 //! The day's state drives the job: each iteration reads the state and performs the next step. A job
 //! that was interrupted at any point can therefore be run again.
@@ -75,7 +75,8 @@ struct Job<'a, P> {
     still_held: Vec<HeldTrade>,
     stages: Vec<(Stage, Duration)>,
     resumptions: u32,
-    /// The day's progress when the current step was chosen.
+    /// The day's state, and whether its statements were issued, when the job chose its current
+    /// step.
     position: Option<(DayState, bool)>,
 }
 
@@ -317,8 +318,9 @@ impl<'a, P: FnMut(SettleProgress)> Job<'a, P> {
             TopUps::Given(topups) => topups.clone(),
             TopUps::CoverShortfall => held::shortfalls(self.registry, &held).await?,
         };
-        // Send each computed top-up in a separate list. Its request id depends on its index in the
-        // list, and a repeated run computes a shorter list with only the remaining shortfalls.
+        // Send computed top-ups in lists of one. A top-up's request id depends on its index in the
+        // list. A repeated run computes only the remaining shortfalls, so in a longer list the
+        // indexes would shift.
         let list_length = match self.plan.topups {
             TopUps::CoverShortfall => 1,
             TopUps::Leave | TopUps::Given(_) => usize::MAX,

@@ -39,7 +39,8 @@ impl Column {
 /// The type of a column's values, which determines how its cells are parsed.
 #[derive(Debug)]
 pub enum Holds {
-    /// A name. It is kept as typed, except that surrounding blanks are removed.
+    /// A name. It is read exactly as the user entered it, except that surrounding blanks are
+    /// removed.
     Name,
     /// One of a fixed set of words, each of which may have aliases.
     Word(&'static [(&'static str, &'static [&'static str])]),

@@ -205,7 +205,7 @@ mod tests {
             let told = format!("code,name\nA1,{name}\n");
             assert_eq!(text(told.as_bytes()).expect(name), told);
         }
-        // Ambiguous: this could be 斜邪蟹邪 or база.
+        // These bytes are ambiguous: they are база in UTF-8, and 斜邪蟹邪 in GB18030.
         let told = text("code,name\nA1,база\n".as_bytes());
         assert!(matches!(told, Err(Problem::TwoEncodings)), "{told:?}");
         assert_eq!(text("\u{feff}база".as_bytes()).expect("marked"), "база");

@@ -26,7 +26,7 @@ pub struct Fault {
 pub struct Place {
     /// The file's name. The caller that opened the file sets it.
     pub file: Option<String>,
-    /// The sheet of a workbook.
+    /// The name of the sheet, if the file is a workbook.
     pub sheet: Option<String>,
     /// The line number, starting at 1. In a workbook, the row of the sheet.
     pub line: Option<u64>,

@@ -33,8 +33,8 @@ pub(crate) struct Search {
     /// The sheet being searched.
     sheet: Option<String>,
     rows: usize,
-    /// The row that has matched the most column names so far. Holds the number of matches, and the
-    /// error that lists the columns missing from that row.
+    /// The best candidate for the header so far: the number of column names that the row matches,
+    /// and the error that lists the row's missing columns.
     nearest: Option<(usize, Fault)>,
     /// The error to report if a row above the header declares a scaled unit, such as 10,000 t.
     unit: Option<Fault>,

@@ -3,7 +3,7 @@
 /// A remark about a table that is valid, but may not have been read as the user intended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Note {
-    /// The workbook has several sheets, and only this one was read.
+    /// The workbook has several sheets, and only the named sheet was read.
     #[error("only the sheet {0} of this workbook was read")]
     OneSheet(String),
     /// These columns of the file are not used by the table.
@@ -17,9 +17,9 @@ pub enum Note {
     MayBeRounded {
         /// The column's name in the file.
         heading: String,
-        /// The first such number.
+        /// The first of the numbers that look rounded.
         found: String,
-        /// The line of that number, starting at 1.
+        /// The line that contains the number in `found`, starting at 1.
         line: u64,
     },
 }

@@ -28,7 +28,7 @@ pub struct Table<T> {
     pub notes: Vec<Note>,
 }
 
-/// Information about a file other than its rows.
+/// The sheet from which a table was read, and the notes for the user about the file.
 #[derive(Debug, Default)]
 pub(crate) struct Origin {
     pub(crate) sheet: Option<String>,
@@ -41,7 +41,7 @@ pub(crate) type Take<'t> = &'t mut dyn FnMut(&Row<'_>) -> Result<(), Fault>;
 /// Reads a table that has these columns. `row` converts each row to the value that is stored.
 ///
 /// # Errors
-/// Returns the first fault, whether from the file or from `row`.
+/// Returns the first error, which comes either from reading the file or from the callback `row`.
 pub fn read<T>(
     mut input: impl Read,
     columns: &'static [Column],

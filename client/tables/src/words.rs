@@ -23,7 +23,7 @@ pub(crate) fn is_not_computed(cell: &str) -> bool {
     cell.starts_with('#') && ERRORS.contains(&cell.trim())
 }
 
-/// Appends a name as typed, without surrounding blanks.
+/// Appends a name exactly as the user entered it, except for surrounding blanks.
 pub(crate) fn name(cell: &str, to: &mut String) -> Result<(), Problem> {
     let text = cell.trim_matches(is_blank);
     if text.contains(['\n', '\r']) {

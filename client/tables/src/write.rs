@@ -12,7 +12,7 @@ const KEPT_DIGITS: usize = 15;
 /// Maximum column width in characters. Up to this limit, a column is as wide as its longest cell.
 const WIDEST: usize = 48;
 
-/// A cell's value, typed by how a spreadsheet should treat it.
+/// A cell's value, marked as text or as a number so that a spreadsheet treats it correctly.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cell<'a> {
     /// Free text or an identifier. It is never treated as a formula or a number.

@@ -108,7 +108,7 @@ pub fn signer_of(
 /// that a desktop or a file system added, such as `.DS_Store`, are ignored.
 ///
 /// # Errors
-/// Returns the first check that fails.
+/// Returns the error of the first check that fails.
 pub fn verify_folder(
     folder: &Path,
     authority: &PeerAuthority,

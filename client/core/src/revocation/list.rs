@@ -48,7 +48,7 @@ impl RevocationList {
     /// Parses the content of a file with one or more lists, in PEM or in DER.
     ///
     /// # Errors
-    /// If the file has no list, or if any list in it is damaged or incomplete.
+    /// Fails if the file has no revocation list, or if any list in it is damaged or incomplete.
     pub fn parse_file(bytes: &[u8]) -> Result<Vec<Arc<Self>>, InvalidList> {
         let is_marker = |window: &&[u8]| *window == PEM_BEGIN.as_bytes();
         let sections = bytes.windows(PEM_BEGIN.len()).filter(is_marker).count();
@@ -73,7 +73,7 @@ impl RevocationList {
     /// Parses the list at the start of `bytes`.
     ///
     /// # Errors
-    /// If `bytes` does not start with a list in DER.
+    /// Fails if `bytes` does not start with a revocation list in DER.
     pub fn from_der(bytes: &[u8]) -> Result<Self, InvalidList> {
         let (rest, list) = CertificateRevocationList::from_der(bytes).map_err(|_| InvalidList)?;
         let series = [
