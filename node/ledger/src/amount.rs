@@ -19,7 +19,8 @@ const TEXT_LIMIT: usize = 40;
 /// Parses an amount of yuan with at most two decimals.
 ///
 /// # Errors
-/// `FIELD_MISSING`, `NOT_A_DECIMAL`, `TOO_MANY_DECIMALS` or `OUT_OF_RANGE`.
+/// Rejects invalid text with `FIELD_MISSING`, `NOT_A_DECIMAL`, `TOO_MANY_DECIMALS` or
+/// `OUT_OF_RANGE`.
 pub fn parse_yuan(text: &str, field: &str) -> Result<Fen, Rejection> {
     parse_fen(text, field, Reason::TooManyDecimals).map(Fen)
 }
@@ -27,7 +28,7 @@ pub fn parse_yuan(text: &str, field: &str) -> Result<Fen, Rejection> {
 /// Parses a price in yuan per tonne. The tick is 0.01 yuan.
 ///
 /// # Errors
-/// `FIELD_MISSING`, `NOT_A_DECIMAL`, `TICK` or `OUT_OF_RANGE`.
+/// Rejects invalid text with `FIELD_MISSING`, `NOT_A_DECIMAL`, `TICK` or `OUT_OF_RANGE`.
 pub fn parse_price(text: &str, field: &str) -> Result<Price, Rejection> {
     parse_fen(text, field, Reason::Tick).map(Price)
 }

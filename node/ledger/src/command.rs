@@ -175,7 +175,7 @@ pub enum Command {
         /// The resolution, 1 to 1,000 bytes.
         resolution: String,
     },
-    /// Makes the day final.
+    /// Finalizes the settlement day, after which its trades and their statuses cannot change.
     FinalizeDay(Date),
     /// Suspends a settlement day.
     SuspendDay(Date),
@@ -339,8 +339,8 @@ pub enum Command {
     SetConsent { account: AccountId, bank: BankId, until: Option<Date> },
     /// A seller returns allowances that the reserve delivered on its behalf.
     ReturnTonnes { account: AccountId, instrument: InstrumentCode, quantity: Quantity },
-    /// Charges an account's trading fees for all days up to and including `through`, which must be
-    /// final.
+    /// Charges an account's trading fees for all settlement days up to and including `through`.
+    /// Those days must be finalized.
     ChargeTradingFees { account: AccountId, bank: BankId, through: Date },
     /// Pays collected fees, or money from the reserve, out of the market. Needs a checker.
     PayOut { bank: BankId, from_reserve: bool, amount: Fen, document: String },

@@ -14,7 +14,8 @@ pub struct Entry {
     /// The leader's clock when it proposed the entry. Ledger time is the greatest such value so
     /// far.
     pub proposed_at: LedgerTime,
-    /// Random bytes chosen by the leader. All zeros in logs written by older releases.
+    /// Random bytes chosen by the leader, from which the salts of the entry's events are derived.
+    /// All zeros in logs written by older releases.
     pub salt: [u8; 32],
     /// The caller's identity from its TLS certificate, e.g. `exchange/sh`.
     pub actor: String,

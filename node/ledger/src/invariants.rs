@@ -89,10 +89,10 @@ impl Ledger {
         let pending_in: DenseSet = self.pending_in.iter().map(|id| id.0).collect();
         for (number, stored) in (1_u32..).zip(self.balances.iter()) {
             count(&mut report.accounts);
-            // Every account that must be rewritten when the next day opens must be in the index
-            // `pending_in`. The index may hold other accounts too. An account stays in it if it
-            // changes again under version 10 of the rules. From version 12, it also stays if a
-            // surrender or a security has used up its pending allowances.
+            // The index `pending_in` must list every account whose balances must be rewritten when
+            // the next day opens. It may also list accounts that need no rewrite, for two reasons.
+            // Under version 10 of the rules, the account's balances may have changed again. From
+            // version 12, its pending allowances may have been surrendered or locked as security.
             let is_indexed = match pending_in.contains(number) {
                 true => stored.has_pending_in() || self.rules_version() >= FINANCIAL_CONTROLS,
                 false => !stored.needs_release_on_opening(),
@@ -139,8 +139,8 @@ impl Ledger {
         let mut sums = PositionTotals::default();
         self.all_balances().for_each(|(_, balances)| sums.add(balances));
         let same = self.instruments.keys().all(|code| sums.of(*code) == self.totals.of(*code));
-        // The totals are up to date only while the ledger is sealed, because changed balances are
-        // added back to them during sealing.
+        // Compare the totals only if the digests are up to date. Changed balances are missing from
+        // the totals until they have been hashed again.
         ensure(same || !self.is_sealed(), || {
             format!("positions add up to {sums:?}, kept are {:?}", self.totals)
         })
@@ -320,7 +320,7 @@ impl Ledger {
         ensure(nothing_else, || format!("pledged {pledged:?} and frozen {frozen:?} of nobody"))
     }
 
-    /// Checks that every day except the last is final.
+    /// Checks that every settlement day except the latest is finalized.
     fn check_days_in_order(&self) -> Result<(), BrokenInvariant> {
         let Some((last, _)) = self.days.last_key_value() else { return Ok(()) };
         for (date, day) in self.days.range(..last) {

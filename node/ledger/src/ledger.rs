@@ -154,7 +154,8 @@ impl Ledger {
         self.apply_keyed(entry, request.map(|request| RequestKey::of(&entry.actor, &request.id)))
     }
 
-    /// Like `apply`, for a caller that has already computed the request's key.
+    /// Like `apply`, for a caller that has already computed the `RequestKey` of the entry's
+    /// request.
     pub(crate) fn apply_keyed(&mut self, entry: &Entry, key: Option<RequestKey>) -> Answer {
         self.advance_time(entry.proposed_at);
         self.forget_expired_answers();
@@ -180,8 +181,8 @@ impl Ledger {
                     .and_then(|()| self.execute_signed_command(entry));
                 self.note_inconsistency(&outcome);
                 let answer = self.answer(entry, outcome);
-                // Responses are not stored before the genesis, so that the same request can succeed
-                // after the cluster is bootstrapped.
+                // No response is stored before the cluster is bootstrapped, so that a request that
+                // was rejected then can succeed when it is retried afterwards.
                 if let Some((key, id, fingerprint)) = asked
                     && self.genesis.is_some()
                 {

@@ -9,11 +9,11 @@ use crate::settlement::auction::AuctionNotice;
 use crate::types::{AccountId, BankId, Date, Fen, Quantity};
 
 stored_enum! {
-    /// The result of a successful command.
+    /// The result of a successful command that was introduced in version 9 of the rules or later.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum MarketReceipt ("market receipt") {
-        /// The CCER registry's report of frozen reductions was recorded as an offset, now or by an
-        /// earlier command.
+        /// The CCER registry's report of frozen CCER was recorded as an offset, either by this
+        /// command or by an earlier one.
         Offset = 1 {
             offset: Offset,
         }

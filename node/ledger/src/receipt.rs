@@ -104,7 +104,8 @@ pub enum Receipt {
         /// The quantity of collateral.
         quantity: Quantity,
     },
-    /// A pledgee withdrew proceeds.
+    /// A pledgee bank withdrew money that it had received from sales of collateral or from
+    /// pledgors' payments.
     Proceeds {
         bank: BankId,
         /// The remaining proceeds.
@@ -133,7 +134,7 @@ pub enum Receipt {
     Compliance(Box<ComplianceReceipt>),
     /// The result of a carbon inclusion command.
     Inclusive(InclusiveReceipt),
-    /// The row that was added to a parameter.
+    /// The parameter value that was set, as a new row of the parameter table.
     Parameter(Box<ParameterRow>),
     /// The repo after the change.
     Repo(Box<Repo>),
@@ -186,7 +187,7 @@ pub struct BankClearing {
     pub pays: Fen,
 }
 
-/// The day's obligations per bank, in order of bank id.
+/// The amounts that each bank must pay and receive for one settlement day, in order of bank id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clearing {
     pub date: Date,

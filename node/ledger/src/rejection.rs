@@ -125,7 +125,7 @@ reasons! {
 
     /// The date is a Saturday, a Sunday or a holiday.
     NotTradingDay = 50, "NOT_TRADING_DAY";
-    /// The previous settlement day is not final.
+    /// The previous settlement day has not been finalized.
     PreviousDayUnresolved = 51, "PREVIOUS_DAY_UNRESOLVED";
     /// The date is after the current date in Beijing, by ledger time.
     FutureDay = 52, "FUTURE_DAY";
@@ -174,7 +174,7 @@ reasons! {
     TradesHeld = 73, "TRADES_HELD";
     /// Statements have not been issued.
     StatementsMissing = 74, "STATEMENTS_MISSING";
-    /// The objection is late, because the day is final.
+    /// The objection is too late, because the day has been finalized.
     ObjectionLate = 75, "OBJECTION_LATE";
     /// An objection is unresolved.
     ObjectionOpen = 76, "OBJECTION_OPEN";
@@ -283,7 +283,7 @@ reasons! {
     CcerShare = 160, "CCER_SHARE";
     /// The surrender would exceed the obligation.
     OverSurrender = 161, "OVER_SURRENDER";
-    /// No such surrender exists among the firms of this province.
+    /// No firm of this province has a surrender with this number.
     UnknownSurrender = 162, "UNKNOWN_SURRENDER";
     /// The surrender has already been approved or declined.
     SurrenderClosed = 163, "SURRENDER_CLOSED";
@@ -371,8 +371,8 @@ reasons! {
     OffsetConflict = 251, "OFFSET_CONFLICT";
     /// These offsets are not eligible for the obligation.
     OffsetNotEligible = 252, "OFFSET_NOT_ELIGIBLE";
-    /// These units cannot be issued here, because another registry holds them or they belong under
-    /// another instrument.
+    /// These allowances or CCER cannot be issued here, because another registry holds them or they
+    /// belong under another instrument.
     NotIssuedHere = 253, "NOT_ISSUED_HERE";
     /// No auction notice matches the trade.
     UnknownAuction = 254, "UNKNOWN_AUCTION";
@@ -424,8 +424,8 @@ reasons! {
 
     /// No signing policy for log checkpoints is in force.
     NoPolicy = 280, "NO_POLICY";
-    /// The public log with this name ended with a restore or a failover, so a new policy must use a
-    /// new name.
+    /// A restore or a failover ended the public log of this name, so a new signing policy must use
+    /// a new log name.
     OriginEnded = 281, "ORIGIN_ENDED";
     /// The account has no such cancellation.
     UnknownCancellation = 282, "UNKNOWN_CANCELLATION";

@@ -78,16 +78,17 @@ pub(crate) const TOPUP_WINDOW_RESTARTS_ON_RESUME: u32 = 4;
 /// the others.
 pub(crate) const PER_MAKER_PROPOSAL_LIMITS: u32 = 4;
 
-/// Since version 4, a repo cannot open if its return leg fell due while it was on offer. Before,
-/// the buyer could earn the interest without lending.
+/// Since version 4, a repo cannot open if its return leg fell due while the offer awaited
+/// acceptance. Before, the buyer could earn the interest without lending.
 pub(crate) const REPO_OPENS_BEFORE_ITS_RETURN: u32 = 4;
 
 /// Since version 4, a pledge cannot be accepted or activated after its loan's maturity. Before,
 /// maturity was checked only for the offer.
 pub(crate) const MATURITY_ENDS_OFFERS: u32 = 4;
 
-/// Since version 4, the period whose sales determine a carry-over cannot include a day that can
-/// still be opened. Before, that day's trades could change the net sales after the carry-over.
+/// Since version 4, the period whose net sales determine a carry-over limit cannot include a day
+/// that can still be opened. Before, trades added to such a day could change the net sales after
+/// the carry-over.
 pub(crate) const CARRY_OVER_EXCLUDES_OPENABLE_DAYS: u32 = 4;
 
 /// Since version 5, a retry is recognized by the values of its fields. Before, it had to be written
@@ -155,9 +156,10 @@ pub const PROOFS: u32 = 11;
 /// assets that undelivered trades need.
 pub(crate) const TRADES_BIND_EVERY_PAYMENT: u32 = 12;
 
-/// Since version 12, an account restriction blocks two more things: using the account's allowances
-/// to cover a shortfall at settlement, and accepting an offer that it made before it was
-/// restricted.
+/// Since version 12, an account restriction blocks two more things:
+///
+/// - using the account's allowances to cover a shortfall at settlement
+/// - the acceptance of an offer that the account made before it was restricted
 pub(crate) const RESTRICTIONS_BIND_EVERY_STEP: u32 = 12;
 
 /// Since version 12, a provincial account sells only in its own auctions.
@@ -238,8 +240,8 @@ pub(crate) const TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES: u32 = 13;
 pub(crate) const IMPORTS_BRING_NO_MONEY: u32 = 13;
 
 impl Ledger {
-    /// Returns the version of the rules in force. A restored registry keeps the version of its
-    /// source.
+    /// Returns the version of the rules in force. A restored registry keeps the version that was in
+    /// force in its backup.
     #[must_use]
     pub fn rules_version(&self) -> u32 {
         match (&*self.topology, &*self.restoration) {

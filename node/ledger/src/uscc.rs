@@ -14,8 +14,8 @@ pub const LENGTH: usize = 18;
 /// Validates a credit code's length, characters and check character, and returns its bytes.
 ///
 /// # Errors
-/// `FIELD_MISSING`, `TOO_LONG`, `OUT_OF_RANGE` (too short), `BAD_CHARACTER` or
-/// `CHECK_CHARACTER`, all naming the field `uscc`.
+/// Rejects an invalid code with `FIELD_MISSING`, `TOO_LONG`, `OUT_OF_RANGE` (too short),
+/// `BAD_CHARACTER` or `CHECK_CHARACTER`. The rejection names the field `uscc`.
 pub fn check(code: &str) -> Result<[u8; LENGTH], Rejection> {
     const FIELD: &str = "uscc";
     let refuse = |reason, message: String| Err(Rejection::new(reason, FIELD, message));

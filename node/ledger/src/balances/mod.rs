@@ -35,11 +35,11 @@ pub(crate) struct Balances {
     /// The count of settlement days opened so far, taken when these balances last changed. 0 means
     /// unknown.
     changed_on: u32,
-    /// The number of the last batch of changes in which this entry was handed to the store. This
-    /// field is not itself stored.
+    /// The call of `take_changes`, by number, for which these balances were last listed as changed.
+    /// It prevents listing them twice, and is not stored on disk.
     pub(crate) changes_round: u32,
-    /// The hash that this record currently contributes to the ledger's digests, or all zeros if it
-    /// contributes nothing.
+    /// The hash that these balances currently contribute to the state digest, or all zeros if they
+    /// are not included in it.
     pub(crate) summed: [u8; 32],
 }
 

@@ -76,8 +76,9 @@ impl Ledger {
         last.is_some_and(|last| self.trading_fees(account, charged, last) != Some(Fen(0)))
     }
 
-    /// Sums the fees of the days after `after`, up to and including `through`. A day's fee is its
-    /// rate times the account's purchases and sales, rounded half up to the fen.
+    /// Sums an account's trading fees for the days after `after`, up to and including `through`. A
+    /// day's fee is that day's fee rate times the value of the account's purchases and sales,
+    /// rounded half up to the fen.
     fn trading_fees(&self, account: AccountId, after: Option<Date>, through: Date) -> Option<Fen> {
         let days = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Included(through));
         self.days.range(days).try_fold(Fen(0), |sum, (date, day)| {

@@ -29,8 +29,8 @@ pub struct PaymentInstructions {
     pub paid: Fen,
     /// The net amount that the bank receives from the other banks. It equals the sum of the lines.
     pub interbank: Fen,
-    /// Number of held trades, which may still be delivered. The instructions are final when this
-    /// is 0.
+    /// Number of held trades, which may still be delivered. Once it is 0, the trades' payments
+    /// cannot change.
     pub held_trades: u64,
     /// SHA-256 of the lines, as specified in `docs/formats.md`.
     pub sha256: [u8; 32],
@@ -45,8 +45,8 @@ impl PaymentInstructions {
     }
 }
 
-/// The progress of a settlement day, as far as it affects one bank's payments. The bank's payments
-/// for trades stay the same as long as this value does.
+/// Identifies one bank's payments for a settlement day, together with the day's counts of trades.
+/// As long as this value is unchanged, so are the bank's payments for trades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PaymentDay {
     pub date: Date,
@@ -75,8 +75,8 @@ impl Ledger {
         Ok(PaymentInstructions::of(day, sides))
     }
 
-    /// Returns the progress of a delivered day, from which a bank's payment instructions are
-    /// computed.
+    /// Returns a delivered day's counts of all, delivered and held trades. They are the starting
+    /// point for computing a bank's payment instructions.
     ///
     /// # Errors
     /// Fails in the same cases as [`Ledger::payment_instructions`].

@@ -92,10 +92,10 @@ impl Ledger {
         }
     }
 
-    /// Seizes an account's locked proceeds to settle its overdue debt of allowances.
+    /// Seizes an account's locked sale proceeds to settle its overdue debt of allowances.
     ///
-    /// The owed allowances are valued at the last closing price. The reserve receives the value of
-    /// as many owed tonnes as the money covers, and the rest of the money is unlocked.
+    /// The money pays off as many of the owed tonnes as it can, at the last closing price, and that
+    /// amount goes to the reserve. The rest of the money is unlocked.
     pub(crate) fn take_locked_proceeds(
         &mut self,
         (account, bank): (AccountId, BankId),

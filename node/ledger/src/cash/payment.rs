@@ -129,8 +129,8 @@ impl Ledger {
         self.payments.get(&PaymentKey::of(bank, reference)).copied()
     }
 
-    /// Returns whether any payment was booked under a reference. If so, the store has a kind of
-    /// record that older releases cannot read.
+    /// Returns whether any payment was booked under a bank reference. If so, the store has a kind
+    /// of record that older releases cannot read.
     #[must_use]
     pub fn has_payments(&self) -> bool {
         !self.payments.is_empty()

@@ -189,8 +189,8 @@ impl Ledger {
         }
     }
 
-    /// Computes how much money the trade's buyer is short of. Returns the bank's control accounts
-    /// as they will be once the reserve has paid that amount, and the amount itself.
+    /// Returns the control accounts of the buyer's bank as they will be after the reserve has paid
+    /// the buyer's shortfall, and the amount of that shortfall.
     fn reserve_for(&self, trade: &Trade) -> Result<(ControlAccounts, Fen), Rejection> {
         const FIELD: &str = "trade_number";
         let Trade { number, buyer, buyer_bank: bank, .. } = *trade;

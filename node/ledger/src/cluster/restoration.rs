@@ -31,11 +31,11 @@ pub struct Restoration {
     pub term: u64,
     /// The source cluster's state digest immediately after the last restored log entry.
     pub state_digest: [u8; 32],
-    /// Number of events in the source's journal.
+    /// Number of events in the source cluster's journal.
     pub events: u64,
-    /// Root of the Merkle tree over the source's events.
+    /// Root of the Merkle tree over the source cluster's events.
     pub root_sha256: [u8; 32],
-    /// The rules version that was in force in the source.
+    /// The rules version that was in force in the source cluster.
     pub rules_version: u32,
     /// The ids of all clusters that this ledger has belonged to, oldest first.
     pub former_cluster_ids: Vec<String>,

@@ -123,9 +123,9 @@ impl Ledger {
         }
         let mut after = now.clone();
         if takes_back {
-            // The leader may already have made the city's nodes Raft voters without having
-            // confirmed that yet. Assume that it has, so that the city counts as out only once the
-            // leader confirms their removal.
+            // The leader may already have made the returning city's nodes Raft voters, without yet
+            // confirming it in the ledger. Assume that it did. The city then counts as out of the
+            // quorum only after the leader confirms that those voters were removed.
             after.in_force = now.voters();
         }
         after.one_city = Some(OneCity {

@@ -5,19 +5,20 @@ use super::book::Entry;
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
-/// Maximum number of limits that one command sets, and of applications that one command processes.
+/// Maximum number of carry-over limits that one command sets. It is also the maximum number of
+/// applications that one command processes.
 pub const CARRY_OVERS_PER_ORDER: usize = 500;
 
 /// A command for carry-over by application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CarryOverCommand {
-    /// Sets several firms' limits atomically. Needs a checker.
+    /// Sets several firms' carry-over limits atomically. Needs a checker.
     FixLimits { to: InstrumentCode, cut_off: Date, firms: Vec<CarryOverFigures>, document: String },
     /// Applies for a carry-over, and sets the registered allowances aside.
     Apply { account: AccountId, from: InstrumentCode, to: InstrumentCode, quantity: Quantity },
     /// Declines an application, and returns its allowances.
     Decline { account: AccountId, application: u64, reason: String },
-    /// Executes several applications atomically. Needs a checker.
+    /// Executes several carry-over applications atomically. Needs a checker.
     Process { applications: Vec<u64>, document: String },
 }
 

@@ -62,7 +62,8 @@ pub enum ComplianceCommand {
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Applies to surrender, and sets the units aside until the province decides.
+    /// Applies to the province to surrender allowances or CCER, and sets them aside until the
+    /// province decides.
     ApplySurrender {
         account: AccountId,
         year: ComplianceYear,
@@ -70,14 +71,14 @@ pub enum ComplianceCommand {
         /// The quantity, which must be positive.
         quantity: Quantity,
     },
-    /// Approves a surrender, which retires its units permanently.
+    /// Approves a surrender, which permanently retires its allowances or CCER.
     ApproveSurrender {
         /// The province that received the application.
         province: ProvinceCode,
         /// The application's number.
         surrender: u64,
     },
-    /// Declines a surrender, and returns its units to their holder.
+    /// Declines a surrender, and returns its allowances or CCER to their holder.
     DeclineSurrender {
         /// The province that received the application.
         province: ProvinceCode,
@@ -138,12 +139,12 @@ pub enum ComplianceCommand {
         /// First day whose trades count towards the account's net sales.
         sold_from: Date,
         /// Last day whose trades count towards the account's net sales. That day must have passed,
-        /// and every settlement day in the period must be final.
+        /// and every settlement day in the period must be finalized.
         sold_to: Date,
         /// Reference of the decision, 1 to 200 bytes.
         document: String,
     },
-    /// Cancels units voluntarily and permanently.
+    /// Cancels allowances or CCER voluntarily and permanently.
     Cancel {
         account: AccountId,
         instrument: InstrumentCode,

@@ -14,7 +14,7 @@ use crate::types::{AccountId, Date, DayState};
 pub(super) struct LatePurchase {
     pub(super) tonnes: i64,
     pub(super) traded_on: Date,
-    /// The last day on which the firm can surrender the purchase in time.
+    /// The last day on which the firm can surrender the purchased allowances without being late.
     pub(super) due_on: Date,
 }
 

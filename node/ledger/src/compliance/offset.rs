@@ -1,11 +1,11 @@
 //! Offsets (抵销): certified emission reductions (CCER) that a firm uses towards its obligation.
 //!
-//! The CCER registry freezes a firm's reductions and reports them to this ledger as an item. The
+//! The CCER registry freezes some of a firm's CCER and reports them to this ledger as one item. The
 //! firm then surrenders or releases parts of that item.
 //!
-//! An item that cannot be used is not rejected. It is recorded and immediately released. If it were
-//! not recorded, a delayed copy of the report could be accepted after the CCER registry had been
-//! told to release the reductions.
+//! An item that cannot be used is not rejected. It is recorded and immediately released. Otherwise
+//! a delayed copy of the report could be accepted after the CCER registry had been told to release
+//! those CCER.
 
 use super::surrender::check_within;
 use super::{
@@ -104,7 +104,7 @@ impl Ledger {
     }
 
     /// Applies to surrender part of an offset. A court freeze of the account does not block this,
-    /// because the reductions are held by the CCER registry.
+    /// because the CCER are held in the CCER registry.
     fn surrender_offset(
         &mut self,
         account: AccountId,

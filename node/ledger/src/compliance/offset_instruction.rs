@@ -85,9 +85,9 @@ impl Ledger {
         instruction
     }
 
-    /// Records the CCER registry's response to an instruction. Reductions that it has cancelled
-    /// count as surrendered, even if the firm's obligation has changed since the province approved
-    /// them.
+    /// Records the CCER registry's response to an instruction. CCER that it has cancelled count as
+    /// surrendered, even if the firm's obligation has changed since the province approved the
+    /// surrender.
     pub(super) fn answer_instruction(
         &mut self,
         number: u64,

@@ -1,5 +1,5 @@
-//! Types for offsets: reductions held by the CCER registry, and the instructions sent to it. These
-//! reductions never enter a holding in this ledger.
+//! Types for offsets, which are CCER held in the CCER registry, and for the instructions sent to
+//! that registry. These CCER never enter a holding in this ledger.
 
 use super::book::Entry;
 use super::{ComplianceYear, ProvinceCode};
@@ -10,8 +10,8 @@ use crate::types::{AccountId, Date, LedgerTime, Quantity};
 /// registry to the CCER registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OffsetCommand {
-    /// Reports that the CCER registry has frozen some of a firm's reductions, so that the firm can
-    /// use them as an offset.
+    /// Reports that the CCER registry has frozen some of a firm's CCER, so that the firm can use
+    /// them as an offset.
     Receive(Box<OffsetItem>),
     /// Applies to the firm's province to surrender part of an offset.
     Surrender { account: AccountId, year: ComplianceYear, offset: u64, quantity: Quantity },
@@ -21,7 +21,8 @@ pub enum OffsetCommand {
     Answer { instruction: u64, is_refused: bool, answer: String },
 }
 
-/// Reductions from one project, as frozen by the CCER registry. Each text field is 1 to 200 bytes.
+/// CCER from one project that the CCER registry has frozen for a firm. Each text field is 1 to 200
+/// bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetItem {
     /// The CCER registry's reference, which it never reuses.
@@ -38,17 +39,17 @@ pub struct OffsetItem {
     pub quantity: Quantity,
 }
 
-/// The reason why reductions that the CCER registry reported cannot be used as an offset for any
-/// year.
+/// The reason why CCER that the CCER registry reported cannot be used as an offset for any year.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OffsetRefusal {
-    /// No open emitter account matches the item's account number and credit code.
+    /// The account number and credit code that the CCER registry reported match no open account of
+    /// an emitter.
     NotBound,
-    /// The project's owner is an emitter.
+    /// The project that generated the CCER is owned by an emitter.
     EmittersProject,
 }
 
-/// Reductions that the CCER registry has frozen for a firm, and how much of them has been used.
+/// CCER that the CCER registry has frozen for a firm, and how many of them have been used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offset {
     /// A sequential number, starting at 1.
@@ -80,14 +81,14 @@ pub enum InstructionState {
     Refused,
 }
 
-/// An instruction to the CCER registry to cancel or release frozen reductions. That registry
+/// An instruction to the CCER registry to cancel or release CCER that it has frozen. That registry
 /// identifies the instruction by its `reference` and `part`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetInstruction {
     /// A sequential number, starting at 1.
     pub number: u64,
     pub offset: u64,
-    /// The CCER registry's reference for the frozen reductions.
+    /// The CCER registry's reference for the frozen CCER.
     pub reference: String,
     /// The instruction's number among the instructions for the same offset, starting at 1.
     pub part: u32,

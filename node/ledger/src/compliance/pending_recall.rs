@@ -1,8 +1,8 @@
 //! Pending recalls: allowances that a firm must still give back because it was allocated too many.
 //!
 //! A recall can take only the allowances in the `registered` position, so officers record the rest
-//! as a claim on the account. Until later recalls have collected the claim, the account must leave
-//! that quantity in `registered`.
+//! as still owed. Until later recalls have collected that quantity, the account must leave it in
+//! `registered`.
 
 use super::QUANTITY;
 use crate::journal::EventKind;

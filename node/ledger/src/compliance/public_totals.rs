@@ -20,7 +20,7 @@ use crate::receipt::Holding;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 impl Ledger {
-    /// Returns the time up to which entries are published.
+    /// Returns the publication cut-off: only compliance entries before this time are published.
     ///
     /// The cut-off advances to the end of a day once at least `minimum-group` different firms have
     /// had entries since the previous cut-off. Only days before `today` count.

@@ -119,8 +119,8 @@ impl Ledger {
     }
 }
 
-/// Returns the tonnes that the firm had applied to surrender by the end of a day. A declined
-/// application still counts if its grace period extends beyond that day.
+/// Returns the tonnes that the firm had applied to surrender by the end of `date`. A declined
+/// application still counts if the firm's time to apply again runs past that date.
 fn applied_by(applications: &[Application], date: Date) -> i64 {
     let counts = |it: &&Application| {
         it.applied_at < beijing_day_end(date) && it.declined.is_none_or(|(_, until)| date < until)
@@ -128,11 +128,11 @@ fn applied_by(applications: &[Application], date: Date) -> i64 {
     applications.iter().filter(counts).fold(0, |sum, it| sum.saturating_add(it.quantity))
 }
 
-/// Returns the largest quantity that the firm's applications added up to at any one moment, up to
-/// the end of a day.
+/// Returns the peak total quantity of the firm's surrender applications that were valid at the same
+/// time, up to the end of `date`.
 ///
-/// At most this quantity counts on the first due date. Otherwise a declined application and the
-/// application that replaced it would both count.
+/// No more than this quantity counts towards the first due date. Otherwise a declined application
+/// and its replacement would both count.
 fn most_at_one_time(applications: &[Application], date: Date) -> i64 {
     let end = LedgerTime(beijing_day_end(date).0.saturating_sub(1));
     let at = |moment: LedgerTime, is_before_declines: bool| {

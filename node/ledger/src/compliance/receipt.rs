@@ -25,8 +25,8 @@ stored_enum! {
         Surrender = 3 {
             /// The surrender in its new state.
             surrender: Surrender,
-            /// The firm's holding after the command. If the caller is a holder that surrenders on
-            /// the firm's behalf, this is that holder's holding instead.
+            /// The firm's holding after the command. If another holder surrenders on the firm's
+            /// behalf and sent the command, this is the sender's holding instead.
             holding: Holding,
         }
         /// Units were cancelled.

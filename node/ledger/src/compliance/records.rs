@@ -46,8 +46,8 @@ stored_struct!(Cancellation:
 stored_struct!(CarryOver:
     number, account, from, to, quantity, sold_from, sold_to, net_sold, document, decided_at);
 
-/// A marker that is stored in place of a surrender's state byte when the surrender has a `Giver`.
-/// The giver and then the real state follow it.
+/// A marker byte (0) that says that a stored surrender has a `Giver`. It is written where the state
+/// byte normally is, and is followed by the giver and then the real state.
 ///
 /// No state is encoded as 0, so a surrender without a giver has the same bytes in every version of
 /// the rules.

@@ -72,7 +72,7 @@ impl Ledger {
     }
 
     /// # Errors
-    /// The errors of [`Ledger::obligation`].
+    /// Fails in the same cases as [`Ledger::obligation`].
     pub fn year_standing(
         &self,
         account: AccountId,

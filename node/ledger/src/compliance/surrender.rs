@@ -87,7 +87,8 @@ impl Ledger {
         let (open, holding) = self.pending_surrender(province, number)?;
         let Surrender { account, year, instrument, quantity, .. } = open;
         let line = self.compliance.years.get(&(year, account)).copied().unwrap_or_default();
-        // Check again, because the emissions may have been corrected since the application.
+        // Check the quantity against the obligation again, because the emissions may have been
+        // corrected since the application.
         let share = self.surrender_terms(year).ccer_share;
         let decided = self.decided_means(account, year, line.surrendered)?;
         check_within(&line, decided, share, instrument, quantity, "surrender_id")?;
@@ -149,8 +150,8 @@ impl Ledger {
         Ok(self.surrender_receipt(surrender, account))
     }
 
-    /// Returns the surrendered quantities `means`, plus the offsets that the province has approved
-    /// and the CCER registry has not yet confirmed.
+    /// Adds the offsets that the province has approved, but the CCER registry has not yet
+    /// confirmed, to the already surrendered quantities in `means`. Returns the sum.
     fn decided_means(
         &self,
         account: AccountId,
@@ -232,7 +233,8 @@ impl Ledger {
         })
     }
 
-    /// Builds a pending surrender application with the next number. It uses the firm's own units.
+    /// Builds a pending surrender application with the next number, for allowances or CCER from the
+    /// firm's own holding.
     pub(super) fn new_surrender(
         &self,
         account: AccountId,
@@ -256,8 +258,9 @@ impl Ledger {
         }
     }
 
-    /// Builds a surrender's receipt, which shows the current holding of the account `of`. The
-    /// caller chooses `of` so that a helper's holding is never shown to the firm or the province.
+    /// Builds a surrender's receipt, which shows the current holding of the account `of`. If
+    /// another holder surrenders for the firm, the caller must choose `of` so that the firm and the
+    /// province never see that holder's holding.
     pub(super) fn surrender_receipt(&self, surrender: Surrender, of: AccountId) -> Receipt {
         let holding = self.balances_at(of).map(|held| held.holding(surrender.instrument));
         ComplianceReceipt::Surrender { surrender, holding: holding.unwrap_or_default() }.into()
@@ -286,7 +289,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::SurrenderClosed, FIELD, message));
         }
         let holder = self.known_balances(found.holder(), "account_id")?;
-        // An offset's reductions stay in the CCER registry, so nothing is reserved here.
+        // An offset's CCER stay in the CCER registry, so nothing is reserved here.
         if self.offset_of(found).is_none() {
             let (claim, of) =
                 (format_args!("surrender {number}"), (found.holder(), found.instrument));
@@ -361,8 +364,8 @@ impl Compliance {
     }
 }
 
-// The sums in these two functions cannot overflow, because they count only units that accounts once
-// held.
+// The sums in this function and the next cannot overflow, because they count only allowances and
+// CCER that accounts once held.
 fn more(means: &mut SurrenderQuantities, instrument: InstrumentCode, quantity: Quantity) {
     let part = means.part_mut(instrument);
     *part = part.checked_add(quantity).unwrap_or_default();

@@ -47,7 +47,8 @@ impl ComplianceYear {
         self.0
     }
 
-    /// Returns the vintages that can be surrendered for this year before version 7 of the rules.
+    /// Returns the vintages that can be surrendered for this compliance year under rules older than
+    /// version 7.
     pub(crate) fn era(self) -> Vintages {
         if self.0 < 2025 { Vintages(2019, 2024) } else { Vintages(2025, 2099) }
     }
@@ -96,8 +97,8 @@ pub enum SurrenderState {
     /// The firm has asked another holder to provide the allowances, and that holder has not
     /// responded. Nothing is set aside yet.
     Asked,
-    /// The province has approved the use of an offset, and the CCER registry has not yet confirmed
-    /// that it cancelled the reductions.
+    /// The province has approved the use of an offset, but the CCER registry has not yet confirmed
+    /// that it cancelled the CCER.
     Confirming,
 }
 
@@ -105,7 +106,8 @@ stored_numbers!(SurrenderState, "state of a surrender":
     Pending = 1, Approved = 2, Declined = 3, Asked = 4, Confirming = 5);
 
 stored_enum! {
-    /// The source of a surrender's units, if it is not the firm's own holding.
+    /// The source of the allowances or CCER in a surrender, if they do not come from the firm's own
+    /// holding.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum Giver ("giver") {
         /// Another holder that surrenders its allowances on the firm's behalf.
@@ -118,7 +120,7 @@ stored_enum! {
             /// Reference of the province's decision.
             document: String,
         }
-        /// The firm's reductions held by the CCER registry.
+        /// The firm's CCER, which are held in the CCER registry.
         OtherRegistry = 3 {
             offset: u64,
         }
@@ -151,7 +153,7 @@ pub struct Allocation {
     /// The credited account, or the debited account for a recall.
     pub account: AccountId,
     pub instrument: InstrumentCode,
-    /// Pre-allocation, true-up or recall.
+    /// Whether this is a pre-allocation, an additional allocation after verification, or a recall.
     pub kind: AllocationKind,
     /// The quantity, which is positive.
     pub quantity: Quantity,
@@ -203,7 +205,7 @@ pub struct Surrender {
     pub decided_at: Option<LedgerTime>,
     /// The reason for declining. Empty unless the application was declined.
     pub reason: String,
-    /// The source of the units, or `None` for the firm's own holding.
+    /// The source of the surrendered allowances or CCER, or `None` for the firm's own holding.
     pub giver: Option<Giver>,
 }
 
@@ -304,7 +306,7 @@ pub struct SurrenderQuantities {
 }
 
 impl SurrenderQuantities {
-    /// Returns the allowances and the reductions added together.
+    /// Returns the total of allowances and CCER.
     #[must_use]
     pub fn total(&self) -> i128 {
         i128::from(self.allowances.0).saturating_add(self.reductions.0.into())

@@ -84,7 +84,7 @@ impl Ledger {
     /// Rejects an approval if the maker and the checker are the same person, or if this command
     /// would register them as the same person.
     ///
-    /// The second check ensures that two different people always remain who can undo a wrong
+    /// The second check ensures that there are always two different people left to undo a wrong
     /// registration.
     pub(crate) fn require_two_persons(
         &self,

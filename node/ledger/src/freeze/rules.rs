@@ -66,10 +66,10 @@ struct Plan {
     /// Pledges whose offers of substitute collateral are ended, so that those allowances become
     /// free.
     substitutions: Vec<PledgeId>,
-    /// Active pledges that the freeze will stay, so that they can be neither released nor enforced.
+    /// The active pledges that the freeze will block from being released or enforced.
     stays: Vec<PledgeId>,
-    /// The tonnes or fen to freeze, including those that become free when the offers above are
-    /// ended.
+    /// The tonnes or fen to freeze, including the allowances that become free when the offers in
+    /// `offers` and `substitutions` are ended.
     frozen: i64,
     /// The tonnes or fen for which the freeze will queue, because other freezes hold them.
     queued: i64,
@@ -186,9 +186,9 @@ impl Ledger {
     /// Plans a freeze of allowances. It uses these sources in order, until it has enough:
     ///
     /// 1. The `registered` and `trading` positions.
-    /// 2. Open offers of collateral, which it ends.
-    /// 3. Active pledges, which it stays.
-    /// 4. Allowances under other freezes, for which it queues if `queues` is set.
+    /// 2. Collateral on offer. The freeze ends those offers.
+    /// 3. Active pledges. The freeze blocks their release and enforcement.
+    /// 4. Allowances under other freezes. If `queues` is set, the freeze queues for them.
     fn plan_tonnes(
         &self,
         account: AccountId,

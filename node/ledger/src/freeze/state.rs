@@ -16,7 +16,7 @@ stored_enum! {
     /// The target of a court freeze.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub enum FreezeTarget ("frozen target") {
-        /// A whole account, which then cannot dispose of any of its assets.
+        /// A whole account. While it is frozen, it cannot dispose of any of its assets.
         Account = 1 {
             account: AccountId,
         }
@@ -27,7 +27,7 @@ stored_enum! {
             /// The quantity, which must be positive.
             quantity: Quantity,
         }
-        /// An active pledge, which then can be neither released nor enforced.
+        /// An active pledge. While it is frozen, it can be neither released nor enforced.
         Pledge = 3 {
             pledge: PledgeId,
         }

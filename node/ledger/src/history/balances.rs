@@ -126,8 +126,8 @@ impl Present {
         read.ok_or_else(|| unknown_account(account).into())
     }
 
-    /// Returns the account's trades on a day. For the last settlement day they come from this
-    /// snapshot, because that day's trades may have changed since it was taken.
+    /// Returns the account's trades on a day. The trades of the latest settlement day are read from
+    /// this snapshot, because the ledger may have changed them since the snapshot was taken.
     pub(super) fn trades<S: Source>(
         &self,
         source: &S,
@@ -176,8 +176,9 @@ pub fn balances_at<S: Source>(
             None => present.last_event,
         };
         let mut pending = Pending::default();
-        // If a later day has opened, this day's purchases became tradable then, and all of them are
-        // needed to undo that. Otherwise only the changes after `event` matter.
+        // If a later day has opened, its opening made this day's purchases tradable. Undoing that
+        // step needs all of this day's purchases, so read the whole day. Otherwise read only the
+        // changes after `event`.
         let from = if next.is_some() { begin } else { begin.max(event) };
         for number in every(source, Subject::Account(account), from, end)? {
             let postings = own(source.event(number)?.postings, account);

@@ -79,8 +79,9 @@ pub fn held_for_carry_over<S: Source>(
     if source.ledger(|ledger| ledger.locks_after(Some(account), 0, 1).is_empty()) {
         return Ok(Quantity(held.max(0)));
     }
-    // Add back the locked allowances. They share the `pending_out` position with allowances
-    // reserved for applications.
+    // Add the allowances that are locked for a clearing house. They must be summed from events,
+    // because their position, `pending_out`, also holds allowances that are reserved for
+    // applications.
     for number in every(source, Subject::Account(account), 0, event)? {
         let event = source.event(number)?;
         let (EventKind::LockOffered { .. }
@@ -110,8 +111,8 @@ fn delivered_late<S: Source>(
     event: u64,
 ) -> Result<Vec<Posting>, S::Error> {
     let present = Present::read(source, account)?;
-    // Start with the day that was current at `event`. All earlier days were already final when that
-    // day opened.
+    // Start with the day that was current at `event`. All earlier days had been finalized before
+    // that day opened.
     let first = Days::new(source, &present.dates).last_opened_through(event)?.unwrap_or(0);
     let mut postings = Vec::new();
     for date in present.dates.iter().skip(first).take_while(|date| **date <= cut_off) {

@@ -19,14 +19,14 @@ pub struct EntryPlace {
 }
 
 impl EntryPlace {
-    /// Returns the position after all entries of an event.
+    /// Returns the cursor that points after all statement entries of an event.
     #[must_use]
     pub fn behind(event: u64) -> Self {
         Self { event, sequence: u64::MAX }
     }
 }
 
-/// The event or trade that an account's entry describes.
+/// The event or trade that an entry of an account's statement describes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum About {
     /// An event that is not about a trade.
@@ -66,7 +66,7 @@ pub struct AccountEntry {
 /// One page of the entries of an account's statement.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EntryPage {
-    /// The entries, in order of position.
+    /// The statement entries, in chronological order.
     pub entries: Vec<AccountEntry>,
     /// Whether more entries follow this page.
     pub more: bool,
@@ -90,8 +90,8 @@ enum EntryKind {
     Opening,
 }
 
-/// Returns up to `limit` of an account's entries after the position `after`, up to and including
-/// the event `through`.
+/// Returns up to `limit` entries of an account's statement, starting after the cursor `after` and
+/// ending with the event `through`.
 ///
 /// # Errors
 /// Fails if the account does not exist or the history cannot be read.
@@ -139,9 +139,9 @@ struct Walk<'a, S> {
 }
 
 impl<'a, S: Source> Walk<'a, S> {
-    /// Iterates over the account's entries in the events from `begin` to `end`, which belong to one
-    /// settlement day. Entries up to `after` are skipped. Each entry is read only when it is
-    /// needed.
+    /// Iterates over the account's statement entries for the events from `begin` to `end`, which
+    /// belong to one settlement day. Entries up to `after` are skipped. Each entry is read only
+    /// when it is needed.
     fn stretch(
         &self,
         at: Option<usize>,
@@ -240,8 +240,8 @@ impl<'a, S: Source> Walk<'a, S> {
         Ok(entries)
     }
 
-    /// Returns the account's entries for an event that names the account. Each is a trade's
-    /// sequence number (or 0), a description and the account's postings.
+    /// Returns the statement entries that one event produces for the account. Each is a tuple of a
+    /// trade's sequence number (0 if there is no trade), a description and the account's postings.
     fn about(&self, event: &Event) -> Vec<(u64, About, Vec<Posting>)> {
         let (account, what) = (self.account, &event.what);
         let moved = own(event.postings.clone(), account);
@@ -274,7 +274,8 @@ impl<'a, S: Source> Walk<'a, S> {
         vec![(0, about, moved)]
     }
 
-    /// Returns a trade with the status that an event gave it, and the account's resulting postings.
+    /// Builds the content of a statement entry for a trade that an event left in `status`: the
+    /// trade's description, and the account's postings.
     fn left(&self, date: Date, record: &TradeRecord, status: TradeStatus) -> (About, Vec<Posting>) {
         let moved = status.is_settled();
         let postings = if moved { legs(&record.trade, self.account) } else { Vec::new() };
@@ -287,7 +288,8 @@ impl<'a, S: Source> Walk<'a, S> {
         parties.contains(&self.account).then_some(record)
     }
 
-    /// Returns the postings that made pending allowances tradable when this day opened.
+    /// Returns the postings that made the account's pending allowances tradable when the settlement
+    /// day with index `at` opened.
     fn released(&self, at: Option<usize>) -> Result<Vec<Posting>, S::Error> {
         let before = at.and_then(|at| at.checked_sub(1));
         let (begin, end) = (self.days.opening(before)?, self.days.opening(at)?.saturating_sub(1));
@@ -305,7 +307,8 @@ impl<'a, S: Source> Walk<'a, S> {
     }
 }
 
-/// Finds the entry in which a trade was first delivered or held.
+/// Finds the statement entry for a trade's first delivery attempt, which either delivered or held
+/// the trade.
 fn first_result<S: Source>(
     settled: &mut SettlementEventFinder<'_, S>,
     record: &TradeRecord,

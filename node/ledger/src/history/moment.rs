@@ -21,7 +21,7 @@ pub enum Moment {
     Date(Date),
 }
 
-/// The registry's latest position at the time of a query.
+/// The registry's latest event and log index at the time of a query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct End {
     /// Number of the last event.
@@ -32,7 +32,8 @@ pub struct End {
     pub now: LedgerTime,
 }
 
-/// Selects whether a day stands for its start or for its end.
+/// Selects whether a day that is given as a point in history means the start or the end of that
+/// day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Edge {
     /// Before the day's first event.
@@ -45,7 +46,8 @@ pub enum Edge {
 /// rejection reports `field` as the invalid field.
 ///
 /// # Errors
-/// `POSITION_AHEAD`, `POSITION_BEFORE_RECORDS`, `UNKNOWN_DAY`, or a read error.
+/// Fails with `POSITION_AHEAD`, `POSITION_BEFORE_RECORDS` or `UNKNOWN_DAY` if the history does not
+/// contain `moment`. Also fails if the history cannot be read.
 pub fn through<S: Source>(
     source: &S,
     end: End,

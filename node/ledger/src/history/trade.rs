@@ -26,7 +26,8 @@ pub struct TradeStep {
 /// trade.
 ///
 /// # Errors
-/// `UNKNOWN_DAY`, `UNKNOWN_TRADE`, or a read error.
+/// Fails with `UNKNOWN_DAY` or `UNKNOWN_TRADE` if the trade does not exist. Also fails if the
+/// history cannot be read.
 pub fn trade_events<S: Source>(
     source: &S,
     date: Date,

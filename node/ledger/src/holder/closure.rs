@@ -102,8 +102,8 @@ impl Ledger {
         None
     }
 
-    /// Returns a message if the account cannot be closed because it is liable for another account's
-    /// open obligation, or has an undelivered trade.
+    /// Returns the reason why the account cannot be closed yet, if it has an undelivered trade or
+    /// is liable for another account's open obligation.
     ///
     /// These checks are separate from `closure_obstacle` because they are expensive.
     fn waits_for(&self, account: AccountId) -> Option<String> {

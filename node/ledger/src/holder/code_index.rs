@@ -39,7 +39,7 @@ fn code_of(number: u32, accounts: &Segmented<Account>) -> Option<&Code> {
     accounts.get(place).map(|account| &account.uscc)
 }
 
-/// Hashes a code with the standard hasher's fixed keys, so the result is the same on every node.
+/// Hashes a credit code without a random seed, so the result is the same on every node.
 fn hash(code: &Code) -> u64 {
     let mut hasher = DefaultHasher::new();
     hasher.write(code);

@@ -26,8 +26,8 @@ pub use restriction::RESTRICTIONS_LIMIT;
 pub(crate) use state::Holders;
 pub use state::{Authority, Closure, DailyTotals, Holder, Restricted, Restriction};
 
-/// A command that restricts, limits or closes an account, or that two people order for it. Every
-/// such command needs a checker.
+/// A command that restricts or closes an account, sets its daily limits, or executes an operation
+/// for it on the order of two people. Every such command needs a checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HolderCommand {
     /// Imposes a restriction on the account (限制使用).

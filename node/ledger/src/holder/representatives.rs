@@ -285,9 +285,9 @@ impl Ledger {
                 money(pledgor(pledge)?, *amount)
             }
             Command::Repo(RepoCommand::Propose { terms, .. }) => {
-                // The repo's interest counts against the money limit. The return leg settles
-                // automatically and its price is unbounded, so it could otherwise drain the
-                // account.
+                // The repo's interest counts against the account's daily limit on money. Otherwise
+                // a repo could drain the account, because the return leg settles automatically and
+                // its price has no upper bound.
                 let more = terms.return_price.0.saturating_sub(terms.opening_price.0).max(0);
                 let amount = Fen(more.saturating_mul(terms.quantity.0));
                 let commits = DailyTotals { quantity: terms.quantity, amount };

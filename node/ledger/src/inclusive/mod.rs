@@ -62,7 +62,8 @@ pub enum InclusiveCommand {
         owner: OwnerId,
         /// The bank that can redeem the voucher.
         bank: BankId,
-        /// The quantity, which must be a positive multiple of 5.
+        /// The grams of credits to exchange. They must be a positive multiple of 5, because 5 g are
+        /// worth one fen.
         grams: Grams,
         /// The voucher's validity in milliseconds, from 1 ms to 366 days.
         valid_for_ms: i64,

@@ -259,7 +259,7 @@ fn key_of(accounts: &Segmented<PersonAccount>, number: u32) -> Option<(PlatformI
     Some((account.platform, account.owner))
 }
 
-/// Hashes a key with the standard hasher's fixed keys, so the result is the same on every node.
+/// Hashes a platform and pseudonym without a random seed, so the result is the same on every node.
 /// Nothing depends on the table's iteration order.
 fn hash((platform, owner): (PlatformId, OwnerId)) -> u64 {
     let mut hasher = DefaultHasher::new();

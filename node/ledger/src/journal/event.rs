@@ -207,7 +207,7 @@ stored_enum! {
             date: Date,
             /// Sequence number of the first trade, counted from 1.
             first_sequence: u64,
-            /// Length of the range. It includes voided trades, which were skipped.
+            /// Number of trades in the range, including voided trades, which were skipped.
             count: u32,
             /// The sequence numbers and statuses of the trades that could not be delivered.
             held: Vec<(u64, TradeStatus)>,
@@ -245,7 +245,7 @@ stored_enum! {
             /// The text of the resolution.
             resolution: String,
         }
-        /// The day became final. Its trades and their statuses cannot change again.
+        /// The settlement day was finalized. Its trades and their statuses cannot change again.
         DayFinal = 22 {
             date: Date,
         }
@@ -354,8 +354,8 @@ stored_enum! {
             /// Reference of a court's order. Empty if the pledgee released the collateral.
             document: String,
         }
-        /// A margin call was issued, because the closing price fell below the pledge's warning
-        /// line.
+        /// A margin call was issued, because the collateral's value fell below the contract's
+        /// quantity times its warning price.
         MarginCalled = 47 {
             pledge: PledgeRef,
             /// The closing price.
@@ -421,7 +421,8 @@ stored_enum! {
         SubstitutionEnded = 55 {
             pledge: PledgeRef,
         }
-        /// A pledgee withdrew proceeds from the market.
+        /// A pledgee bank withdrew money that it had received from sales of collateral or from
+        /// pledgors' payments.
         ProceedsTaken = 56 {}
         /// A court freeze took effect.
         Frozen = 57 {
@@ -621,8 +622,8 @@ stored_enum! {
             instrument: InstrumentCode,
             /// The quantity surrendered.
             quantity: Quantity,
-            /// The number of the allocation that gave the firm the withheld allowances beyond its
-            /// obligation, or 0 if there were none.
+            /// If the province withheld more than the obligation, the number of the allocation that
+            /// gave the surplus to the firm. Otherwise 0.
             allocation: u64,
             /// Reference of the province's decision.
             document: String,
@@ -885,8 +886,8 @@ stored_enum! {
             bank: BankId,
             until: Option<Date>,
         }
-        /// The CCER registry reported reductions that it has frozen for use as an offset. If
-        /// `refusal` is set, they cannot be used, and the next event releases them.
+        /// The CCER registry reported CCER that it has frozen for a firm to use as an offset. If
+        /// `refusal` is set, those CCER are not eligible, and the next event releases them.
         OffsetReceived = 106 {
             offset: u64,
             item: Box<OffsetItem>,
@@ -922,7 +923,7 @@ stored_enum! {
             is_refused: bool,
             answer: String,
         }
-        /// A firm's carry-over limit was fixed.
+        /// A firm's carry-over limit was set.
         CarryOverLimitFixed = 110 {
             limit: Box<CarryOverLimit>,
         }
@@ -968,7 +969,7 @@ stored_enum! {
             /// Index of the last log entry that was restored.
             log_index: u64,
             term: u64,
-            /// The source's state digest after that log entry.
+            /// The source cluster's state digest after the last restored log entry.
             state_digest: [u8; 32],
             /// Root of the Merkle tree over all earlier events.
             root_sha256: [u8; 32],
@@ -1123,7 +1124,7 @@ stored_enum! {
             /// amount.
             document: String,
         }
-        /// The prices for margin calls were set when a day became final. Each is the average price
+        /// The prices for margin calls were set when a day was finalized. Each is the average price
         /// of an instrument's delivered listed trades on that day.
         MarginPricesSet = 177 {
             date: Date,
@@ -1184,7 +1185,7 @@ stored_enum! {
             account: AccountId,
             bank: BankId,
         }
-        /// The bank may pay a held withdrawal, because the account's freeze has ended.
+        /// The bank may now pay out a withdrawal that a freeze of the account had blocked.
         WithdrawalResumed = 186 {
             withdrawal: u64,
             account: AccountId,

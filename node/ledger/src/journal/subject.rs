@@ -23,13 +23,13 @@ pub enum Subject {
     Day(Date),
     /// One pledge.
     Pledge(PledgeId),
-    /// Everything pledged to one bank.
+    /// All pledges to one bank.
     Pledgee(BankId),
     /// A day's trades that were accepted together, starting at this sequence number.
     PlacesTaken(Date, u64),
     /// A day's trades whose delivery was attempted together, starting at this sequence number.
     PlacesTried(Date, u64),
-    /// The events about individual trades of one account.
+    /// The events that concern single trades of one account, such as amendments and retries.
     TradesOf(AccountId),
     /// One trade.
     Trade(Date, TradeNumber),
@@ -40,8 +40,8 @@ pub enum Subject {
 }
 
 impl Event {
-    /// Returns the event's subjects, without duplicates. Trades are indexed under their day, not
-    /// under their parties.
+    /// Returns the keys (subjects) under which the event is indexed, without duplicates. Trades are
+    /// indexed under their day, not under their parties.
     #[must_use]
     pub fn subjects(&self) -> Vec<Subject> {
         let mut subjects = self.what.subjects();
@@ -251,8 +251,8 @@ impl EventKind {
                 parties.iter().copied().map(Subject::Account).chain([Subject::Day(date)]).collect()
             }
             Self::MarginPricesSet { date, .. } => vec![Subject::Day(date)],
-            // These events are not indexed under any account. An account holder could otherwise see
-            // which party requested a proof certificate about it.
+            // These events are not indexed under any account. Otherwise an account holder could see
+            // who requested a proof certificate about its account.
             Self::PledgeCertified { .. }
             | Self::ComplianceCertified { .. }
             | Self::CancellationCertified { .. }

@@ -29,8 +29,8 @@ pub(crate) struct Outflow {
     asset: Option<Asset>,
 }
 
-/// An amount of an asset that trades are delivered from: allowances in the trading position, or
-/// available money.
+/// A quantity of tradable allowances or an amount of available money. These are the two assets that
+/// delivering a trade uses.
 #[derive(Clone, Copy, Debug)]
 enum Asset {
     TradingAllowances(InstrumentCode, Quantity),

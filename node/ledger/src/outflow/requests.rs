@@ -19,8 +19,8 @@ use crate::types::{AccountId, FreePosition, InstrumentCode, PledgeId, Quantity};
 
 const ACCOUNT: &str = "account_id";
 
-/// Checks nothing and always succeeds. It documents that the command's own handler checks outflows
-/// with these purposes when it moves the asset.
+/// Marks a command whose outflows, with these purposes, are checked later by its own handler when
+/// the asset moves. This function is only documentation, and always succeeds.
 fn checked_by_rule(purposes: &[Purpose]) -> Result<(), Rejection> {
     let mut cells = purposes.iter().flat_map(|purpose| purpose.row());
     debug_assert!(cells.all(|cell| cell.stage == Stage::Execution), "{purposes:?}");
@@ -28,8 +28,8 @@ fn checked_by_rule(purposes: &[Purpose]) -> Result<(), Rejection> {
 }
 
 impl Ledger {
-    /// Rejects a command if a claim on the account blocks the outflow that it requests. This runs
-    /// before the command's own handler.
+    /// Rejects a command if a freeze, restriction or other condition of the account blocks the
+    /// outflow that it requests. This runs before the command's own handler.
     pub(crate) fn check_requested_outflows(
         &self,
         actor: &str,

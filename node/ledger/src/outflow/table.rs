@@ -30,30 +30,31 @@ pub(super) enum Claim {
     ReserveDebt,
     /// Allowances are still to be recalled from the account.
     PendingRecall,
-    /// The account holds a province's undistributed allowances.
+    /// The account belongs to a province, and holds the allowances that it has not yet allocated.
     ProvincialAccount,
 }
 
-/// The point in a command's execution at which a claim is checked. Both stages happen while the
-/// same log entry is applied.
+/// The point in a command's execution at which a blocking condition (a `Claim`) is checked. Both
+/// stages happen while the same log entry is applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// At the start, before the daily limits are checked and the command's handler runs.
+    /// At the start of the command, before the daily limits are checked and the command's handler
+    /// runs.
     Request,
     /// At the moment the asset moves. This also covers movements that no participant requested,
     /// such as an automatic repo return.
     Execution,
 }
 
-/// One entry of the outflow table: a claim that blocks the purpose of its row, and the conditions
-/// under which it does.
+/// One entry of the outflow table. It names an account condition (a `Claim`) that blocks the row's
+/// kind of outflow, and says when that applies.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cell {
     pub(super) claim: Claim,
     pub(super) stage: Stage,
-    /// The first version of the rules under which the claim blocks the purpose.
+    /// The first version of the rules under which the condition blocks the outflow.
     pub(super) since: u32,
-    /// Whether the claim blocks the purpose only under `strict`.
+    /// Whether the condition blocks the outflow only under `strict` controls.
     pub(super) only_strict: bool,
 }
 
@@ -81,8 +82,8 @@ const RECALL: Cell = on_request(PendingRecall, RECALLS_CAN_BE_PENDING);
 const RECALL_ON_EXECUTION: Cell = Cell { stage: Stage::Execution, ..RECALL };
 const PROVINCE: Cell = on_request(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION);
 
-/// Defines each `Purpose` together with its row of blocking claims, so that a purpose cannot be
-/// added without a row.
+/// Defines each `Purpose` together with the account conditions that block it, so that a purpose
+/// cannot be added without its row in the table.
 macro_rules! purposes {
     ($($(#[$doc:meta])* $purpose:ident: [$($cell:expr),* $(,)?];)+) => {
         /// The reason why money or allowances leave an account or are encumbered.
@@ -115,8 +116,8 @@ purposes! {
     Fee: [FREEZE, TRADES_ON_EXECUTION];
     MoveToTrading: [restriction(&[Trading, Units]), FREEZE, RECALL];
     MoveFromTrading: [TRADES, FREEZE];
-    /// The acceptance of a trade. It is checked for both parties, but only for a party that was
-    /// already restricted when the trade was made (`Holders::bars`).
+    /// The acceptance of a trade, checked for both the buyer and the seller. A restriction blocks
+    /// it only if the restriction was already in force when the trade was made (`Holders::bars`).
     TradeAcceptance: [on_execution(Restriction(&[Trading]), ACCOUNT_LIFECYCLE)];
     /// A sale by trade, except a sale in the seller's own auction or a sale of pledged collateral.
     OrdinarySale: [on_execution(ProvincialAccount, AUTHORITIES_SELL_BY_AUCTION)];

@@ -31,8 +31,8 @@ impl Ledger {
         }
     }
 
-    /// Sums `need` over the account's undelivered trades, and returns the sum if it exceeds the
-    /// balance left after the outflow.
+    /// Returns the total that the account's undelivered trades need, if it exceeds the balance left
+    /// after the outflow. `need` gives the amount that one trade needs.
     ///
     /// The expected proceeds of other trades do not count, because those trades may fail.
     ///
@@ -46,7 +46,8 @@ impl Ledger {
         need: impl Fn(&Trade) -> i64,
     ) -> Option<i64> {
         let rest = balance.checked_sub(outflow).filter(|rest| outflow > 0 && *rest >= 0)?;
-        // Skip a final day: it has no undelivered trade, and might have to be read from disk.
+        // Skip the day if it is finalized: it has no undelivered trades, and might have to be read
+        // from disk.
         let day = self.days.values().next_back().filter(|day| day.state != DayState::Final)?;
         if day.stream.count == 0 {
             return None;

@@ -34,8 +34,8 @@ pub use terms::{CarryOverTerms, PriceLimits, SurrenderTerms};
 pub(crate) use terms::{CoverTerms, TradingTerms};
 pub use value::{Controls, Hours, Percent, Value, Vintages, YearDays};
 
-/// Maximum number of rows of all parameters together. It is small enough for one response to list
-/// them all.
+/// Maximum number of values (rows) that can be set for all parameters together. It is small enough
+/// for one response to list them all.
 pub const PARAMETER_ROWS_LIMIT: usize = 2_000;
 
 /// A parameter's value for a scope, as requested by officers.
@@ -49,11 +49,11 @@ pub struct Setting {
 /// A parameter's value, with the decision on which it is based.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParameterRow {
-    /// The row's number, starting at 1.
+    /// The row's number among all parameter settings, starting at 1.
     pub number: u64,
     pub setting: Setting,
-    /// The first day on which the row applies. It applies until a later row for the same parameter
-    /// and scope takes effect.
+    /// The first day on which the value applies. It applies until a later value for the same
+    /// parameter and scope takes effect.
     pub valid_from: Date,
     /// Reference of the regulator's notice.
     pub document: String,
@@ -64,8 +64,8 @@ pub struct ParameterRow {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Parameters {
     rows: BTreeMap<u64, ParameterRow>,
-    /// Index from a parameter, a scope and a start date to the number of the last row that was
-    /// entered for them.
+    /// Index of row numbers by parameter, scope and start date. If several rows share that key, it
+    /// holds the row that was entered last.
     by_day: BTreeMap<(ParameterName, Scope, Date), u64>,
     /// Whether the parameter `controls` was ever set. If not, `is_strict` can return false without
     /// a lookup.
@@ -265,7 +265,8 @@ impl Table<record::Parameter> for Parameters {
     }
 }
 
-/// A row is stored with the same fields as its event, followed by the time of the decision.
+/// A parameter row is stored with the same fields as the `ParameterSet` event, followed by the time
+/// of the decision.
 impl Stored for ParameterRow {
     fn write(&self, writer: &mut Writer) {
         let Setting { name, scope, value } = &self.setting;

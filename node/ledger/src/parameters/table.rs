@@ -16,13 +16,13 @@ use crate::types::{Date, InstrumentCode, Quantity};
 /// The instrument or year to which a row applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
-    /// Every instrument or year that has no row of its own.
+    /// The value applies to every instrument or year for which no specific value is set.
     All,
     Instrument(InstrumentCode),
     Year(ComplianceYear),
 }
 
-/// The scopes that a parameter supports.
+/// Whether a parameter can have a different value for each instrument or for each year.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scoped {
     /// The parameter has one value for the whole registry. It cannot be set per instrument or year.
@@ -37,7 +37,7 @@ pub enum Scoped {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dated {
     ByTradeDate,
-    /// The day in Beijing on which the command is applied.
+    /// The parameter is looked up by the date in Beijing on which the command is applied.
     ByToday,
 }
 

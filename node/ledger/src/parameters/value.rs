@@ -86,7 +86,8 @@ pub(super) enum Form {
     Switch,
     /// A whole number. The fields are the lowest and the highest value allowed.
     Whole(u32, u32),
-    /// A list of one or both of these two sources in any order, or an empty list.
+    /// An ordered list of sources that cover a party's shortfall in a trade. The field holds the
+    /// two sources that the list may contain. The list may be empty.
     Sources([Source; 2]),
     Weights,
     Controls,
@@ -95,7 +96,7 @@ pub(super) enum Form {
 impl Percent {
     pub(crate) const WHOLE: Self = Self(10_000);
 
-    /// Returns this share of a non-negative number, rounded down.
+    /// Returns this percentage of a non-negative number, rounded down.
     #[must_use]
     pub fn of(self, whole: i128) -> i128 {
         whole.saturating_mul(self.0.into()) / 10_000
@@ -177,7 +178,7 @@ impl YearDays {
         self.0.iter().any(|(from, to)| [*from, *to].contains(&229))
     }
 
-    /// Returns the days as dates of a year, in order.
+    /// Iterates over the dates in `year` that these ranges cover, in order.
     pub(super) fn dates(&self, year: ComplianceYear) -> impl Iterator<Item = Date> {
         let days = self.0.iter().flat_map(|(from, to)| u32::from(*from)..=u32::from(*to));
         days.filter_map(move |day| Date::from_ymd(year.year().into(), day / 100, day % 100))

@@ -11,9 +11,9 @@ use crate::types::{
 
 /// A command about pledges.
 ///
-/// Most commands state the pledge's version, and are rejected if the pledge has changed since then.
-/// `ReleaseByCourt`, `Default` and `PayClaim` accept an older version. So does `Enforce` under
-/// newer rules.
+/// Most commands state the version of the pledge that the caller last saw, and are rejected if the
+/// pledge has changed since then. `ReleaseByCourt`, `Default` and `PayClaim` succeed even if it has
+/// changed. Since version 8 of the rules, so does `Enforce`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PledgeCommand {
     /// The pledgor offers allowances as collateral. They are set aside from this moment.

@@ -32,8 +32,8 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         require_pledgee(actor, self.known_pledge(id)?)?;
         let needed = [PledgeState::Active, PledgeState::MarginCall];
-        // Accept an older version of the pledge. Otherwise the pledgor could delay a default
-        // indefinitely by changing the pledge.
+        // Accept the command even if the pledge has changed since `version`. Otherwise the pledgor
+        // could delay a default indefinitely by changing the pledge.
         let pledge = self.pledge_at_or_after_version(id, version, &needed)?;
         if claim.0 <= 0 {
             let message = format!("claim_yuan is {}, it must be at least 0.01", format_yuan(claim));
@@ -81,8 +81,8 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         let needed = [PledgeState::Defaulted];
-        // Accept an older version of the pledge. Otherwise the pledgor could delay enforcement
-        // indefinitely by paying one fen before each approval.
+        // Accept the command even if the pledge has changed since `version`. Otherwise the pledgor
+        // could delay enforcement indefinitely by paying one fen before each approval.
         let pledge = if self.rules_version() >= ENFORCEMENT_CAN_END {
             self.pledge_at_or_after_version(id, version, &needed)?
         } else {
@@ -169,8 +169,8 @@ impl Ledger {
         Err(Rejection::new(Reason::PriceLimit, "trade.price_yuan", message))
     }
 
-    /// Pays the pledgee its share of a sale. The money moves from the seller's account at the
-    /// pledgee bank to that bank's `Proceeds` control account.
+    /// Pays the pledgee its share of the proceeds from a sale of collateral. The money moves from
+    /// the seller's account at the pledgee bank to that bank's `Proceeds` control account.
     fn pay_pledgee(
         &mut self,
         trade: &Trade,

@@ -113,8 +113,8 @@ impl Ledger {
         version: u32,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        // Accept an older version of the pledge, because later changes by the parties do not undo
-        // the court's order.
+        // Accept the command even if the pledge has changed since `version`, because changes by the
+        // parties do not undo the court's order.
         let pledge = self.pledge_at_or_after_version(id, version, self.releasable())?;
         require_no_stay(pledge)?;
         text::check_line(document, "document")?;

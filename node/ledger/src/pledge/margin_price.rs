@@ -17,8 +17,8 @@ use crate::settlement::price::divide_half_up;
 use crate::types::{Date, InstrumentCode, Price, TradeKind, TradeStatus};
 
 impl Ledger {
-    /// Computes the margin prices of a day that has become final, and makes or ends margin calls on
-    /// all pledges accordingly.
+    /// Computes the margin prices of a day that has just been finalized, and makes or ends margin
+    /// calls on all pledges accordingly.
     pub(crate) fn watch_pledges_at_margin_prices(&mut self, date: Date) {
         let Some(day) = self.days.get(&date).filter(|_| self.is_strict()) else { return };
         let prices = delivered_volumes(day).into_iter().filter_map(|(code, (tonnes, fen))| {
@@ -36,11 +36,13 @@ impl Ledger {
         self.watch_pledges(date, &prices);
     }
 
-    /// Returns the price, with its date, at which a pledge is valued after it has changed.
+    /// Returns the price, with its date, that decides whether a pledge that has just changed is
+    /// under a margin call.
     ///
-    /// Under `strict`, a new margin call needs a recent margin price, but an existing call can be
-    /// ended at any available price. Otherwise a pledgor that adds enough collateral could still
-    /// default, for example after a margin call that was made under `basic`.
+    /// Under `strict` controls, a new margin call needs a recent margin price, but any available
+    /// price can end an existing call. Otherwise a pledgor could add enough collateral and still
+    /// default, for example if the call was made under `basic` controls and no margin price exists
+    /// yet.
     pub(super) fn watched_price(&self, pledge: &Pledge) -> Option<(Date, Price)> {
         let known = self.instruments.get(&pledge.instrument)?;
         let close = known.last_close_date.map(|date| (date, known.last_close));
@@ -55,7 +57,8 @@ impl Ledger {
     }
 }
 
-/// Returns the tonnes and fen of each instrument's listed trades, excluding failed trades.
+/// Returns the total quantity and amount of each instrument's listed trades, excluding failed
+/// trades.
 fn delivered_volumes(day: &Day) -> BTreeMap<InstrumentCode, (i64, i64)> {
     let lines = day.prices.iter();
     let mut volumes: BTreeMap<_, _> =

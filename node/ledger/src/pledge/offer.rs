@@ -234,8 +234,9 @@ impl Ledger {
         Err(Rejection::new(Reason::OutOfRange, "maturity_date", message))
     }
 
-    /// Rejects a pledge that is not yet active if its instrument's close is in dispute, or if its
-    /// last usable day is before the loan's maturity.
+    /// Checks the collateral of a pledge that is not yet active. Rejects the pledge if the
+    /// instrument's closing price is in dispute, or if the instrument's last usable day is before
+    /// the loan's maturity.
     pub(super) fn require_sound_collateral(&self, pledge: &Pledge) -> Result<(), Rejection> {
         if self.rules_version() < RULES_V9 {
             return Ok(());

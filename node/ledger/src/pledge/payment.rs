@@ -24,8 +24,8 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         self.require_rules(ENFORCEMENT_CAN_END)?;
         self.require_pledgor(actor, self.known_pledge(id)?)?;
-        // Accept an older version of the pledge. A sale of collateral in the meantime changes the
-        // version, and must not prevent the pledgor from paying.
+        // Accept the command even if the pledge has changed since `version`. A sale of collateral
+        // in the meantime must not prevent the pledgor from paying.
         let needed = [PledgeState::Defaulted, PledgeState::Enforcing];
         let pledge = self.pledge_at_or_after_version(id, version, &needed)?;
         require_no_stay(pledge)?;

@@ -22,8 +22,8 @@ pub enum PledgeState {
     Accepted,
     /// Active, and valid in both cities.
     Active,
-    /// Active, with an open margin call, because the collateral's value has fallen below the
-    /// contract's warning line.
+    /// Active, with an open margin call, because the collateral is worth less than the contract's
+    /// quantity times its warning price.
     MarginCall,
     /// The pledgee has declared a default.
     Defaulted,
@@ -88,8 +88,8 @@ pub struct PledgeTerms {
     pub reference_date: Date,
     /// Maximum ratio of principal to collateral value, in basis points, 1 to 10,000.
     pub loan_to_value_bp: u32,
-    /// The closing price below which a margin call is made, if no collateral has been added beyond
-    /// the contract's quantity.
+    /// The closing price below which a margin call is made. If the pledgor has added collateral
+    /// beyond the contract's quantity, the price must fall further.
     pub warning_price: Price,
     /// The closing price below which the contract allows the pledgee to sell the collateral.
     pub disposal_price: Price,

@@ -48,7 +48,7 @@ pub struct StatementFigures {
     pub after_event: u64,
     /// The number of the last event in the period.
     pub through_event: u64,
-    /// Number of the account's entries in the period.
+    /// Number of entries in the account's statement for the period.
     pub entries: u64,
     /// The movements per instrument, summed over all positions.
     pub goods: Vec<(InstrumentCode, Movement<Quantity>)>,

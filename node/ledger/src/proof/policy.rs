@@ -19,8 +19,8 @@ pub struct SigningPolicy {
     /// The previous policy's endorsement of this policy: a log checkpoint that includes this
     /// policy's event and is signed under the previous policy. Empty if there is none.
     pub handover: String,
-    /// Whether events that were signed under this policy may have been lost. Nothing more is signed
-    /// under a void policy.
+    /// Whether the policy is void, because events that were signed under it may have been lost. No
+    /// further log checkpoint is signed under a void policy.
     pub is_void: bool,
 }
 
@@ -48,11 +48,11 @@ impl Ledger {
         Err(Rejection::new(Reason::NoPolicy, "", message))
     }
 
-    /// Iterates over the policies that their predecessor has not endorsed yet. A policy is skipped
-    /// if its predecessor is void.
+    /// Iterates over the signing policies that have not yet been endorsed under the previous
+    /// policy. A policy is skipped if the previous policy is void.
     ///
-    /// Each item is the policy's event number, followed by the predecessor's event number and the
-    /// predecessor itself.
+    /// Each item is the policy's event number, followed by the previous policy's event number and
+    /// the previous policy itself.
     pub fn awaited_handovers(&self) -> impl Iterator<Item = (u64, (u64, &SigningPolicy))> {
         let pairs = self.signing_policies().skip(1).zip(self.signing_policies());
         pairs
@@ -94,8 +94,8 @@ impl Ledger {
         Ok(Receipt::Done)
     }
 
-    /// Voids all signing policies after a restore or a failover that may have lost events. New
-    /// events could conflict with log checkpoints that third parties already hold.
+    /// Voids all signing policies after a restore, or after a failover that may have lost events.
+    /// Otherwise new log checkpoints could contradict those that third parties already hold.
     pub(crate) fn void_policies(&mut self) {
         let valid = self.signing_policies().filter(|(_, policy)| !policy.is_void);
         for event in valid.map(|(event, _)| event).collect::<Vec<_>>() {

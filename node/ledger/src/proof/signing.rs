@@ -70,14 +70,15 @@ stored_struct!(SigningKey: holder, registered_event, revoked_event);
 /// The signature of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Signed {
-    /// The number of the request's operation on the wire.
+    /// The number that identifies the requested operation in the wire format.
     pub operation: u32,
-    /// The request's bytes. Empty for a chunk of trades, whose bytes are only in the Raft log.
+    /// The bytes of the signed request. Empty for a chunk of trades, whose bytes are only in the
+    /// Raft log.
     pub request: Vec<u8>,
     pub key: [u8; 32],
     pub signature: [u8; 64],
-    /// The id of the cluster for which the key signed this exact request, or `None` if the
-    /// signature is invalid. Every node verifies the signature itself.
+    /// The id of the cluster for which this signature is valid, or `None` if the signature is
+    /// invalid. Every node verifies the signature itself.
     pub made_for: Option<String>,
 }
 

@@ -94,7 +94,7 @@ impl Ledger {
         self.days.get(&date).map(|day| day.summary())
     }
 
-    /// Returns the summary of the last settlement day. All earlier days are final.
+    /// Returns the summary of the latest settlement day. All earlier days are finalized.
     #[must_use]
     pub fn last_day(&self) -> Option<DaySummary> {
         self.days.last_key_value().map(|(_, day)| day.summary())

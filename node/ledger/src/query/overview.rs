@@ -10,7 +10,8 @@ use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, TradeSta
 /// Maximum number of held trades that an overview lists.
 const HELD_TRADES: usize = 100;
 
-/// One account and its open items.
+/// One account's balances and its unfinished business, such as held trades, open withdrawals and
+/// objections.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AccountOverview {
     /// The account's identity, holdings and cash.
@@ -43,7 +44,8 @@ pub struct HoldingValue {
 }
 
 impl Ledger {
-    /// Returns an account and its open items, or `None` if the account does not exist.
+    /// Returns an account's balances and its unfinished business, such as held trades and open
+    /// withdrawals. Returns `None` if the account does not exist.
     #[must_use]
     pub fn overview(&self, account: AccountId) -> Option<AccountOverview> {
         let view = self.account(account)?;
@@ -58,8 +60,8 @@ impl Ledger {
             })
         };
         let values = view.holdings.iter().filter_map(value).collect();
-        // Only the last day can have open items, because a day opens only after the previous day is
-        // final.
+        // Only the latest day can have held trades or open objections, because both prevent the
+        // next day from opening.
         let day = self.days.last_key_value().map(|(_, day)| day);
         let held = day.map(|day| self.held_trades(day, account)).unwrap_or_default();
         let filter = WithdrawalFilter { account: Some(account), bank: None };

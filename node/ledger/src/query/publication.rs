@@ -59,14 +59,16 @@ pub struct ReportLine {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DailyReport {
     pub date: Date,
-    /// The lines, keyed by the instrument's published code.
+    /// The report's lines, keyed by the instrument code that the exchange publishes, such as
+    /// `CEA21`.
     pub lines: BTreeMap<String, ReportLine>,
     pub total: ReportLine,
     /// The day's average price over all trading methods, rounded half up. It is not the composite
     /// index.
     pub average_price: Option<Price>,
-    /// The registry's first settlement day, if the cumulative volumes count only from that day. It
-    /// is `None` once officers have entered the earlier totals for every older vintage.
+    /// The registry's first settlement day, if the cumulative volumes omit all trading before that
+    /// day. `None` once officers have entered the totals of that earlier trading for every older
+    /// vintage.
     pub counted_from: Option<Date>,
 }
 
@@ -150,7 +152,8 @@ impl Ledger {
         Ok(MarketReceipt::EarlierTotals { totals: totals.clone() }.into())
     }
 
-    /// Returns the daily report for `date`, or for the last closed day if `date` is `None`.
+    /// Returns the daily report for `date`. If `date` is `None`, uses the latest settlement day
+    /// that is closed to further trades.
     ///
     /// # Errors
     /// Rejects with `UNKNOWN_DAY` if there is no such day, or with `DAY_STATE` while the day's
@@ -191,11 +194,11 @@ impl Ledger {
         Ok(DailyReport { date: day.date, lines, total, average_price, counted_from })
     }
 
-    /// Returns whether officers still have to enter the totals from before the `first` settlement
-    /// day for any allowance.
+    /// Returns whether officers still have to enter, for some vintage, the trading totals from
+    /// before the registry's `first` settlement day.
     ///
-    /// Only allowances that existed on that day and have a vintage before its year need such
-    /// totals.
+    /// Such totals are needed only for allowances that existed on that day and whose vintage is
+    /// earlier than that day's year.
     fn is_missing_earlier_totals(&self, first: &Day) -> bool {
         let entered: Vec<_> = self.earlier_totals.keys().map(|code| code.published()).collect();
         let year = first.date.yyyymmdd() / 10_000;
@@ -205,8 +208,8 @@ impl Ledger {
         allowances.any(|code| !entered.contains(&code.published()))
     }
 
-    /// Iterates over the composite index of the closed days from `from` to `to` inclusive, in order
-    /// of date.
+    /// Iterates over the daily values of the composite price index from `from` to `to` inclusive,
+    /// in order of date. Only settlement days that are closed to further trades have a value.
     pub fn composite_index(
         &self,
         from: Option<Date>,

@@ -9,7 +9,7 @@ use crate::receipt::Holding;
 use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
 
 /// The total of each position over all accounts. An account whose balances have changed is left out
-/// until the ledger is next sealed. These totals are not stored, but rebuilt on loading.
+/// until they are hashed again. These totals are not stored, but rebuilt on loading.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PositionTotals {
     /// The totals per instrument. With so few instruments, a linear scan is faster than a binary

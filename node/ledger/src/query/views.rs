@@ -97,7 +97,7 @@ pub enum StatusFilter {
     Accepted,
     /// Delivered.
     Delivered,
-    /// Held for any reason.
+    /// Matches all held trades, regardless of the reason.
     Held,
     /// Matches all failed trades, regardless of the reason.
     Failed,
@@ -171,7 +171,7 @@ pub struct DailyPrice {
     /// Total amount of the block trades.
     pub block_amount: Fen,
     pub auction: Volume,
-    /// Whether the closing price is settled, which happens when the exchange's manifest for the day
+    /// Whether the closing price is fixed, which happens when the exchange's manifest for the day
     /// is accepted.
     pub settled: bool,
 }

@@ -25,7 +25,7 @@ pub(crate) struct StoredAnswer {
     pub(crate) answer: Answer,
 }
 
-/// Format tag of a record that several short responses of one log entry share.
+/// Format tag of a record that holds several short responses from the same log entry.
 pub(crate) const SHARED_FORMAT: u8 = 2;
 
 /// Returns the header of a record for this response.

@@ -15,13 +15,13 @@ use crate::types::{AccountId, BankId, Date};
 pub(crate) struct DirtySet {
     balances: DenseSet,
     banks: DenseSet,
-    /// The changed pages of trade statuses of one day, `statuses_of`, which is the first day that
-    /// had such a change. Pages of any other day go into `others`.
+    /// The changed pages of trade statuses for a single day, `statuses_of`. That is the first day
+    /// whose statuses changed. Changed pages of any other day go into `others`.
     statuses: DenseSet,
     statuses_of: Option<Date>,
     /// Personal carbon inclusion accounts.
     inclusive: DenseSet,
-    /// The ordinals of newly added response records, in ascending order.
+    /// The sequence numbers of newly added response records, in ascending order.
     answers: Vec<u64>,
     others: BTreeSet<RecordKey>,
 }

@@ -58,7 +58,7 @@ use crate::types::{
 records! {
     /// The cluster as it was bootstrapped.
     1 Genesis(), by hand;
-    /// Ledger time, and the ordinal of the next response record.
+    /// Ledger time, and the sequence number of the next response record.
     2 Clock(), by hand;
     3 Holidays() in holidays: BTreeSet<Date>, unless default;
     4 Instrument(instrument: InstrumentCode) in instruments: BTreeMap<InstrumentCode, Instrument>;

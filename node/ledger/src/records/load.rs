@@ -19,7 +19,7 @@ pub struct Loader {
     ledger: Ledger,
     sums: Sums,
     previous: Vec<u8>,
-    /// The next response ordinal, as read from the clock's record.
+    /// The sequence number of the next response record, as read from the `Clock` record.
     next_ordinal: u64,
     /// Number of accounts whose balances have been loaded. They arrive in order of account.
     balances: u32,
@@ -89,8 +89,9 @@ impl Loader {
         if let (RecordKey::Day(_), Some(store)) = (record, &self.store)
             && let Some(mut before) = ledger.days.open(&Marked::NOTHING).last_entry()
         {
-            // A newer day has arrived, so mark the previous day as evicted. Its trades are then
-            // never loaded into memory, because trade records sort after all day records.
+            // This record belongs to a later day, so mark the previous day as evicted. That day's
+            // trades are then never loaded into memory, because all trade records are loaded after
+            // all day records.
             before.get_mut().evict_trades(store);
         }
         record.load(ledger, value, hash)?;

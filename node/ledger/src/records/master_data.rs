@@ -72,8 +72,8 @@ fn member(reader: &mut Reader<'_>) -> Result<Member, Problem> {
     Ok(Member { node_id: reader.u64()?, storage_id: reader.array()? })
 }
 
-/// The record of ledger time and the next response ordinal. It does not exist until the first log
-/// entry is applied.
+/// The record that holds ledger time and the sequence number of the next response record. It does
+/// not exist until the first log entry is applied.
 impl Record for record::Clock {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
         if ledger.now() == LedgerTime::default() && ledger.answers.next_ordinal == 0 {

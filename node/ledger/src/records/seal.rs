@@ -16,17 +16,19 @@ use crate::types::AccountId;
 /// The digest sums, and the sets of changed records.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Digests {
-    /// Records changed since the last seal. Their old hashes have been subtracted from the sums.
+    /// The records that have changed since the last call of `seal`. Their old hashes have been
+    /// subtracted from the digests, and their new hashes have not been added yet.
     dirty: DirtySet,
     /// The accounts whose balances changed since the last seal. A plain list is enough to avoid
     /// duplicates, because dirty balances can be recognized by their all-zero `summed` hash.
     dirty_balances: Vec<AccountId>,
-    /// Records sealed since the last `take_changes`.
+    /// The records that have changed and been hashed into the digests since the last
+    /// `take_changes`.
     changed: DirtySet,
-    /// The accounts whose balances were sealed since the last `take_changes`.
+    /// The accounts whose balances have changed and been hashed since the last `take_changes`.
     ///
-    /// Duplicates are avoided through `Balances::changes_round`. A set of millions of accounts
-    /// would cost a cache miss for each lookup.
+    /// This is a list, because a set of millions of accounts would cost a cache miss per lookup.
+    /// `Balances::changes_round` prevents duplicates.
     changed_balances: Vec<AccountId>,
     /// How many times `take_changes` has been called.
     rounds: u32,
@@ -54,7 +56,8 @@ pub struct Sealed {
 }
 
 impl Sums {
-    /// Returns the sum to which a record belongs.
+    /// Returns the running hash sum that includes this record: the sum for the state digest, or the
+    /// sum for the digest of stored responses.
     pub(super) fn of(&mut self, record: RecordKey) -> &mut HashSum {
         if record.is_of_answers() { &mut self.answers } else { &mut self.state }
     }
@@ -95,13 +98,15 @@ impl Ledger {
         Sealed { state_digest: self.state_digest(), answers_digest: self.answers_digest() }
     }
 
-    /// Returns the number of records sealed since the last `take_changes`.
+    /// Returns how many records have changed and been hashed into the digests since the last
+    /// `take_changes`.
     #[must_use]
     pub fn changed_records(&self) -> usize {
         self.digests.changed.len().saturating_add(self.digests.changed_balances.len())
     }
 
-    /// Returns the current value of every record that was sealed since the last call.
+    /// Returns the current value of every record that has changed and been hashed since the last
+    /// call.
     ///
     /// When called between [`Ledger::seal`] and the next entry, these are exactly the changes that
     /// bring an older copy of [`Ledger::records`] up to date.
@@ -116,20 +121,20 @@ impl Ledger {
         changes
     }
 
-    /// Returns the digest of the state as of the last seal. It excludes stored responses and ledger
-    /// time.
+    /// Returns the digest of the state, as of the last call of `seal`. It excludes stored responses
+    /// and ledger time.
     #[must_use]
     pub fn state_digest(&self) -> Digest {
         self.digests.sealed.state.digest()
     }
 
-    /// Returns the digest of the stored responses and ledger time as of the last seal.
+    /// Returns the digest of the stored responses and ledger time, as of the last call of `seal`.
     #[must_use]
     pub fn answers_digest(&self) -> Digest {
         self.digests.sealed.answers.digest()
     }
 
-    /// Recomputes the state digest and the answers digest from all current records.
+    /// Recomputes the state digest and the digest of stored responses from all current records.
     #[must_use]
     pub fn recompute_digests(&self) -> (Digest, Digest) {
         let mut sums = Sums::default();
@@ -156,8 +161,8 @@ impl Ledger {
         }
     }
 
-    /// If `record` holds trades or their statuses, returns the separate hash sum that their day
-    /// keeps over such records. Otherwise returns `None`.
+    /// Each day keeps its own sum of the hashes of its trade records and status records. Returns
+    /// that sum if `record` is such a record, and `None` otherwise.
     fn sum_of_trades(&mut self, record: RecordKey) -> Option<&mut HashSum> {
         let (RecordKey::Batch(record::Batch(date, _))
         | RecordKey::Statuses(record::Statuses(date, _))) = record
@@ -183,7 +188,7 @@ impl Ledger {
         self.digests.dirty_balances.push(id);
     }
 
-    /// Returns whether all changes of balances have been sealed, so that the digests include them.
+    /// Returns whether the digests include all changes of balances.
     pub(crate) fn is_sealed(&self) -> bool {
         self.digests.dirty_balances.is_empty()
     }
@@ -251,7 +256,7 @@ impl Ledger {
         hash
     }
 
-    /// Installs the sums that were computed while loading.
+    /// Sets the digests to the hash sums that were computed while loading.
     pub(super) fn set_sealed(&mut self, sums: Sums) {
         self.digests = Digests { sums, sealed: sums, ..Digests::default() };
     }

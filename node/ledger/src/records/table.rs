@@ -43,7 +43,7 @@ pub(crate) struct Marked<K>(PhantomData<K>);
 )]
 pub(crate) trait Opens<T> {}
 
-/// The placeholder kind for changes that affect no record.
+/// A placeholder in place of a kind of record, for changes that affect no stored record.
 pub(crate) enum NoRecord {}
 
 impl<T> Opens<T> for NoRecord {}
@@ -170,7 +170,7 @@ impl Ledger {
     }
 
     /// Marks a record as dirty before it is changed, and returns a token that permits the change.
-    /// The digest excludes the record until the ledger is next sealed.
+    /// The digest excludes the record until the next call of `seal`.
     pub(crate) fn mark<K: Record>(&mut self, key: K) -> Marked<K> {
         self.mark_dirty(key.into());
         Marked(PhantomData)

@@ -21,12 +21,14 @@ use crate::types::{
 const BATCH_FORMAT: u8 = 2;
 
 impl Ledger {
-    /// Returns a day's trades for modification. It first marks as dirty the batch that starts at
-    /// index `batch`, and the status pages that cover the indexes in `statuses`.
+    /// Marks records of a day's trades as dirty, and returns the trades for modification.
     ///
-    /// Only this function marks those records. It takes a range because a delivery step changes
-    /// thousands of statuses, and each page should be marked only once. It uses no `Marked` token,
-    /// because either argument may be empty.
+    /// It marks the batch that starts at trade index `batch`, and the pages of statuses for the
+    /// trade indexes in `statuses`. No other function marks those records.
+    ///
+    /// `statuses` is a range so that each page is marked only once, even when a delivery step
+    /// changes thousands of statuses. No `Marked` token is used, because a call may mark no batch
+    /// or no page.
     pub(crate) fn trades_mut(
         &mut self,
         date: Date,

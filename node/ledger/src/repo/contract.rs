@@ -142,8 +142,9 @@ impl Ledger {
         Err(Rejection::new(Reason::ReturnDatePassed, "return_date", message))
     }
 
-    /// Rejects an offered repo if its return leg fell due while it waited for the buyer. A return
-    /// that was already due when the repo was offered is allowed, because both parties knew that.
+    /// Rejects the acceptance of a repo if its return leg fell due after it was offered. A return
+    /// leg that was already due at the time of the offer is allowed, because both parties knew
+    /// that.
     fn check_return_ahead(&self, repo: &Repo) -> Result<(), Rejection> {
         let due_at = repo.terms.due_at();
         let fell_due = repo.proposed_at < due_at && due_at <= self.now();

@@ -23,7 +23,7 @@ impl RequestKey {
     }
 }
 
-/// Maps request keys to the ordinals of their response records.
+/// Maps each request's key to the sequence number of the record that holds its response.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestIndex {
     /// The hash tables. Empty until the first key is inserted.

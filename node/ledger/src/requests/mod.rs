@@ -33,10 +33,10 @@ pub const ANSWER_RETENTION_MS: i64 = 30 * 24 * 3_600 * 1_000;
 const EXPIRED_PER_APPLY: usize = 4;
 /// Maximum length of a request id.
 const ID_LIMIT: usize = 64;
-/// A response with fewer bytes than this shares a record with other responses.
+/// Responses shorter than this, in bytes, are packed several to a record.
 const SHORT_BYTES: usize = 256;
-/// A shared record accepts no more responses once it has this many bytes. It must stay small,
-/// because a retry decodes the whole record.
+/// Size in bytes at which a record of several short responses is full. It must be small, because a
+/// retry decodes the whole record.
 const FULL_BYTES: usize = 4_096;
 
 /// The stored responses.
@@ -51,34 +51,35 @@ pub(crate) struct Answers {
     /// How many records at the end of `records` have not yet been considered for compression by
     /// `pack`.
     fresh: usize,
-    /// Ordinal of the next record; never reused.
+    /// The sequence number (ordinal) of the next response record. Ordinals are never reused.
     pub(crate) next_ordinal: u64,
     pub(crate) by_request: RequestIndex,
     /// A reusable buffer for encoding a response. The encoded length decides whether the response
-    /// shares a record.
+    /// gets its own record or is packed with others.
     scratch: Writer,
 }
 
 impl Answers {
-    /// Returns the record with this ordinal, if it is still stored.
+    /// Returns the response record with this sequence number, if it is still stored.
     pub(crate) fn record(&self, ordinal: u64) -> Option<Cow<'_, [u8]>> {
         let at = usize::try_from(ordinal.checked_sub(self.first_ordinal())?).ok()?;
         let newest = || (at < self.len()).then(|| self.newest.as_slice().into());
         self.records.get(at).map(Bytes::unpacked).or_else(newest)
     }
 
-    /// Returns the ordinals of the stored records.
+    /// Returns the range of sequence numbers of the stored response records.
     pub(crate) fn ordinals(&self) -> Range<u64> {
         self.first_ordinal()..self.next_ordinal
     }
 
-    /// Iterates over the stored records with their ordinals.
+    /// Iterates over the stored response records with their sequence numbers.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u64, Cow<'_, [u8]>)> {
         self.ordinals().filter_map(|ordinal| Some((ordinal, self.record(ordinal)?)))
     }
 
-    /// Compresses long responses after they have been persisted, because retries are rare. Shared
-    /// records are skipped: they are mostly ids and hashes, which do not compress.
+    /// Compresses long responses after they have been persisted, because they are rarely read
+    /// again. Records that hold several short responses are skipped, because they are mostly ids
+    /// and hashes, which do not compress.
     pub(crate) fn pack(&mut self) {
         let fresh = self.records.iter_mut().rev().take(std::mem::take(&mut self.fresh));
         fresh.filter(|record| record.start().first() == Some(&FORMAT)).for_each(Bytes::pack);
@@ -115,7 +116,7 @@ impl Answers {
         if first.is_empty() { None } else { StoredAnswer::decided_at(first).ok() }
     }
 
-    /// Removes the oldest record, whose responses are `stored`.
+    /// Removes the oldest response record. `stored` is the list of responses in that record.
     fn pop(&mut self, stored: &[StoredAnswer]) {
         if self.records.pop_front().is_none() {
             self.newest.clear();
@@ -236,8 +237,8 @@ fn reused(id: &str, first: Option<Answer>) -> Rejection {
 /// Returns whether `id` is 1 to 64 characters of `[A-Za-z0-9._:-]`.
 #[must_use]
 pub fn is_request_id(id: &str) -> bool {
-    /// A lookup table avoids branches, which the CPU would mispredict for a mix of digits and
-    /// letters.
+    /// The bytes that a request id may contain. A lookup table avoids branches, which the CPU would
+    /// mispredict for a mix of digits and letters.
     static ALLOWED: [bool; 256] = {
         let (mut allowed, mut byte) = ([false; 256], 0_u8);
         while byte.is_ascii() {

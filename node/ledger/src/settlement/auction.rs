@@ -64,7 +64,7 @@ impl AuctionNotice {
             && self.hours.contains(beijing_ms_of_day(trade.traded_at))
     }
 
-    /// Returns whether one trade could match both notices.
+    /// Returns whether a trade could match both this auction notice and `other`.
     fn collides_with(&self, other: &Self) -> bool {
         let may_share = (self.side == other.side) == (self.applicant == other.applicant);
         self.instrument == other.instrument && may_share && self.hours.overlap(&other.hours)
@@ -104,8 +104,8 @@ impl Ledger {
         Ok(MarketReceipt::Auction { number, notice: notice.clone() }.into())
     }
 
-    /// Validates a notice and returns its number. A notice that replaces another keeps that
-    /// notice's number.
+    /// Validates an auction notice and returns its number. A notice that replaces an earlier notice
+    /// gets the same number.
     fn check_notice(&self, notice: &AuctionNotice) -> Result<u32, Rejection> {
         let refuse = |reason, field: &str, message| Err(Rejection::new(reason, field, message));
         let date = notice.date;
@@ -139,7 +139,8 @@ impl Ledger {
         }
     }
 
-    /// Checks that the day can still be opened, or that it accepts trades or amendments.
+    /// Checks that trades can still be added to this date: its settlement day can still be opened,
+    /// or accepts trades or amendments.
     fn require_trades_possible(&self, date: Date) -> Result<(), Rejection> {
         if let Some(day) = self.days.get(&date) {
             return match matches!(day.underlying_state(), DayState::Open | DayState::Disputed) {
@@ -193,7 +194,7 @@ impl Ledger {
         trade.kind == TradeKind::Auction && self.auctions_of(date).any(|(_, it)| is_its_notice(it))
     }
 
-    /// Iterates over a day's notices with their numbers, in order.
+    /// Iterates over a day's auction notices with their numbers, in order.
     pub fn auctions_of(&self, date: Date) -> impl Iterator<Item = (u32, &AuctionNotice)> {
         let notices = self.auctions.range((date, 0)..=(date, u32::MAX));
         notices.map(|((_, number), notice)| (*number, notice))

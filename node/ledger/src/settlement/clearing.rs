@@ -83,11 +83,11 @@ struct Nets {
     cash: i64,
     /// The instrument to which `goods` refers. `None` before the first trade.
     instrument: Option<InstrumentCode>,
-    /// The bank to which `cash` refers.
+    /// The bank at which the net amount `cash` is paid or received.
     bank: Option<BankId>,
 }
 
-/// The net positions of all accounts.
+/// The net quantities and net cash amounts of all accounts.
 struct NetsByAccount {
     /// Each account's net quantity and net cash for the first instrument and bank that it used. The
     /// index is the account's number minus one.
@@ -138,8 +138,8 @@ impl NetsByAccount {
         add_to(&mut first.bank, &mut first.cash, &mut self.more_cash, account, cash);
     }
 
-    /// Returns how many net amounts there are in total, counting each account's `first` amount and
-    /// all those in `more`.
+    /// Counts the net amounts of all accounts, either for instruments or for banks. `first` reads
+    /// the amount that is stored in an account's `Nets`, and `more` holds the remaining amounts.
     fn count<K>(&self, first: impl Fn(&Nets) -> Option<(K, i64)>, more: &ExtraNets<K>) -> usize {
         self.first.iter().filter(|nets| first(nets).is_some()).count().saturating_add(more.len())
     }
@@ -164,8 +164,8 @@ impl NetsByAccount {
     }
 }
 
-/// Adds an amount to an account's net for one instrument or bank (the key). The account's first key
-/// uses `first_net`, and any other key uses `more`.
+/// Adds to an account's net amount for one instrument or bank (the key). The amount for the
+/// account's first key is in `first_net`, and the amounts for all other keys are in `more`.
 ///
 /// No sum can overflow, because none exceeds the day's total.
 fn add_to<K: Ord + Copy>(

@@ -134,8 +134,8 @@ impl EvictedDay {
 }
 
 impl Ledger {
-    /// Returns the days whose trades can be evicted but are still in memory. Such a day is final,
-    /// and a later day has been opened.
+    /// Returns the days whose trades can be evicted but are still in memory. A day can be evicted
+    /// once it is finalized and a later day has been opened.
     #[must_use]
     pub fn finished_days(&self) -> Vec<Date> {
         let finished = |(_, day): &(&Date, &Day)| day.state == DayState::Final && !day.is_evicted();

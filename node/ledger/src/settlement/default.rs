@@ -43,12 +43,13 @@ enum NoCoverOutcome {
 }
 
 impl Ledger {
-    /// Covers or fails each held trade in turn, and returns the resulting statuses.
+    /// Resolves each held trade in turn, by supplying its missing money or allowances or by marking
+    /// it as failed. A trade may also stay held. Returns the resulting statuses.
     pub(super) fn cover_or_fail(&mut self, date: Date, held: &[(u32, Trade)]) -> Vec<TradeResult> {
         let terms = self.cover_terms(date);
-        // The results that have not been recorded in an event yet. They are recorded before the
-        // next trade is covered, so that the events are in the order in which money and allowances
-        // moved.
+        // The delivery results that are not in an event yet. They are recorded before the reserve
+        // lends anything for another trade, so that the events are in the order in which money and
+        // allowances moved.
         let mut tried = Vec::new();
         let mut results = Vec::with_capacity(held.len());
         for (place, trade) in held {
@@ -270,8 +271,8 @@ impl Ledger {
     }
 }
 
-/// Takes the amount `lacking` from two sources, in the given order. Returns the amount taken from
-/// each source, or `None` if together they have too little.
+/// Splits the missing amount `lacking` between two sources, which are used in the given order.
+/// Returns the amount taken from each source, or `None` if together they have too little.
 fn draw_from_sources(
     mut lacking: i64,
     order: &[Source],

@@ -193,7 +193,8 @@ impl Ledger {
         self.legs_with(trade, SettlementSupport::default())
     }
 
-    /// Like `legs`, with the extra money or allowances in `help`.
+    /// Computes both parties' balances after a trade, like `legs`, but first adds the money or
+    /// allowances that `help` supplies.
     pub(crate) fn legs_with(
         &self,
         trade: &Trade,

@@ -19,7 +19,7 @@ pub(crate) struct NumberIndex {
     late: BTreeMap<TradeNumber, u32>,
 }
 
-/// The indexes of a group of trades, in ascending order of trade number.
+/// A list of trade indexes, in ascending order of the trades' numbers.
 #[derive(Clone, Debug, Default)]
 struct Ascending {
     greatest: TradeNumber,
@@ -53,7 +53,7 @@ impl NumberIndex {
         }
     }
 
-    /// Returns the count of numbers in the index.
+    /// Returns how many trade numbers the index holds.
     pub(crate) fn len(&self) -> usize {
         [self.stream.places.len(), self.immediate.places.len(), self.late.len()]
             .into_iter()

@@ -78,7 +78,8 @@ impl Ledger {
                     format!("{last} is {state}; it must be FINAL before {date} opens"),
                 );
             }
-            // Since version 9 of the rules, an objection can be raised after the day is final.
+            // Since version 9 of the rules, an objection can be raised even after the day is
+            // finalized.
             let open = previous.open_objections();
             if open > 0 {
                 let message = format!("{last} has {open} objections without an answer");
@@ -95,8 +96,8 @@ impl Ledger {
         last.and_then(|last| self.openable_day(last, date)).is_some_and(|first| first < date)
     }
 
-    /// Returns the first date from `from` to `to` that can still be opened, which is a trading day
-    /// after the last settlement day.
+    /// Returns the first date from `from` to `to` for which a settlement day can still be opened.
+    /// Such a date is a trading day that is later than the latest settlement day.
     pub(crate) fn openable_day(&self, from: Date, to: Date) -> Option<Date> {
         let first = self.days.last_key_value().map_or(from, |(last, _)| from.max(*last));
         let numbers = first.yyyymmdd()..=to.yyyymmdd();

@@ -8,7 +8,8 @@ use crate::types::{AccountId, Trade};
 /// Number of consecutive accounts that form one block in the first pass of the counting sort.
 const BLOCK: usize = 4_096;
 
-/// Returns an account's block and its offset in that block.
+/// Returns which block of `BLOCK` consecutive accounts contains this account, and the account's
+/// offset in that block.
 fn block(id: AccountId) -> (usize, u16) {
     let id = usize::try_from(id.0).unwrap_or(usize::MAX);
     (id / BLOCK, u16::try_from(id % BLOCK).unwrap_or_default())

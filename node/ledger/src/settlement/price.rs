@@ -22,7 +22,7 @@ pub(crate) struct PriceLine {
     /// It is `None` for a day before version 9 of the rules. Under those rules, the first trade to
     /// arrive sets the opening price.
     pub(crate) opened_at: Option<LedgerTime>,
-    /// Whether the closing price is settled, which happens when the exchange's manifest for the day
+    /// Whether the closing price is fixed, which happens when the exchange's manifest for the day
     /// is accepted.
     pub(crate) settled: bool,
 }
@@ -50,13 +50,14 @@ impl PriceLine {
         }
     }
 
-    /// Creates an empty line. The opening price comes from the earliest trade if `by_time` is set,
-    /// and otherwise from the first trade to arrive.
+    /// Creates an instrument's prices and volumes for a day without trades. The opening price will
+    /// come from the earliest trade if `by_time` is set, and otherwise from the first trade to
+    /// arrive.
     pub(crate) fn opening(previous_close: Price, by_time: bool) -> Self {
         Self { opened_at: by_time.then_some(LedgerTime(i64::MAX)), ..Self::new(previous_close) }
     }
 
-    /// Returns the line as it was before its first trade.
+    /// Returns the day's prices and volumes as they were before the first trade.
     pub(crate) fn emptied(&self) -> Self {
         Self::opening(self.previous_close, self.opened_at.is_some())
     }
@@ -73,7 +74,7 @@ impl PriceLine {
         self.volumes().all().quantity.0 > 0
     }
 
-    /// Returns the line with `trade` added, or `None` on overflow.
+    /// Returns the day's prices and volumes with `trade` included, or `None` on overflow.
     pub(crate) fn with(mut self, trade: &Trade) -> Option<Self> {
         let amount = trade.amount()?;
         match trade.kind {

@@ -10,12 +10,12 @@ use crate::rejection::{Reason, Rejection};
 use crate::types::{Date, DayState, LedgerTime};
 use crate::validation::text;
 
-/// The minimum time that the parties have left after the window is shortened: 30 minutes.
+/// The minimum time that the parties have left after a top-up window is shortened: 30 minutes.
 pub const TOPUP_NOTICE_MS: i64 = 30 * 60 * 1_000;
 
 impl Ledger {
-    /// Moves a day's top-up deadline forward to `deadline`. The parties always keep at least
-    /// `TOPUP_NOTICE_MS` from now.
+    /// Moves a day's top-up deadline to the earlier time `deadline`. The new deadline is never less
+    /// than `TOPUP_NOTICE_MS` from now, so that the parties have time to react.
     pub(crate) fn shorten_topups(
         &mut self,
         date: Date,

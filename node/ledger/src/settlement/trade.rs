@@ -20,7 +20,7 @@ pub(crate) enum Place {
     Chunk(usize),
     /// The trade was sent alone, in a request for immediate settlement.
     Immediate,
-    /// The replacement in an amendment.
+    /// The trade is the replacement trade of an amendment.
     Replacement,
 }
 
@@ -70,8 +70,8 @@ pub(crate) struct TradeCheck<'a> {
     ledger: &'a Ledger,
     day: &'a Day,
     day_number: i64,
-    /// The cached terms of the previous trade's instrument. Trades of one instrument usually arrive
-    /// together.
+    /// The trading limits for the previous trade's instrument. They are cached because trades of
+    /// one instrument usually arrive together.
     terms: Option<Terms>,
     /// Whether the trade is an enforced sale of pledged collateral, to which the seller's
     /// restrictions do not apply.

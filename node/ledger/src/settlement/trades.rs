@@ -39,8 +39,8 @@ pub(crate) struct Trades {
 
 /// A day's trades, which are either in memory or evicted to disk.
 ///
-/// Dereferencing panics if they are evicted, so do that only for a day that is known not to be
-/// final. Otherwise use [`Day::whole`].
+/// Dereferencing panics if the trades are evicted, which can happen to any finalized day. Use
+/// [`Day::whole`] unless the day is known not to be finalized.
 #[derive(Clone, Debug)]
 pub(crate) enum DayTrades {
     Here(Box<Trades>),
@@ -173,8 +173,8 @@ impl Day {
         matches!(self.trades, DayTrades::Away(_))
     }
 
-    /// Evicts the trades if the day is final. Call it only when a later day exists, because the
-    /// last day is still queried often.
+    /// Evicts the day's trades from memory if the day is finalized. Call it only when a later day
+    /// exists, because the latest day is still queried often.
     pub(crate) fn evict_trades(&mut self, store: &DayStore) {
         if self.state != DayState::Final || self.is_evicted() {
             return;
