@@ -47,7 +47,7 @@ fn told(text: Option<&StyledStr>) -> Option<String> {
     text.map(|text| Language::Zh.say(&text.to_string()).into_owned())
 }
 
-/// Adds a space after each punctuation mark, because clap breaks lines only at spaces. [`print`]
+/// Adds a space after each punctuation mark, because clap breaks lines only at spaces. [`print()`]
 /// removes the spaces again.
 fn breakable(text: &str) -> String {
     let parts = text.split_inclusive(BREAK_AFTER).map(|part| part.trim_start_matches(' '));
