@@ -61,8 +61,8 @@ const MATURITY_ENDS_OFFERS: u32 = 4;
 const PAYMENTS_HAVE_REFERENCES: u32 = 5;
 /// First rules version in which an account's name and credit code can be changed.
 const ACCOUNT_IDENTITY_CAN_CHANGE: u32 = 6;
-/// First rules version in which the sales period of a carry-over must not include a settlement day
-/// that can still be opened.
+/// First rules version in which a carry-over must wait until no settlement day in its sales period
+/// can still be opened.
 const CARRY_OVER_EXCLUDES_OPENABLE_DAYS: u32 = 4;
 
 /// Counts of the items that the audit has checked and found correct.
@@ -110,13 +110,14 @@ pub struct Auditor {
     pub(crate) books: Books,
     tree: Tree,
     pub(crate) checkpoint: Option<Checkpoint>,
-    /// The Merkle root after as many events as `checkpoint` covers. `None` until the audit has
-    /// processed that many.
+    /// The Merkle root of the first `checkpoint.event_count` events. `None` until the audit has
+    /// processed those events.
     pub(crate) root_then: Option<[u8; 32]>,
     log_index: u64,
     pub(crate) ledger_time_ms: i64,
     pub(crate) holidays: BTreeSet<Date>,
-    /// The settlement day that is not yet final, if any. Only the latest day can be in that state.
+    /// The settlement day that is not yet finalized, if any. Only the latest day can be in that
+    /// state.
     pub(crate) day: Option<Day>,
     pub(crate) last_date: Option<Date>,
     /// The batches of imported accounts with their hashes, in order of account number.
@@ -296,7 +297,7 @@ impl Auditor {
     /// trades that it refers to. The auditor must not be used again after a finding.
     ///
     /// # Errors
-    /// Returns the first violation found.
+    /// Fails with the first violation that the event or its trades contain.
     pub fn take(
         &mut self,
         bytes: &[u8],
@@ -844,8 +845,11 @@ impl Auditor {
         }
     }
 
-    /// Checks that a payment of proceeds, a margin call or a cure was required by an earlier event,
-    /// and that the proceeds match their sale. Also records an enforcement sale.
+    /// Checks an event that is valid only as the result of an earlier event: a payment of proceeds,
+    /// a margin call or its cure.
+    ///
+    /// The proceeds must match their enforcement sale, so this function also records each such
+    /// sale.
     fn announced(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
         match (&event.what, awaited) {
             (EventKind::PledgedSold { parties, tonnes, .. }, _) => {
@@ -883,7 +887,7 @@ impl Auditor {
     fn open_day(&mut self, date: Date, topup_window_ms: i64) -> CheckResult {
         if let Some(day) = &self.day {
             return Err(Violation::new(
-                format!("state of {} when {date} opens", day.date),
+                format!("state of settlement day {} when {date} is opened", day.date),
                 "FINAL",
                 day.state,
             ));
@@ -912,13 +916,14 @@ impl Auditor {
         Ok(self.day_and_books(date)?.0)
     }
 
-    /// Returns the current non-final day and the books. Fails if `date` is not that day.
+    /// Returns the settlement day in progress and the books. Fails if `date` is not that day's
+    /// date.
     pub(crate) fn day_and_books(&mut self, date: Date) -> CheckResult<(&mut Day, &mut Books)> {
         let what = format!("settlement day {date}");
         let expected = self.day.as_ref().map(|day| day.date.to_string());
         let expected = expected
-            .map_or("no such event, because all days are final".to_owned(), |date| {
-                format!("{date}, the only day that is not final")
+            .map_or("no such event, because all settlement days are finalized".to_owned(), |date| {
+                format!("{date}, the only settlement day that is not finalized")
             });
         match self.day.as_mut().filter(|day| day.date == date) {
             Some(day) => Ok((day, &mut self.books)),

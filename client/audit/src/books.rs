@@ -24,7 +24,7 @@ pub(crate) struct Books {
     frozen: BTreeMap<u64, i64>,
     /// Sum of all banks' interbank control accounts.
     interbank_fen: i64,
-    /// The settlement day on which trades currently deliver.
+    /// The date of the settlement day whose trades are being delivered.
     pub(crate) trading_day: Option<Date>,
     /// The original credit code and name of each imported account that has since been renamed.
     pub(crate) loaded_as: BTreeMap<u64, Called>,
@@ -195,7 +195,7 @@ impl Books {
         self.banks.get_mut(&bank).ok_or_else(known)
     }
 
-    /// Opens the next account.
+    /// Opens an account. Its number must be the next in sequence.
     pub(crate) fn open_account(&mut self, account: u64, holder: Option<Holder>) -> CheckResult {
         same("number of a new account", self.account_count() + 1, account)?;
         self.accounts.push(AccountBooks { holder, ..AccountBooks::default() });
@@ -294,7 +294,7 @@ impl Books {
                 add(what, &mut cash[part as usize], fen)
             }
             Posting::CashPot { bank, pot, fen } => {
-                let what = || format!("{pot} control account of bank {bank}");
+                let what = || format!("control account `{pot}` of bank {bank}");
                 add(what, &mut self.bank_mut(bank)?.pots_fen[pot as usize], fen)?;
                 match pot {
                     CashPot::Interbank => add(what, &mut self.interbank_fen, fen),
@@ -319,7 +319,7 @@ impl Books {
                 let tonnes = self.instruments.get(&instrument).map_or(0, |books| books.pot(pot));
                 let is = if pot == GoodsPot::Issued { tonnes.saturating_neg() } else { tonnes };
                 check_not_negative(
-                    || format!("{pot} control account of {instrument}, in tonnes"),
+                    || format!("balance of the control account `{pot}` for {instrument}, in tonnes"),
                     is,
                 )
             }
@@ -327,7 +327,7 @@ impl Books {
             Posting::CashPot { bank, pot, .. } => {
                 let fen = self.banks.get(&bank).map_or(0, |books| books.pot(pot));
                 let is = if pot == CashPot::Deposited { fen.saturating_neg() } else { fen };
-                check_not_negative(|| format!("{pot} control account of bank {bank}, in fen"), is)
+                check_not_negative(|| format!("balance of the control account `{pot}` of bank {bank}, in fen"), is)
             }
         }
     }

@@ -56,20 +56,25 @@ pub(crate) const FINANCIAL_CONTROLS: u32 = 12;
 /// First rules version in which a freeze can hold money, queue and expire, and banks are notified
 /// when a freeze holds an open withdrawal.
 pub(crate) const FREEZES_HAVE_TERMS: u32 = 13;
-/// First rules version in which trades can be reversed and a recall can stay pending. From this
-/// version, a document counts as used until every issuance under it is reversed.
+/// First rules version in which trades can be reversed and a recall can stay pending.
+///
+/// From this version on, a document that authorizes issuances can be used again only after all of
+/// those issuances are reversed.
 pub(crate) const FURTHER_CORRECTIONS: u32 = 13;
 /// First rules version in which delays caused by officers or provinces do not count against a firm.
 pub(crate) const DELAYS_ARE_EXCUSED: u32 = 13;
-/// First rules version in which `strict` secures debts of allowances, and restricts immediate
-/// trades, enforcement sales, imports and an officer's refusal of a pledge.
+/// First rules version with these additional checks under strict controls:
+///
+/// - Allowances lent by the reserve require security.
+/// - Immediately settled trades, enforcement sales and imports are restricted.
+/// - An officer needs a checker to decline an accepted pledge.
 pub(crate) const FURTHER_CONTROLS: u32 = 13;
 
 /// First rules version in which a city that is rejoining the quorum can leave it again.
 const REJOINING_CITY_CAN_LEAVE: u32 = 3;
 
-/// First rules version in which a city that is out of the quorum can have a learner promoted to
-/// voter, except while that city is rejoining.
+/// First rules version in which a learner can be promoted to voter while its city is out of the
+/// quorum. Promotion is still refused while that city is rejoining.
 const CITY_OUT_PROMOTES_LEARNERS: u32 = 3;
 
 /// First rules version in which each event has a salt: random bytes that prevent guessing the event
@@ -231,7 +236,7 @@ impl Cluster {
                         "at most {RULES_KNOWN} (use a newer release to audit this journal)"
                     );
                     return Err(Violation::new(
-                        "version of the rules that this audit supports",
+                        "rules version, compared with the newest that this audit supports",
                         known,
                         next,
                     ));

@@ -62,7 +62,8 @@ pub(crate) struct Compliance {
     /// The day on which each surrender was applied for. A surrender audited by an older release has
     /// no entry and counts as on time.
     applied_on: BTreeMap<u64, i64>,
-    /// The surrenders that were declined, except those audited by an older release.
+    /// The numbers of the declined surrenders. If an older release saved the audit state, the
+    /// surrenders declined before then are missing.
     declined: BTreeSet<u64>,
     offsets: Offsets,
     to_carry: Applications,
@@ -70,14 +71,16 @@ pub(crate) struct Compliance {
     /// By surrender number, the provincial account that provided the allowances of each entrusted
     /// surrender (one that a province makes for a firm).
     entrusted_from: BTreeMap<u64, u64>,
-    /// The number of the first surrender for which `entrusted_from` is reliable.
+    /// The first surrender number that `entrusted_from` covers. An audit state saved by an older
+    /// release has no data on earlier surrenders.
     givers_known_from: Option<u64>,
     /// The tonnes that are still to be recalled, by account and instrument.
     pending_recalls: BTreeMap<(u64, Instrument), i64>,
-    /// The actual delivery day of each settlement day that was delivered late.
+    /// For each settlement day whose trades were delivered late, the day of the delivery, in days
+    /// since 1970-01-01.
     late_deliveries: BTreeMap<Date, i64>,
-    /// The numbers of surrenders, made by another holder for a firm, that a province declined under
-    /// version 13 of the rules or later.
+    /// The numbers of the assisted surrenders that a province declined. In an assisted surrender,
+    /// another holder provides a firm's allowances. Recorded from version 13 of the rules on.
     refused_help: BTreeSet<u64>,
 }
 
@@ -104,7 +107,7 @@ kept!(Owed: emissions, tonnes, surrendered, pending; added confirming);
 
 impl Compliance {
     /// Audits a compliance event. The form of its postings has already been checked. `open_day` is
-    /// the day that is not yet final.
+    /// the day that is not yet finalized.
     pub(crate) fn take(
         &mut self,
         event: &Event,
@@ -134,7 +137,7 @@ impl Compliance {
                     None => Ok(()),
                     Some(before) => {
                         let what = format!("emissions of account {account} in {year}");
-                        let found = format!("an earlier record {}", before.emissions);
+                        let found = format!("an existing emissions record, number {}", before.emissions);
                         Err(Violation::new(what, "only one record", found))
                     }
                 }
@@ -178,8 +181,8 @@ impl Compliance {
         self.owed.keys().map(|(year, _)| *year).collect()
     }
 
-    /// Compares one page of a node's obligations for `year`. The page starts after the account
-    /// `after`. If `is_last` is set, no obligation may remain.
+    /// Compares one page of a node's obligations for `year` with the books. The page starts after
+    /// the account `after`. If `is_last` is set, the books must have no later obligation.
     pub(crate) fn compare(
         &self,
         year: u64,

@@ -142,7 +142,7 @@ impl Freeze {
         self.registered + self.trading + self.fen
     }
 
-    /// Takes at most `wanted` free tonnes or fen of the target, and returns the postings.
+    /// Freezes up to `wanted` unencumbered tonnes or fen of the target, and returns the postings.
     /// Allowances come from `registered` first, and then from `trading`.
     fn take_free(&mut self, wanted: i64, books: &Books) -> Vec<Posting> {
         match self.target {
@@ -267,10 +267,10 @@ impl Freezes {
     }
 }
 
-/// Returns the freeze that a court order must have created.
+/// Returns the freeze that must result from a court order.
 ///
-/// A freeze takes unencumbered assets first, and then blocks pledges. It waits behind other freezes
-/// for the remainder, which must not exceed `queueable`.
+/// A freeze takes unencumbered assets first, and then blocks pledges. Any remaining amount is
+/// queued after other freezes, and must not exceed `queueable`.
 fn imposed(
     event: &Event,
     (account, target): (u64, FreezeTarget),
@@ -312,7 +312,8 @@ fn imposed(
                     || pledge.other.is_some_and(|other| other.instrument == instrument);
                 if reached < tonnes && offered {
                     let what = format!(
-                        "offer of collateral for pledge {id}, which the freeze must end first"
+                        "state of the offer of collateral for pledge {id}, which must end \
+                         before the freeze"
                     );
                     return Err(Violation::new(what, "ended", "open"));
                 }
@@ -337,7 +338,7 @@ fn imposed(
             postings = freeze.take_free(fen, books);
             freeze.queued = fen - freeze.fen;
             between(
-                "amount for which the freeze waits behind other freezes, in fen",
+                "amount that is queued after other freezes, in fen",
                 (0, queueable),
                 freeze.queued,
             )?;

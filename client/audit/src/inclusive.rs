@@ -282,8 +282,8 @@ impl Persons {
         Ok(())
     }
 
-    /// Compares the page of a node's vouchers that follows the first `compared` vouchers. Returns
-    /// the new total compared.
+    /// Compares the next page of a node's vouchers with the books. `compared` is the number of
+    /// vouchers on earlier pages. Returns that number plus the vouchers on this page.
     pub(crate) fn compare_vouchers(
         &self,
         compared: u64,

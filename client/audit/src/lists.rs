@@ -1,9 +1,11 @@
-//! Rebuilds from events the rows that a node must list, with all their fields: emissions,
-//! surrenders, offsets, carry-over applications, locks, consents and parameters.
+//! Rebuilds a node's lists from the events: emissions, surrenders, offsets, carry-over
+//! applications, locks, consents and parameters.
 //!
-//! The checks of proof certificates and of surrender deadlines also use these rows. An audit state
-//! from an older release has no rows. For a row that was created before that state was saved, only
-//! its number is compared.
+//! The rebuilt rows are compared with the node's rows, field by field. The checks of proof
+//! certificates and of surrender deadlines also use them.
+//!
+//! An audit state saved by an older release contains no rows. For rows created before that state
+//! was saved, only the row number is compared.
 
 mod compliance;
 mod locks;
@@ -173,8 +175,11 @@ impl Lists {
 }
 
 impl Auditor {
-    /// Compares the page of a node's list that follows the first `compared` rows. If `is_last` is
-    /// set, no row may remain. Returns the new total compared.
+    /// Compares the next page of a node's list with the rebuilt rows, and returns the number of
+    /// rows compared so far.
+    ///
+    /// `compared` is the number of rows on earlier pages. If `is_last` is set, the page must end
+    /// with the last rebuilt row.
     pub(crate) fn compare_rows<T: Row>(
         &self,
         mut compared: u64,
@@ -201,8 +206,8 @@ impl Auditor {
         Ok(compared)
     }
 
-    /// Compares a node's consents for the accounts after `after`, up to and including `through`.
-    /// Skipped if these books have not recorded every consent event.
+    /// Compares a node's consents with the books, for the account numbers in `after + 1..=through`.
+    /// Skipped if the audit state is missing any earlier `ConsentSet` event.
     pub(crate) fn compare_consents(
         &self,
         after: u64,

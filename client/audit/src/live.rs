@@ -64,8 +64,8 @@ pub struct NodeReport {
     pub platforms: u64,
     /// Number of personal accounts for inclusive credits that were compared.
     pub persons: u64,
-    /// Whether the sum of the personal balances was compared with the grams credited minus the
-    /// grams exchanged for vouchers. False if balances changed during every attempt.
+    /// Whether the audit checked that the personal balances add up to the grams credited minus the
+    /// grams exchanged for vouchers. False if the balances kept changing while they were read.
     pub persons_summed: bool,
     /// Number of vouchers compared.
     pub vouchers: u64,
@@ -140,7 +140,8 @@ pub async fn audit_node_from(
     };
     match (Box::pin(audit.run()).await, start) {
         (Ok(report), _) => Ok((report, AuditState::after(passed, audit.auditor))),
-        // The events may be valid but belong to a different journal than the saved state.
+        // The finding may only mean that the saved state belongs to a different journal. Check that
+        // first, and report it instead if so.
         (Err(AuditError::Broken(finding)), Some((noted, tree))) => {
             Box::pin(goes_on(reads, consistency, noted, tree)).await?;
             Err(AuditError::Broken(finding))
@@ -149,7 +150,7 @@ pub async fn audit_node_from(
     }
 }
 
-/// Checks that a node's journal extends the journal that an earlier audit ended with.
+/// Checks that the node's journal begins with the events that an earlier audit covered.
 async fn goes_on(
     reads: &Arc<dyn Registry>,
     consistency: i32,
@@ -462,7 +463,8 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
                 let (lines, next) = (&page.obligations, page.next_after_account_id);
                 let compliance = &self.auditor.compliance;
                 self.check(compliance.compare(year, after_account_id, lines, next == 0))?;
-                // Under older rules, the node may run a release that does not list the excess.
+                // Compare the tonnes surrendered in excess only from version 12 of the rules on.
+                // Before that, the node may run a release that does not report them.
                 if self.auditor.cluster.rules_version() >= FINANCIAL_CONTROLS {
                     self.check(compliance.compare_excess(year, lines))?;
                 }
@@ -476,7 +478,8 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
         Ok(compared)
     }
 
-    /// Attributes a finding about the node's state to the last event audited.
+    /// Converts a mismatch with the node's state into a finding, which carries the number of the
+    /// last event audited.
     fn check<T>(&self, checked: CheckResult<T>) -> Result<T, Finding> {
         checked.map_err(|wrong| wrong.at(self.auditor.event_count(), NODE_STATE_KIND))
     }

@@ -56,7 +56,7 @@ impl Parameters {
         else {
             return Ok(());
         };
-        same("number of a new parameter", self.entered + 1, *parameter)?;
+        same("number of a new parameter change", self.entered + 1, *parameter)?;
         if *parameter > MAX_ROWS {
             return Err(Violation::new(
                 "number of parameter changes",
@@ -127,7 +127,7 @@ impl Parameters {
         self.surrender_deadline(year, today).is_some_and(|deadline| deadline < today)
     }
 
-    /// Returns the last day to surrender for a year.
+    /// Returns the deadline for surrendering allowances for `year`, in days since 1970-01-01.
     pub(crate) fn surrender_deadline(&self, year: u64, today: i64) -> Option<i64> {
         let default = || {
             let due_in = match year {

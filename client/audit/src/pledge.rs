@@ -50,7 +50,8 @@ pub(crate) struct Pledge {
     pub(crate) from: FreePart,
     pub(crate) terms: PledgeTerms,
     pub(crate) stage: Stage,
-    /// The version, which starts at 1 and increases with every change.
+    /// The pledge's version number, which starts at 1 and increases with every change to the
+    /// pledge.
     pub(crate) version: u32,
     pub(crate) expires_at_ms: i64,
     pub(crate) filing_reference: String,
@@ -83,7 +84,8 @@ pub(crate) struct Pledges {
 
 kept!(Pledges: all, by_pledgor, held, usable_until);
 
-/// A contract's warning and disposal prices, and the close on which they are based.
+/// A pledge contract's warning price and disposal price, and the closing price on which they are
+/// based.
 struct Lines {
     reference_fen: i64,
     date: Date,
@@ -108,8 +110,8 @@ impl Pledge {
         self.claim_fen - self.proceeds_fen
     }
 
-    /// Returns whether the collateral is worth less than the contract's quantity at the warning
-    /// price.
+    /// Returns whether the collateral's value at `close_fen` is below the warning line. That line
+    /// is the quantity agreed in the contract times the warning price.
     fn needs_more(&self, close_fen: i64) -> bool {
         let worth = i128::from(self.tonnes) * i128::from(close_fen);
         worth < i128::from(self.agreed_tonnes) * i128::from(self.terms.warning_price_fen)
@@ -156,8 +158,8 @@ pub(crate) fn moved(
     vec![line(from, -tonnes), line(to, tonnes)]
 }
 
-/// Checks a rule. `what` states it as "whether ...", because a finding continues with "expected
-/// true, found false".
+/// Checks that `holds` is true. `what` must begin with "whether", because the finding reads
+/// "whether ...: expected true, found false".
 fn holds(what: &str, holds: bool) -> CheckResult {
     same(what, true, holds)
 }
@@ -212,7 +214,8 @@ impl Pledges {
         rules_version: u32,
     ) -> CheckResult<Vec<Awaited>> {
         let follows = self.change(event, awaited, books, rules_version)?;
-        // A sale and its proceeds count as one change, so only the proceeds raise the version.
+        // An enforcement sale and the payment of its proceeds are two events but one change, so
+        // only the payment increments the pledge's version.
         if let Some(parties) = changed(&event.what) {
             let pledge = self.get_mut(parties.pledge)?;
             pledge.version = pledge.version.saturating_add(1);
@@ -669,10 +672,11 @@ impl Pledges {
     }
 }
 
-/// Returns the margin call or cure that the latest price requires for a pledge that has changed.
+/// Returns the margin call, or the cure of a margin call, that must follow a change to a pledge.
 ///
-/// Under `strict`, only a recent margin price can cause a call. A cure uses the latest margin
-/// price, or the close if there is no margin price.
+/// Under basic controls, the latest closing price decides. Strict controls use the margin price
+/// instead, and only a recent margin price can cause a call. A cure uses the latest margin price,
+/// or the closing price if there is no margin price.
 fn margin(pledge: &Pledge, books: &Books) -> Vec<Awaited> {
     let known = books.instruments.get(&pledge.instrument);
     let close_fen = known.filter(|it| it.last_close_date.is_some()).map(|it| it.last_close_fen);
@@ -749,7 +753,7 @@ fn check_not_stayed(pledge: &Pledge) -> CheckResult {
     )
 }
 
-/// Checks that a price and its date are those of the last settled close.
+/// Checks that a price and its date are those of the instrument's latest closing price.
 fn at_close(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -> CheckResult {
     let known = books.instruments.get(&instrument).copied().unwrap_or_default();
     same(format!("last close of {instrument}, in fen"), known.last_close_fen, price_fen)?;
@@ -757,7 +761,7 @@ fn at_close(books: &Books, instrument: Instrument, price_fen: i64, date: Date) -
     same(format!("day of the last close of {instrument}"), expected, date.to_string())
 }
 
-/// Returns the last settled close, which must be at most `PRICE_LIFE_DAYS` old.
+/// Returns the instrument's latest closing price, which must be at most `PRICE_LIFE_DAYS` days old.
 fn fresh_close(event: &Event, books: &Books, instrument: Instrument) -> CheckResult<i64> {
     let known = books.instruments.get(&instrument).copied().unwrap_or_default();
     let today = beijing_days(event.ledger_time_ms);

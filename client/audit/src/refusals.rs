@@ -1,5 +1,5 @@
-//! Checks the restrictions that version 9 of the rules added to existing operations, to protect the
-//! parties that those operations could harm.
+//! Checks that an event is not one of the operations that version 9 of the rules forbids, such as a
+//! withdrawal by an account that owes the reserve.
 
 use crate::auditor::Auditor;
 use crate::cluster::OUTFLOWS_GATED;
@@ -14,7 +14,8 @@ use crate::settlement::day::{Day, State};
 pub(crate) const FIRST_VINTAGE: u64 = 2019;
 
 impl Auditor {
-    /// Checks an event before it changes any of the books.
+    /// Checks that version 9 of the rules does not forbid the event. Called before the event
+    /// changes the books.
     pub(crate) fn check_not_refused(&self, event: &Event) -> CheckResult {
         let today = beijing_days(event.ledger_time_ms);
         match &event.what {
@@ -126,7 +127,8 @@ impl Auditor {
         Ok(())
     }
 
-    /// Returns the day of the instrument's last close, unless that day is final.
+    /// Returns the settlement day in progress, if the instrument's latest closing price is from
+    /// that day.
     fn day_of_last_close(&self, instrument: Instrument) -> Option<&Day> {
         let closed_on = self.books.instruments.get(&instrument)?.last_close_date;
         self.day.as_ref().filter(|day| Some(day.date) == closed_on)

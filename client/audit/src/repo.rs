@@ -166,7 +166,7 @@ impl Repos {
                 let due_at_ms = books.terms.due_at_ms();
                 let fell_due = books.proposed_at_ms < due_at_ms && due_at_ms <= now;
                 let too_late = return_ahead && fell_due;
-                same(format!("whether repo {repo} fell due before it opened"), false, too_late)?;
+                same(format!("whether the return of repo {repo} fell due before the offer was accepted"), false, too_late)?;
                 let leg = books.terms.leg(true);
                 same_postings(*repo, &leg, event)?;
                 must_be_covered(*repo, short_of(&leg))?;
@@ -235,8 +235,11 @@ impl Repos {
         Some(&self.0.get(usize::try_from(repo.checked_sub(1)?).ok()?)?.terms)
     }
 
-    /// Returns the tonnes of vintages earlier than `before` that a buyer had not returned at the
-    /// end of a period. A failed repo counts only if it opened within the period.
+    /// Returns the tonnes that `buyer` bought under repos and had not returned by the end of the
+    /// day `last`.
+    ///
+    /// Only vintages earlier than `before` count. A repo that had failed by then counts only if it
+    /// opened on or after the day `first`.
     pub(crate) fn held_by(&self, buyer: u64, before: u64, (first, last): (Date, Date)) -> i128 {
         let end_ms = last.midnight_ms() + DAY_MS;
         let is_held = |repo: &&RepoBooks| {
@@ -278,8 +281,8 @@ impl Repos {
         Ok(books)
     }
 
-    /// Compares the page of a node's repos that follows the first `compared` repos. Returns the new
-    /// total compared.
+    /// Compares the next page of a node's repos with the books. `compared` is the number of repos
+    /// on earlier pages. Returns that number plus the repos on this page.
     pub(crate) fn compare(&self, compared: u64, found: &[wire::Repo]) -> CheckResult<u64> {
         let mut id = compared;
         for repo in found {

@@ -149,8 +149,10 @@ impl AuditState {
     /// Additionally requires the journal to be consistent with the checkpoint `given`.
     ///
     /// # Errors
-    /// If the checkpoint is within the state's events: [`StateError::OtherRoot`] if the state has a
-    /// different root there, or [`StateError::Behind`] if it recorded no root there.
+    /// These errors occur only if the state already covers the checkpoint's events:
+    ///
+    /// - [`StateError::OtherRoot`] if the state recorded a different root at that event count.
+    /// - [`StateError::Behind`] if the state recorded no root at that event count.
     pub fn expecting(mut self, given: Checkpoint) -> Result<Self, StateError> {
         let known = self.passed.iter().find(|known| known.event_count == given.event_count);
         match known {

@@ -139,8 +139,8 @@ impl Dues {
         if owed < 0 { Err(Violation::new(what, "0 or more", owed)) } else { Ok(()) }
     }
 
-    /// Compares one page of a node's open withdrawals. The page starts after the number `after`. If
-    /// `is_last` is set, no withdrawal may remain.
+    /// Compares one page of a node's open withdrawals with the books. The page starts after the
+    /// withdrawal number `after`. If `is_last` is set, the books must have no later withdrawal.
     pub(crate) fn compare_withdrawals(
         &self,
         after: u64,

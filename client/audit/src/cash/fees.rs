@@ -1,4 +1,5 @@
-//! Audits trading fees: a share of each day's delivered trades, charged once per day.
+//! Audits trading fees. An account's fee is a share of the value of its delivered trades, and each
+//! day's fee may be charged only once.
 
 use std::collections::BTreeMap;
 
@@ -12,17 +13,18 @@ use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Fees {
-    /// Fees not yet charged, by account and final day.
+    /// Fees not yet charged, by account and finalized day.
     due_fen: BTreeMap<(u64, Date), i128>,
-    /// The last day that each account has paid for.
+    /// For each account, the latest settlement day for which it has paid trading fees.
     charged: BTreeMap<u64, Date>,
-    /// The turnover from which each entry of `due_fen` is computed, without reversed trades.
+    /// The turnover from which each fee in `due_fen` is computed, excluding reversed trades.
     ///
-    /// The trades of a day are added when it becomes final. Until then, its entry holds only the
-    /// reversed trades, as a negative sum.
+    /// A day's trades are added when the day is finalized. Before that, the day's entry is negative
+    /// or zero, because it only subtracts the reversed trades.
     turnover_fen: BTreeMap<(u64, Date), i128>,
-    /// The allowed rounding error per account and day. Books saved by an older release have no
-    /// turnover, so each reversal can leave the day's fee off by one fen.
+    /// The rounding error that is allowed in the fee, by account and day. If an older release saved
+    /// the audit state, the turnover is unknown, so each trade reversal can leave the fee off by
+    /// one fen.
     tolerance_fen: BTreeMap<(u64, Date), i128>,
 }
 
@@ -34,7 +36,7 @@ fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
 }
 
 impl Fees {
-    /// Computes each account's fee for a day that has become final. The rate is fixed by then,
+    /// Computes each account's fee for a day that has been finalized. The rate is fixed by then,
     /// because a parameter change cannot apply to a day that was already opened.
     pub(crate) fn finish(&mut self, day: &Day, fee_bp: i64) {
         if fee_bp == 0 {
@@ -71,7 +73,7 @@ impl Fees {
         }
     }
 
-    /// Returns an account's unpaid fees, including its fee for the day that is not yet final.
+    /// Returns an account's unpaid fees, including its fee for the day that is not yet finalized.
     pub(crate) fn unpaid_fen(&self, account: u64, open: Option<&Day>, fee_bp: i64) -> i128 {
         let mut of_open_day = Self { turnover_fen: self.turnover_fen.clone(), ..Self::default() };
         open.into_iter().for_each(|day| of_open_day.finish(day, fee_bp));
@@ -80,8 +82,8 @@ impl Fees {
         own.map(|(key, fen)| (fen - self.tolerance_fen.get(key).unwrap_or(&0)).max(0)).sum()
     }
 
-    /// Audits a charge of trading fees. The caller has checked that the day is final, and the form
-    /// of the postings.
+    /// Audits a charge of trading fees. The caller has checked that the day is finalized, and the
+    /// form of the postings.
     pub(crate) fn charge(&mut self, event: &Event) -> CheckResult {
         let EventKind::TradingFeesCharged { account, through, fen } = event.what else {
             return Ok(());

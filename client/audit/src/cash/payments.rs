@@ -61,7 +61,8 @@ impl Payments {
         });
     }
 
-    /// Frees the reference of a reversed deposit. `tag` is `None` if the deposit is not known.
+    /// Allows the bank reference of a reversed deposit to be booked again. `tag` is the reference's
+    /// short hash, or `None` if the audit has no record of the deposit.
     pub(crate) fn free(&mut self, bank: u64, tag: Option<[u8; 8]>) {
         match tag {
             Some(NO_REFERENCE) => {}
@@ -78,13 +79,13 @@ impl Payments {
         let Some(last) = self.last.take() else {
             return Err(Violation::new(
                 what,
-                "its reference directly after the event that booked it",
-                "its reference after another event",
+                "a bank reference directly after the event that booked the payment",
+                "a bank reference after a different event",
             ));
         };
-        same("log index of a payment's reference", last.log_index, event.log_index)?;
-        same("actor of a payment's reference", &last.actor, &event.actor)?;
-        same("bank of a payment's reference", last.bank, bank)?;
+        same("log index of the event that records the payment's reference", last.log_index, event.log_index)?;
+        same("actor that records the payment's reference", &last.actor, &event.actor)?;
+        same("bank named in the payment's reference", last.bank, bank)?;
         let payment = (bank, reference.to_owned());
         if let Some(freed @ 1..) = self.unknown_freed.get_mut(&bank)
             && matches!(last.done, Done::Came { .. })

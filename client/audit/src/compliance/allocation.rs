@@ -26,8 +26,8 @@ impl Compliance {
             self.check_province(account, province, allocated)?;
             match allocated {
                 AllocationKind::Recall => {
-                    // A recall larger than the pre-allocations does not raise the limit for later
-                    // pre-allocations.
+                    // Stop at zero. Otherwise a recall that exceeds the pre-allocated total would
+                    // make room for larger pre-allocations later.
                     let pre_allocated = self.pre_allocated.entry((account, instrument));
                     pre_allocated.and_modify(|sum| *sum = (*sum + i128::from(tonnes)).max(0));
                     self.collect_pending_recall((account, instrument), tonnes.saturating_neg());

@@ -92,7 +92,7 @@ impl Auditor {
         )?;
         let is_over =
             cut_off.days() < today && self.day.as_ref().is_none_or(|day| day.date > cut_off);
-        same(format!("whether all days up to {cut_off} are over and final"), true, is_over)?;
+        same(format!("whether all days up to {cut_off} have ended and are finalized"), true, is_over)?;
         self.check_sold_days(sold_from, cut_off)?;
         let in_force = in_force!(self, event);
         self.compliance.check_may_carry(account, vintage, &self.books, in_force)?;
@@ -104,8 +104,8 @@ impl Auditor {
             let began_later = self.past_days.first.is_none_or(|first| first > sold_from);
             same(
                 format!(
-                    "whether the registry's first day is after {sold_from}, as imported figures \
-                 require"
+                    "whether the registry started after {sold_from}, which is the condition for \
+                     using imported figures"
                 ),
                 true,
                 began_later,
@@ -113,8 +113,8 @@ impl Auditor {
         } else {
             let own = self.books.net_sold(account, vintage, sold_from, cut_off);
             same(format!("net sales of account {account}, in tonnes"), own, sold)?;
-            // Releases before version 13 of the rules ignored trades that were delivered after the
-            // cut-off.
+            // Before version 13 of the rules, the ledger may have left out trades that were made by
+            // the cut-off day but delivered after it.
             let may_ignore_them = in_force.rules_version < DELAYS_ARE_EXCUSED;
             if let Some(own) = self.cut_offs.held(account, vintage, cut_off.days())
                 && !(may_ignore_them && own.booked == held)
@@ -182,8 +182,8 @@ impl Compliance {
                 }
                 books.must_not_be_frozen(asked.account)?;
                 self.check_may_carry(asked.account, asked.vintage()?, books, in_force)?;
-                // If the limit was lowered, it applies to the application being processed. Other
-                // pending applications do not count.
+                // The limit may have been lowered since the firm applied, so check this application
+                // against it again. The firm's other pending applications do not count here.
                 self.check_carried((asked.account, asked.to), asked.tonnes.into())?;
                 *self.carried.entry((asked.account, asked.to)).or_default() +=
                     i128::from(asked.tonnes);
@@ -257,7 +257,7 @@ impl Compliance {
         let none = || {
             Violation::new(
                 format!("carry-over limit of account {}", new.account),
-                "a limit that has been set",
+                "a limit that was set before the application",
                 "none",
             )
         };

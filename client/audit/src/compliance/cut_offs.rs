@@ -1,8 +1,7 @@
-//! Records emitters' holdings at the end of each day that can be a carry-over cut-off, the day on
-//! which holdings are measured for the limit.
+//! Records emitters' holdings for carry-over limits. A limit depends on the holding at the end of
+//! the cut-off day, so a snapshot is taken for each day that can be a cut-off.
 //!
-//! No holdings are recorded if the cut-off was set retroactively, or if an older release audited
-//! that day.
+//! A day has no snapshot if it became the cut-off retroactively, or if an older release audited it.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -20,8 +19,11 @@ pub(crate) struct CutOffs {
     /// Snapshots of holdings, as `(first_day, end_day, holdings)`. A snapshot is valid for the end
     /// of each day in `first_day..end_day`.
     passed: Vec<(i64, i64, Held)>,
-    /// The net purchases that were delivered after a snapshot in `passed` was taken, by the
-    /// snapshot's first day and the trade date. Snapshots made by an older release have no entry.
+    /// Net purchases that a snapshot in `passed` is missing, because they were delivered after it
+    /// was taken.
+    ///
+    /// The keys are the snapshot's first day and then the trade date. A snapshot made by an older
+    /// release has no entry.
     delivered_later: BTreeMap<i64, BTreeMap<i64, Held>>,
 }
 
@@ -32,12 +34,13 @@ kept!(CutOffs: passed; added delivered_later);
 pub(crate) struct Holding {
     /// The allowances that were booked to the account at the cut-off.
     pub(crate) booked: i128,
-    /// The holding if all trades made by the cut-off count as delivered.
+    /// The holding at the cut-off, including trades that were made by then but delivered later.
     pub(crate) with_late_trades: i128,
 }
 
 impl CutOffs {
-    /// Records the current holdings as those at the end of each of `days`.
+    /// Takes a snapshot of the current holdings, and stores it as the end-of-day holdings for every
+    /// day in `days`.
     pub(crate) fn pass(&mut self, days: Range<i64>, books: &Books, locks: &Locks) {
         let may_emit = |account| books.kind(account).is_none_or(|kind| kind == HolderKind::Emitter);
         let unapplied = books.accounts().flat_map(|(account, of)| {
@@ -59,8 +62,8 @@ impl CutOffs {
         self.delivered_later.insert(days.start, BTreeMap::new());
     }
 
-    /// Empties `books.just_delivered`, and records the trades that were made by a carry-over
-    /// cut-off but delivered after it.
+    /// Takes the trades from `books.just_delivered`, and records those that were made on or before
+    /// a carry-over cut-off day but delivered after that day.
     pub(crate) fn note_deliveries(&mut self, books: &mut Books) {
         let trades = std::mem::take(&mut books.just_delivered);
         let Some(date) = books.trading_day.filter(|_| !trades.is_empty()) else { return };

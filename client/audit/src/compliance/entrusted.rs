@@ -1,5 +1,7 @@
-//! Audits entrusted surrenders: allowances from the province's account first cover the firm's open
-//! obligation, and the firm receives the remainder.
+//! Audits entrusted surrenders, which a province makes for a firm with allowances from the
+//! province's own account.
+//!
+//! The allowances first cover the firm's unmet obligation, and the firm receives the remainder.
 
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce, given, goods_of, next};
@@ -46,7 +48,8 @@ impl Compliance {
         match withheld > tonnes.into() {
             true => next("allocation", &mut self.allocations, allocation),
             false => {
-                same("allocation number, although no allowances remain for the firm", 0, allocation)
+                same("allocation number (0 if the surrender leaves no allowances to allocate to \
+                     the firm)", 0, allocation)
             }
         }
     }

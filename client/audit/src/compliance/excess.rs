@@ -35,8 +35,8 @@ impl Compliance {
         let (receiver, _, tonnes) = goods_of(&event.postings)?;
         let account = match self.entrusted_from.get(&number) {
             Some(province) => *province,
-            // Audit books saved by an older release do not record the source account of an
-            // entrusted surrender.
+            // If an older release saved the audit state, the provincial account that provided the
+            // allowances is unknown. Accept any provincial account as the receiver.
             None if self.allocators.contains(&receiver) && self.may_be_entrusted(number) => {
                 receiver
             }

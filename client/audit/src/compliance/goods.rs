@@ -110,8 +110,9 @@ fn moves(lines: &[Line], from: Place, to: Place, within_one: bool) -> bool {
         && whose
 }
 
-/// Returns whether `lines` debit another account's registered part, surrender `tonnes`, and credit
-/// any remainder to the firm.
+/// Returns whether `lines` have the form of an entrusted surrender: they debit the `registered`
+/// position of an account other than the firm's, surrender `tonnes`, and credit any remainder to
+/// the firm.
 fn entrusts(lines: &[Line], firm: u64, tonnes: i64) -> bool {
     let count = |is: &dyn Fn(&Line) -> bool| lines.iter().filter(|line| is(line)).count();
     let of_firm = |line: &Line| line.account == Some(firm);

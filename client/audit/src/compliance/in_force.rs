@@ -26,7 +26,7 @@ pub(crate) struct InForce<'a> {
     pub(crate) lists: &'a Lists,
     pub(crate) repos: &'a Repos,
     pub(crate) books: &'a Books,
-    /// The settlement day that is not yet final.
+    /// The settlement day that is not yet finalized.
     pub(crate) day: Option<&'a Day>,
     /// The current day in Beijing, as days since 1970-01-01.
     pub(crate) today: i64,
@@ -58,7 +58,7 @@ impl InForce<'_> {
         match self.usable_until.get(&instrument) {
             Some(until) if binds && until.days() < self.today => Err(Violation::new(
                 format!("last usable day of {instrument}"),
-                "a day that has not passed",
+                "today or a later day",
                 until,
             )),
             _ => Ok(()),

@@ -13,18 +13,18 @@ use crate::journal::code::beijing_days;
 use crate::journal::event::{Event, EventKind};
 use crate::settlement::day::State;
 
-/// A firm's net purchase on one settlement day, which was delivered only after a surrender of the
-/// firm was due.
+/// A firm's net purchase on one settlement day. The allowances arrived only after the firm was due
+/// to surrender.
 pub(super) struct LatePurchase {
     pub(super) tonnes: i128,
-    /// The days on which the firm is treated as having applied to surrender the purchase. The range
-    /// ends when the grace period after the delivery ends.
+    /// The days on which the purchased tonnes count as if the firm had applied to surrender them.
+    /// The range ends with the grace period that follows the delivery.
     pub(super) excused_days: Range<i64>,
 }
 
 impl Auditor {
-    /// Records the day of a late delivery. A delivery is late if it happens after the settlement
-    /// day's date, but within `grace-days` of it.
+    /// Records a late delivery, which extends the buyers' time to surrender. Only a delivery after
+    /// the trade date and within `grace-days` of that date is recorded.
     pub(crate) fn note_delivery(&mut self, event: &Event) {
         let date = match &event.what {
             EventKind::TradesDelivered { date, .. } | EventKind::ReserveUsed { date, .. } => *date,
@@ -68,8 +68,8 @@ impl Compliance {
 }
 
 impl InForce<'_> {
-    /// Returns whether trades made on or before `due_day` can still be delivered within
-    /// `grace-days`.
+    /// Returns whether a settlement day on or before `due_day` still has undelivered trades, and
+    /// its grace period (`grace-days`) has not ended.
     pub(super) fn awaits_delivery(&self, due_day: i64) -> bool {
         self.rules_version >= DELAYS_ARE_EXCUSED
             && self.day.is_some_and(|day| {

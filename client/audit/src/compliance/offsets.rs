@@ -1,4 +1,5 @@
-//! Audits offsets: lots of reductions (items) that the CCER registry has frozen for a firm.
+//! Audits offsets. An offset is a quantity of CCER (certified emission reductions) that the CCER
+//! registry has frozen for a firm to surrender.
 //!
 //! Each tonne is used or released only once. It counts as surrendered only after the CCER registry
 //! has cancelled it.
@@ -21,7 +22,7 @@ use crate::state::stored_books::kept;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Offsets {
     items: BTreeMap<u64, Offset>,
-    /// The CCER registry's references of all items.
+    /// The references under which the CCER registry reported the offsets. Each must be unique.
     references: BTreeSet<String>,
     /// The number of the offset that a surrender uses, by surrender number.
     surrenders: BTreeMap<u64, u64>,
@@ -35,8 +36,8 @@ kept!(Offsets: items, references, surrenders, instructed, open);
 
 #[derive(Clone, Debug)]
 struct Offset {
-    /// The emitter's account for which the reductions are frozen, or `None` if no such account
-    /// matched.
+    /// The account of the emitter for whom the CCER registry froze this offset, or `None` if no
+    /// account matched.
     account: Option<u64>,
     owner_uscc: String,
     registered_on: Date,
@@ -146,7 +147,8 @@ impl Compliance {
                 let none = || {
                     Violation::new(
                         "instruction",
-                        "an unanswered instruction of this account",
+                        "an instruction for this account that awaits the CCER registry's \
+                         response",
                         instruction,
                     )
                 };
@@ -241,17 +243,17 @@ impl Compliance {
         let cancels = kind == InstructionKind::Cancel;
         self.offsets.open.insert(instruction, (account, surrender.filter(|_| cancels)));
         let item = self.offsets.get(offset, account)?;
-        next("part of the offset", &mut item.parts, part)?;
+        next("part of an offset", &mut item.parts, part)?;
         let Some(surrender) = surrender else {
             same(
-                "kind of an instruction that belongs to no surrender",
+                "kind of an instruction to the CCER registry that is not for a surrender",
                 InstructionKind::Release,
                 kind,
             )?;
             item.take(offset, tonnes)?;
             return match is_refused {
                 true => {
-                    same("quantity left of a refused offset after its release", 0, item.left_tonnes)
+                    same("quantity that remains in a refused offset after the offset is released", 0, item.left_tonnes)
                 }
                 false => {
                     by_officer_or(principal(event, in_force.rules_version), account.as_slice())
@@ -274,8 +276,9 @@ impl Compliance {
         Ok(())
     }
 
-    /// Applies the CCER registry's response. Reductions that it has cancelled count as surrendered,
-    /// even if the obligation has changed since the approval.
+    /// Applies the CCER registry's response to an instruction to cancel CCER. The cancelled tonnes
+    /// count as surrendered, even if the firm's obligation has changed since the province's
+    /// approval.
     fn confirm(&mut self, surrender: u64, refused: bool) -> CheckResult {
         let asked = self.advance(surrender, Stage::Confirming, Stage::Decided)?;
         let (owed, tonnes) = (self.owed_for(&asked)?, i128::from(asked.tonnes));

@@ -37,7 +37,8 @@ impl Compliance {
         };
     }
 
-    /// Returns the account of each pending recall.
+    /// Returns the accounts that must still return recalled allowances, once for each pending
+    /// recall.
     pub(crate) fn recall_debtors(&self) -> impl Iterator<Item = u64> {
         self.pending_recalls.keys().map(|(account, _)| *account)
     }

@@ -9,7 +9,8 @@ use super::{Compliance, InForce};
 use crate::cluster::DELAYS_ARE_EXCUSED;
 use crate::journal::code::{BEIJING_MS, DAY_MS, beijing_days};
 
-/// A surrender application, with the interval during which it counts.
+/// A surrender application, with the period in which it counts towards the obligation: from the
+/// time it was made until it was declined.
 struct Span {
     tonnes: i128,
     applied_ms: i64,
@@ -17,7 +18,9 @@ struct Span {
 }
 
 impl Compliance {
-    /// Returns whether the firm had applied to surrender less than it owed on any past due day.
+    /// Returns whether the firm missed a due date: by that date, it had applied to surrender less
+    /// than it owed.
+    ///
     /// Returns `None` if an older release saved the audit state without some of the firm's records.
     pub(crate) fn was_late(&self, account: u64, year: u64, in_force: InForce<'_>) -> Option<bool> {
         let InForce { parameters, lists, today, .. } = in_force;
@@ -25,8 +28,9 @@ impl Compliance {
         let Some((owed, deadline)) = self.owed.get(&(year, account)).zip(deadline) else {
             return Some(false);
         };
-        // Walk from the latest emissions record back to the first, collecting each record's due day
-        // and the part of its tonnes that is still owed.
+        // Each correction of the emissions can have its own due day. Go through the records from
+        // newest to oldest, and collect each due day with the tonnes due by then. A later downward
+        // correction reduces those tonnes.
         let (mut demands, mut next, mut least) = (Vec::new(), owed.emissions, i128::MAX);
         while next > 0 {
             let entry = lists.emissions(next)?;
@@ -68,8 +72,8 @@ impl Compliance {
                 span.applied_ms <= last_ms && span.declined_ms.is_none_or(|at| day < grace_ends(at))
             };
             let mut applied = spans.iter().filter(counts).map(|span| span.tonnes).sum::<i128>();
-            // A declined application and the application that replaces it must not both count
-            // towards the first due day.
+            // Up to the first due day, count only the largest quantity that was applied for at any
+            // one time. Otherwise a declined application and its replacement would both count.
             if demands.iter().all(|(due, _)| day <= *due) {
                 let before_declines =
                     declines().filter(|at| *at <= last_ms).map(|at| tonnes_applied(&spans, at, at));
@@ -84,10 +88,11 @@ impl Compliance {
 }
 
 impl Span {
-    /// Returns the interval during which a surrender counts, or `None` if it never counts.
+    /// Returns the period in which a surrender counts towards the obligation, or `None` if it never
+    /// counts.
     ///
-    /// A surrender by another holder does not count before that holder agrees. Once declined, it
-    /// does not count at all, unless `is_excused` is set.
+    /// If another holder provides the allowances, the surrender counts only after that holder
+    /// agrees. If such a surrender is declined, it never counts, unless `is_excused` is set.
     fn of(row: &Surrender, is_excused: bool) -> Option<Self> {
         let is_declined = row.state() == SurrenderState::Declined;
         let is_void = row.state() == SurrenderState::Asked
@@ -100,7 +105,8 @@ impl Span {
     }
 }
 
-/// Returns the tonnes applied for by `made_by_ms` and not declined before `valid_ms`.
+/// Returns the total tonnes of the applications that were made at or before `made_by_ms`, excluding
+/// those declined before `valid_ms`.
 fn tonnes_applied(spans: &[Span], made_by_ms: i64, valid_ms: i64) -> i128 {
     let counts = |span: &&Span| {
         span.applied_ms <= made_by_ms && span.declined_ms.is_none_or(|at| at >= valid_ms)

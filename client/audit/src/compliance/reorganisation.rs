@@ -1,5 +1,7 @@
-//! Audits mergers, divisions and successions. Each must be published. The publication names the
-//! approving province, and the account that is liable for the sender's open obligations.
+//! Audits mergers, divisions and successions. Each must be entered in the public register.
+//!
+//! The entry names the approving province, and the account that becomes liable for the transferring
+//! firm's unmet obligations.
 
 use super::{Compliance, next};
 use crate::books::Books;
@@ -28,7 +30,8 @@ pub(crate) fn is_published(cause: TransferCause, rules_version: u32) -> bool {
 }
 
 impl Compliance {
-    /// Checks a publication, which must follow its transfer (`awaited`).
+    /// Checks the entry of a merger, division or succession in the public register. The entry must
+    /// directly follow the transfer, which `awaited` describes.
     pub(crate) fn publish(
         &mut self,
         event: &Event,
@@ -53,8 +56,9 @@ impl Compliance {
         let is_firm = !self.is_provincial_account(giver, books);
         let decides = self.provinces.get(&giver).copied().filter(|_| is_reviewed && is_firm);
         if decides.is_some() && province.is_none() && books.kind(giver).is_none() {
-            // This is valid only for a province's own account. The kind of an imported account is
-            // compared later with the kind that the node reports.
+            // The event names no approving province, which is valid only if the transferring
+            // account is a province's own. This account was imported, so its kind is checked later
+            // against the node.
             self.allocators.insert(giver);
         } else {
             same(

@@ -23,8 +23,8 @@ impl Compliance {
         self.sectors.get(&account).cloned().unwrap_or_else(|| vec![otherwise])
     }
 
-    /// Returns the carry-over limit before it is capped at the holding. Under `strict`, allowances
-    /// that the firm holds through repos reduce its net sales.
+    /// Returns a firm's carry-over limit, without capping it at the firm's holding. Under strict
+    /// controls, allowances that the firm holds through repos are subtracted from its net sales.
     pub(super) fn carry_over_limit(
         &self,
         (account, named): (u64, Sector),

@@ -46,8 +46,8 @@ impl Compliance {
         }
     }
 
-    /// Returns whether a year's deadline has passed and the firm had applied for less than its
-    /// emissions by then.
+    /// Returns whether the firm missed a year's surrender deadline: by that day, it had applied to
+    /// surrender less than its verified emissions.
     pub(super) fn has_missed(
         &self,
         account: u64,

@@ -70,7 +70,7 @@ impl Application {
             let what = format!("CCER that account {account} uses as an offset, in tonnes");
             return Err(Violation::new(
                 what,
-                format!("at most {limit} for an obligation of {owed}"),
+                format!("at most {limit} t, because the obligation is {owed} t"),
                 reductions,
             ));
         }
@@ -180,8 +180,8 @@ impl Compliance {
         self.owed.get_mut(&(year, account)).ok_or_else(missing)
     }
 
-    /// Checks that the application does not exceed the part of the obligation that is neither
-    /// surrendered nor applied for.
+    /// Checks that an application fits within the firm's remaining obligation, after subtracting
+    /// the tonnes already surrendered or applied for.
     pub(super) fn check_open(&mut self, asked: &Application, in_force: InForce<'_>) -> CheckResult {
         let owed = self.owed_for(asked)?;
         asked.check_fits_obligation(owed.tonnes, owed.asked(), in_force)
@@ -234,8 +234,8 @@ impl Auditor {
     }
 }
 
-/// Returns the event's pending-out posting, which is positive for an application and negative for a
-/// decision.
+/// Returns the account, instrument and tonnes of the event's posting to `pending_out`. The tonnes
+/// are positive when a firm applies to surrender, and negative when the application is decided.
 pub(crate) fn set_aside(event: &Event) -> CheckResult<(u64, Instrument, i64)> {
     let waits = event.postings.iter().find_map(|posting| match *posting {
         Posting::Goods { account, instrument, part: PositionPart::PendingOut, tonnes } => {

@@ -19,7 +19,7 @@ pub(crate) enum Awaited {
     Sale { trade: u64 },
     /// The payment of an enforcement sale's proceeds to the pledgee.
     Proceeds { pledge: u64, fen: i64, disposed: bool },
-    /// The freeze or the release that explains why an offer of collateral ended.
+    /// The court freeze or the release of collateral that caused an offer of collateral to end.
     Reason,
     /// A checker's approval.
     ///
@@ -33,45 +33,51 @@ pub(crate) enum Awaited {
     /// A second person's approval of an operation that exceeds the account's daily limits for one
     /// person.
     SecondPerson(LimitedOperation),
-    /// An optional approval of an operation that is within the account's daily limits for one
-    /// person. The operation has already been added to the day's total.
+    /// An approval that may follow, but is not required, because the operation is within the
+    /// account's daily limits. The operation has already been added to the day's total.
     MaybeOrder(LimitedOperation),
     /// The release of all collateral of a pledge whose claim has been paid.
     Release { pledge: u64 },
     /// The entry of a transfer in the public register.
     Publication { cause: TransferCause, giver: u64, receiver: u64 },
-    /// Another event of this kind under the same maker-checker proposal, or the proposal's
-    /// approval.
+    /// The rest of a proposal that produces several events: either another event of this `kind`, or
+    /// the proposal's approval.
     RestOfOrder { kind: &'static str },
     /// The delivery attempt for a held trade, after the seller's missing allowances were provided.
     Covered { trade: u64 },
     /// The reserve's payment for a trade in default. The reserve may first be topped up from fees.
     Lending { trade: u64, topped_up: bool },
-    /// The instruction to the CCER registry to release all reductions of a refused offset.
+    /// The instruction that tells the CCER registry to unfreeze an entire offset, after this
+    /// registry has refused the offset.
     Refusal { offset: u64 },
-    /// The immediate conversion of 2019 allowances into 2020 allowances.
+    /// The processing of a carry-over from vintage 2019 to 2020, which follows the application
+    /// immediately.
     Conversion { application: u64 },
     /// An optional approval of a command that an officer may either submit alone or propose to a
     /// checker.
     MaybeApproval,
     /// The bank's reference for a payment. `strict` requires it for incoming payments.
     Reference { is_required: bool },
-    /// The maximum secured amount that an offer states. `strict` requires it.
+    /// The event that sets the maximum secured amount of a pledge offer. It is mandatory under
+    /// strict controls.
     Ceiling { pledge: u64, is_required: bool },
     /// The locking of a trade's allowances as security, after the reserve paid for the trade.
     Security { trade: u64 },
     /// The release of the security for a debt that has been repaid.
     SecurityRelease { account: u64, bank: u64 },
-    /// The prices for margin calls of a day that has become final.
+    /// The event that sets the prices for margin calls, after a settlement day is finalized.
     MarginPrices { date: Date, prices: Vec<(Instrument, i64)> },
     /// An event that is fully determined by an earlier event. `amount` is the tonnes or fen that it
     /// must move.
     Consequence { what: Box<EventKind>, amount: i64 },
-    /// The expiry date that a freeze order may state.
+    /// The event that sets a new freeze's expiry date. It follows only if the court order states a
+    /// date.
     Expiry { freeze: u64 },
-    /// The approval of an officer's refusal of a pledge, or the freeze that ended the offer.
+    /// The event that justifies an officer's refusal of a pledge offer: either a checker's
+    /// approval, or a court freeze that ended the offer.
     ApprovalOrFreeze,
-    /// The freeze that caused offers to end. More offers may end before the freeze event.
+    /// The court freeze for which the previous event ended an offer of collateral. Events that end
+    /// further offers may come first.
     Freeze,
 }
 
@@ -105,8 +111,8 @@ impl Awaited {
     }
 }
 
-/// The queue of events that must follow, in order. They must all be in the same log entry and have
-/// the same actor.
+/// The queue of follow-up events that earlier events require. Each must have the same log entry and
+/// the same actor as the event that requires it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequiredEvents {
     queue: VecDeque<Awaited>,
@@ -227,12 +233,13 @@ impl RequiredEvents {
     }
 }
 
-/// Returns the approval that must follow an event that needs a checker.
+/// Returns the approval that must follow the event, if this kind of event needs a checker.
 ///
-/// Such events can only result from an approved proposal, even while a registry is being set up.
+/// The approval is required even while a registry is being set up.
 pub(crate) fn approval_of(what: &EventKind, rules_version: u32) -> Option<Awaited> {
     match what {
-        // The approval follows the publication event, which names the province.
+        // This transfer is followed by its entry in the public register, which names the approving
+        // province. The approval comes after that entry.
         EventKind::Transferred { cause, .. } if is_published(*cause, rules_version) => None,
         EventKind::Reorganised { province: Some(province), .. } => {
             Some(Awaited::ApprovalForProvince { province: *province })
@@ -321,8 +328,8 @@ fn needs_checker(what: &EventKind) -> bool {
         // The required maker depends on whether the registry or the exchange imposed the
         // restriction, so `Holders::restrict` requires this approval.
         EventKind::AccountRestricted { .. } | EventKind::RestrictionLifted { .. } => false,
-        // The modules that audit these events require the approval themselves, because several
-        // events can share one approval, or the approval depends on the account.
+        // These events can need an approval too, but their own modules check that. Several of them
+        // can share one approval, or the need for it depends on the account.
         EventKind::AuctionAnnounced { .. }
         | EventKind::CarryOverLimitFixed { .. }
         | EventKind::CarryOverProcessed { .. } => false,

@@ -16,8 +16,9 @@ use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DatedBalances {
-    /// Balances in fen by bank, at the end of each day that had an event. The first entry holds the
-    /// balances at the activation of version 12 of the rules, and applies to all earlier days.
+    /// Each bank's end-of-day balance in fen, for every day that had an event. Recording starts
+    /// when version 12 of the rules is activated, and the first entry is also used for all earlier
+    /// days.
     ends_of_days: BTreeMap<i64, BTreeMap<u64, i64>>,
     /// The actor that sent each bank's last report.
     reporters: BTreeMap<u64, String>,

@@ -20,8 +20,8 @@ type Key = [u8; 16];
 pub(super) struct Documents {
     /// The latest event that used each document.
     used_by: BTreeMap<Key, u64>,
-    /// Maps each event that reused a document to the previous event that used it. Recorded from
-    /// version 13 of the rules on.
+    /// For each event that reused a document, the number of the previous event that used the same
+    /// document. Recorded from version 13 of the rules on.
     previous_user: BTreeMap<u64, u64>,
 }
 
@@ -69,7 +69,8 @@ fn key_of(event: &Event) -> Option<Key> {
         EventKind::SurrenderEntrusted { document, .. } => (Some(AllocationKind::TrueUp), document),
         _ => return None,
     };
-    // The key names the receiving account, or the debited account for a recall.
+    // Use the account that receives the allowances. For a recall, use the account that returns
+    // them.
     let is_recall = kind == Some(AllocationKind::Recall);
     let subject = event.postings.iter().find_map(|posting| match *posting {
         Posting::Goods { account, instrument, tonnes, .. } if (tonnes < 0) == is_recall => {

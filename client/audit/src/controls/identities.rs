@@ -35,8 +35,8 @@ impl Identities {
         Ok(())
     }
 
-    /// Checks that the maker and the checker are different persons, both before and after a
-    /// registration that they approve.
+    /// Checks that the maker and the checker are different persons. If the proposal registers a
+    /// person's identities, the check is repeated with the new identities.
     pub(crate) fn check_approval(&mut self, maker: &str, checker: &str) -> CheckResult {
         self.check_two_persons(maker, checker)?;
         let Some((person, identities)) = self.announced.take() else { return Ok(()) };

@@ -10,8 +10,11 @@ use crate::journal::event::Event;
 use crate::journal::trade::TradeLine;
 
 impl Auditor {
-    /// Checks trades that have already been booked. An enforcement sale takes pledged allowances,
-    /// so it leaves the seller's `trading` unchanged.
+    /// Checks that immediately settled trades leave enough allowances and money for the day's
+    /// undelivered trades. Called after the trades are booked.
+    ///
+    /// An enforcement sale takes pledged allowances, so it does not reduce the seller's `trading`
+    /// position.
     pub(crate) fn check_immediate_trades(
         &self,
         event: &Event,

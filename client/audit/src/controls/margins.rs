@@ -1,4 +1,5 @@
-//! Under `strict`, margin calls are based on the listed trades that a final day delivered.
+//! Audits the prices for margin calls. Under strict controls, they are computed from the listed
+//! trades that were delivered on a finalized settlement day.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,8 @@
-//! Checks that an outflow was not blocked by a restriction or another claim on the account. Covers
-//! the claims that version 12 of the rules added to `docs/market/outflows.md`.
+//! Checks that allowances or money do not leave an account while a restriction or another claim
+//! blocks them.
+//!
+//! This module covers the cases that version 12 of the rules added. `docs/market/outflows.md` lists
+//! all cases.
 
 use crate::auditor::Auditor;
 use crate::books::Books;
@@ -14,7 +17,8 @@ use crate::journal::trade::TradeLine;
 use crate::settlement::day::Day;
 
 impl Auditor {
-    /// Checks an event before it changes the books.
+    /// Checks that no restriction or other claim blocks the event's outflow. Called before the
+    /// event changes the books.
     pub(crate) fn check_outflow(&self, event: &Event) -> CheckResult {
         let unrestricted = |account, scope| self.holders.check_free(account, &[scope], i64::MAX);
         match &event.what {

@@ -10,7 +10,7 @@ use crate::journal::posting::Posting;
 use crate::pledge::Stage;
 use crate::repo::RepoTerms;
 
-/// The first year that can have emissions.
+/// The earliest year for which emissions can be recorded.
 const FIRST_YEAR: u64 = 2019;
 
 impl Auditor {
@@ -20,8 +20,8 @@ impl Auditor {
         if is_strict {
             self.check_under_strict(event)?;
         }
-        // These commands may always go through maker-checker. Under strict controls, an officer
-        // must use maker-checker for them.
+        // The commands below may be submitted directly or proposed to a checker. Under strict
+        // controls, an officer must propose those that are risky.
         let order = |is_risky: bool| match is_strict && is_risky && is_officer(&event.actor) {
             true => Awaited::Approval { province: None, by_operators: false },
             false => Awaited::MaybeApproval,
@@ -62,10 +62,11 @@ impl Auditor {
         })
     }
 
-    /// Checks the refusal of a pledge offer, and returns the event that follows it.
+    /// Checks an event that declines a pledge offer, and returns the event that may or must follow
+    /// it.
     ///
-    /// A refusal may go through maker-checker. Under `strict`, an officer's refusal of an accepted
-    /// pledge must do so, unless a freeze ends the offer.
+    /// A checker's approval is normally optional. Under strict controls, it is required when an
+    /// officer declines an accepted pledge, unless a court freeze ends the offer.
     pub(crate) fn check_offer_refusal(
         &self,
         event: &Event,

@@ -13,8 +13,9 @@ use crate::state::stored_books::kept;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reversals {
-    /// The first event that was recorded here. An audit state from an older release does not list
-    /// earlier events, so for a reversal of such an event only the form of the postings is checked.
+    /// The number of the first event that `originals` covers. An audit state from an older release
+    /// has no data on earlier events. If an earlier event is reversed, only the form of the
+    /// postings is checked.
     known_from: Option<u64>,
     /// The reversible events, in order.
     originals: Vec<Original>,
@@ -34,8 +35,8 @@ struct Original {
 
 wire_struct!(Original: event, line, reference);
 
-/// The posting to the holder's account in a deposit, a fee or an issuance. It determines the
-/// opposite posting to the control account.
+/// The posting that a deposit, a fee or an issuance makes to the holder's account. The matching
+/// posting to the control account can be derived from it, so it is not stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Line {
     account: u64,
@@ -49,8 +50,8 @@ struct Line {
 wire_struct!(Line: account, asset, change);
 
 impl Line {
-    /// Extracts the posting to the holder's account. With `sign` -1, the amount is negated, which
-    /// gives the original of a reversal.
+    /// Extracts the posting to the holder's account, and multiplies its amount by `sign`. For the
+    /// postings of a reversal, `sign` -1 gives the posting of the reversed event.
     fn of(postings: &[Posting], sign: i64) -> Option<Self> {
         let (account, asset, change) = postings.iter().find_map(|posting| match *posting {
             Posting::Goods { account, instrument, tonnes, .. } => {
@@ -114,8 +115,8 @@ impl Reversals {
         }
     }
 
-    /// Returns the original event, or `None` if it precedes the events that these books have
-    /// recorded.
+    /// Returns the summary of the event that is being reversed, or `None` if that event is older
+    /// than `known_from`.
     fn original(&self, event: u64) -> CheckResult<Option<Original>> {
         if self.known_from.is_none_or(|first| event < first) {
             return Ok(None);
@@ -148,7 +149,7 @@ impl Auditor {
         let (expected, found) = (format!("{:?}", line.opposite()), format!("{:?}", event.postings));
         same(format!("postings that reverse event {reversed}"), expected, found)?;
 
-        // The refund of a fee takes nothing from the account.
+        // Reversing a fee only credits the account, so the checks below do not apply.
         if line.change < 0 {
             return Ok(());
         }

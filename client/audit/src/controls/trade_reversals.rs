@@ -1,8 +1,8 @@
-//! Audits trade reversals. Two officers can reverse a settled trade once, if one of its parties has
-//! objected to the day.
+//! Audits trade reversals. Two officers can reverse a settled trade once, if its buyer or seller
+//! has objected to that day's statement.
 //!
-//! The audit does not retain the trades of final days. It reads the trade from the postings of the
-//! reversal, and compares it with a short hash stored for each settled trade.
+//! The audit retains only a short hash of each trade of a finalized day. It rebuilds the trade from
+//! the postings of the reversal, and compares the hashes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,13 +24,13 @@ type Fingerprint = [u8; 8];
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TradeReversals {
-    /// The first settlement day that was recorded here. An audit state from an older release has
-    /// neither the trades nor the objections of earlier days.
+    /// The first settlement day whose trades and objections are recorded. An audit state from an
+    /// older release has no data on earlier days.
     known_from: Option<Date>,
     /// The accounts that have objected, by day.
     objectors: BTreeMap<Date, BTreeSet<u64>>,
-    /// The short hashes of the settled trades, for each final day that has an objection or can
-    /// still receive an objection.
+    /// The short hashes of the settled trades, by finalized day. A day is retained only if an
+    /// account has objected to it or can still object.
     settled: BTreeMap<Date, Vec<Fingerprint>>,
     /// The reversed trades, by day and trade number.
     reversed: BTreeSet<(Date, u64)>,
@@ -57,7 +57,7 @@ impl TradeReversals {
     }
 
     /// Checks that a party has objected and that the trade was settled as stated. `open` is the
-    /// trade's day, if that day is not yet final.
+    /// trade's day, if that day is not yet finalized.
     fn check_reversible(
         &self,
         (date, number): (Date, u64),

@@ -37,9 +37,11 @@ pub(super) fn line(event: &Event) -> Option<Exception> {
     })
 }
 
-/// Returns whether an event only accompanies an operation, or changes no holding, money or
-/// obligation. Voucher redemptions are included, because they are private and too numerous to
-/// review.
+/// Returns whether the report omits this event even if one person performed it.
+///
+/// That applies to events that only accompany another operation, and to events that change no
+/// holding, money or obligation. Voucher redemptions are omitted too, because they are private and
+/// too numerous to review.
 fn is_bookkeeping(what: &E) -> bool {
     matches!(
         what,
@@ -69,10 +71,11 @@ fn is_bookkeeping(what: &E) -> bool {
     )
 }
 
-/// Returns whether the ledger, rather than the officer, determines the amounts of an operation.
+/// Returns whether an operation is routine, which means that the officer does not choose its
+/// amounts.
 ///
-/// An event that is not listed here counts as a risk to value, so a new kind of event is never
-/// treated as harmless.
+/// Any kind of event that is not listed here is reported at the most urgent level, so a new kind is
+/// never treated as harmless.
 fn is_routine(what: &E) -> bool {
     matches!(
         what,

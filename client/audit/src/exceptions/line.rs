@@ -90,7 +90,8 @@ impl Exception {
             }
             Posting::Goods { instrument, tonnes, .. }
             | Posting::GoodsPot { instrument, tonnes, .. } => {
-                // A carry-over posts the same tonnes in two instruments.
+                // Count only the first instrument. A carry-over posts the same tonnes in two
+                // instruments, which would double the quantity.
                 if *self.instrument.get_or_insert(instrument) == instrument {
                     self.tonnes = Some(self.tonnes.unwrap_or(0).saturating_add(tonnes.max(0)));
                 }
@@ -118,7 +119,7 @@ impl Exception {
         Self { instrument: Some(instrument), tonnes: Some(tonnes), ..self }
     }
 
-    /// Sets the buyer, the buyer's bank and both amounts of a trade.
+    /// Fills in the line from a trade: its buyer, the buyer's bank, its value and its allowances.
     pub(super) fn trade(self, trade: &TradeLine) -> Self {
         self.account(trade.buyer)
             .bank(trade.buyer_bank.into())

@@ -22,11 +22,14 @@ const PAGES_IN_FLIGHT: usize = 8;
 /// Maximum number of trades held in memory at one time.
 const TRADE_WINDOW: u64 = 8_000;
 
-/// Computes the report of a day from a registry's journal, starting after `state`. Returns the
-/// report, the state for the next report, and the position of the journal that was read.
+/// Computes the exceptions report of `date` from a registry's journal, reading only the events
+/// after `state`.
+///
+/// Returns the report, the state for the next report, and the node's response metadata, which gives
+/// the log index that was read.
 ///
 /// A state that includes events of `date` is ignored. `on_progress` receives the number of events
-/// that were read, and the number to read.
+/// read so far, and the total to read.
 ///
 /// # Errors
 /// - [`AuditError::Client`] if the registry cannot be read.
@@ -110,11 +113,11 @@ async fn read_events(
     Ok(events)
 }
 
-/// Consecutive trades of one day. They are read ahead, so that a run of single trades does not
-/// cost a round trip each.
+/// A cache of consecutive trades of one day. Trades are read ahead, so that immediately settled
+/// trades do not cost one round trip each.
 ///
-/// Reading ahead is safe. The report uses a trade only at its delivery, after which the trade
-/// cannot be amended, and every such delivery happened before the report started.
+/// The cached trades cannot be stale. The report uses only trades whose delivery was attempted
+/// before the report started, and such trades cannot be amended.
 #[derive(Default)]
 struct TradeWindow {
     start: Option<(Date, u64)>,
@@ -136,7 +139,7 @@ impl TradeWindow {
             [] => {
                 let TradeRange { date, first, .. } = range;
                 let text =
-                    format!("the node did not return the trade at position {first} of {date}");
+                    format!("the node did not return the trade with sequence number {first} of {date}");
                 Err(ClientError::Protocol(text).into())
             }
             trades => Ok(trades),

@@ -13,16 +13,18 @@ pub(super) const LINES_PER_KIND_LIMIT: u64 = 10_000;
 /// The exceptions of one calendar day in Beijing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// The controls in force when the day began.
+    /// The control mode (basic or strict) at the start of the day.
     pub controls_at_start: Controls,
-    /// The controls in force when the day ended, or now if it has not ended.
+    /// The control mode (basic or strict) at the end of the day, or the current mode if the day has
+    /// not ended.
     pub controls: Controls,
     /// The number of events that were recorded on the day.
     pub event_count: u64,
     /// The lines, sorted by level and then by event. [`Kind::OfficerAlone`] comes last in its level.
     pub lines: Vec<Exception>,
     counts: BTreeMap<Kind, u64>,
-    /// For each kind that exceeds the limit, the line that summarizes the rest.
+    /// For each kind with more than `LINES_PER_KIND_LIMIT` exceptions, the line that summarizes the
+    /// unlisted exceptions.
     overflow: BTreeMap<Kind, Exception>,
 }
 
@@ -55,8 +57,8 @@ impl Report {
             rest.description = format!("this line sums up {count} further exceptions of this kind");
             self.lines.push(rest);
         }
-        // Operations by a single officer can be numerous, and must not bury the more specific
-        // lines.
+        // Within a level, sort `OfficerAlone` last. Those lines can be numerous, and would hide the
+        // more specific lines.
         self.lines
             .sort_by_key(|line| (line.kind.level(), line.kind == Kind::OfficerAlone, line.event));
     }

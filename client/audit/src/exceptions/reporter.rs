@@ -14,8 +14,10 @@ use crate::journal::event::{Event, EventKind as E};
 use crate::journal::trade::{TradeLine, TradeRange};
 use crate::journal::tree::leaf_hash;
 
-/// Processes every event after a saved state. Events of earlier days only update the history, and
-/// events of later days can only confirm deposits.
+/// Builds the report of one day from the events after a saved state.
+///
+/// Events before that day only update the history. Events after that day can only confirm its
+/// deposits.
 pub(super) struct Reporter {
     /// The day of the report, in days since 1970-01-01.
     day: i64,
@@ -65,7 +67,8 @@ impl Command {
             E::CarryOverLimitFixed { .. } | E::CarryOverProcessed { .. } => {
                 previous == event.what.name()
             }
-            // A freeze or a release first ends the offers that it makes impossible.
+            // A court freeze or a release of collateral is preceded by events that end the offers
+            // it makes impossible. They all belong to one command.
             E::Frozen { .. }
             | E::PledgeReleased { .. }
             | E::PledgeDeclined { .. }
@@ -120,8 +123,8 @@ impl Reporter {
         Ok(self.state.history.settlement.trades_tried(event))
     }
 
-    /// Processes consecutive trades that the last event attempted to deliver, starting at position
-    /// `first`.
+    /// Processes consecutive trades that `event` attempted to deliver. `first` is the sequence
+    /// number of the first trade.
     pub(super) fn take_trades(&mut self, event: &Event, first: u64, trades: &[TradeLine]) {
         let is_reported = beijing_days(event.ledger_time_ms) == self.day;
         for (position, trade) in (first..).zip(trades) {

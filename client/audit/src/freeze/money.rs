@@ -33,8 +33,8 @@ impl Freeze {
 }
 
 impl Auditor {
-    /// Returns one required event for each open withdrawal, if the account has just been frozen or
-    /// unfrozen.
+    /// Returns the events that must notify banks when an account has just been frozen or unfrozen:
+    /// one for each of its open withdrawals.
     pub(super) fn notices_to_banks(&self, account: u64, was_frozen: bool) -> Vec<Awaited> {
         let has_changed = self.books.is_frozen(account) != was_frozen;
         if !has_changed || self.cluster.rules_version() < FREEZES_HAVE_TERMS {

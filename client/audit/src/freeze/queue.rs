@@ -41,7 +41,8 @@ impl Freezes {
         self.of_same_asset(target).map(|(_, freeze)| freeze.amount()).sum()
     }
 
-    /// Returns the events in which queued freezes must take the assets of a freeze that has ended.
+    /// Returns the events that must follow the end of a freeze. They pass its released assets to
+    /// the queued freezes, in order.
     pub(super) fn advances_after(&self, ended: &Freeze) -> Vec<Awaited> {
         let (mut released, mut advances) = (ended.amount(), Vec::new());
         for (&freeze, &Freeze { account, queued, .. }) in self.of_same_asset(ended.target) {
@@ -55,8 +56,8 @@ impl Freezes {
         advances
     }
 
-    /// Moves `amount` into a queued freeze. The amount is free, because the same log entry has just
-    /// released it.
+    /// Freezes `amount` tonnes or fen for a queued freeze. These assets are available, because
+    /// another freeze has just released them in the same log entry.
     pub(super) fn advance(
         &mut self,
         event: &Event,

@@ -52,7 +52,7 @@ impl Auditor {
             ("a debt to the reserve", self.dues.owes_reserve(account)),
             ("a pending recall", self.compliance.has_pending_recall(account)),
             ("offsets", self.compliance.has_offsets_left(account)),
-            ("allowances locked in its favour", self.locks.has_for(account)),
+            ("allowances that are locked for this account", self.locks.has_for(account)),
             ("a freeze", self.freezes.active_after(0).any(|(_, one)| one.account == account)),
             ("a restriction", self.holders.restrictions.contains_key(&account)),
             ("an undecided surrender", self.compliance.has_surrender_waiting(account)),
@@ -63,7 +63,7 @@ impl Auditor {
                 self.day.as_ref().is_some_and(|day| day.has_trade_waiting(account)),
             ),
             (
-                "its use as a province's own account",
+                "the account is a province's own account",
                 self.compliance.is_provincial_account(account, &self.books),
             ),
         ];

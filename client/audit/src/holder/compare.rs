@@ -20,8 +20,8 @@ impl Holders {
         alike(|| restrictions::of_account(account), &standing, &found.restrictions)?;
 
         // While the parameter `second-person` is on, the node shows limits of zero for an account
-        // without limits. Zero limits are ignored here, because the node's current day may be later
-        // than the day of its last event.
+        // without limits. The audit cannot tell whether it is on, because the node's current day
+        // may be later than the day of its last event. So treat limits of zero as no limits.
         let own = self.limited.get(&account).map(|limited| listed_limits(limited.limits));
         let zero = || listed_limits(DailyLimits { tonnes: 0, fen: 0 });
         let shown = found.limits.as_ref().filter(|shown| own.is_some() || **shown != zero());

@@ -17,8 +17,8 @@ use crate::journal::terms::DailyLimits;
 use crate::parameters::Parameters;
 use crate::state::stored_books::kept;
 
-/// An operation that counts towards an account's daily limits for one person, with the allowances
-/// and the money that it commits.
+/// An operation that counts towards an account's daily limits, with the allowances and the money
+/// that it commits. Within those limits, one person may act without a checker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LimitedOperation {
     account: u64,
@@ -27,8 +27,8 @@ pub(crate) struct LimitedOperation {
     open_to_officers: bool,
 }
 
-/// An account's daily limits, and the totals committed without a checker on the last day that had
-/// such an operation.
+/// An account's daily limits, and how much of them was used on the most recent day with an
+/// operation that had no checker.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limited {
     pub(super) limits: DailyLimits,

@@ -102,7 +102,7 @@ codes! {
     AllocationKind {
         /// An allocation made before emissions are verified.
         PreAllocation = 1 "pre-allocation";
-        /// An additional allocation that makes up the final entitlement.
+        /// An additional allocation that brings a firm's total up to its entitlement for the year.
         TrueUp = 2 "true-up";
         /// A recall of allowances allocated in excess.
         Recall = 3 "recall";
@@ -127,7 +127,8 @@ codes! {
         CityPreferred = 8 "city preferred";
         /// The right to fail over alone moved to another city.
         RecoveryRightMoved = 9 "recovery right moved";
-        /// An override was issued, which lets a city without that right fail over once.
+        /// An override was issued. It authorizes one failover by a city that normally may not fail
+        /// over alone.
         OverrideIssued = 10 "override issued";
         /// The surviving nodes failed over after the loss of a city.
         Recovered = 11 "recovered";
@@ -149,14 +150,16 @@ codes! {
     CashPart {
         /// Available for payments.
         Available = 1 "available";
-        /// Set aside for a withdrawal that awaits the bank, under a freeze, or locked as proceeds.
+        /// Money that is set aside for one of three reasons: an open withdrawal, a court freeze, or
+        /// security for a debt to the reserve.
         PendingOut = 2 "pending out";
     }
     /// A control account for money at one bank.
     CashPot {
         /// The total deposited, as a negative balance.
         Deposited = 1 "deposited";
-        /// The net amount received from other banks, as a negative balance.
+        /// The net payments to other banks. The balance is negative if this bank has received more
+        /// than it has paid.
         Interbank = 2 "interbank";
         /// Fees paid.
         Fees = 3 "fees";
@@ -229,7 +232,7 @@ codes! {
         Units = 2 "units";
         /// Outflows of money.
         Cash = 3 "cash";
-        /// Trades, repos and all outflows.
+        /// Blocks trades, repos and all outflows.
         All = 4 "all";
     }
     /// The state of a repo.
@@ -281,7 +284,7 @@ codes! {
         ClosedDays = 6 "closed-days";
         /// Maximum share of an obligation that may be offset with CCER.
         CcerShare = 7 "ccer-share";
-        /// The surrender deadline, after which any shortfall is in arrears.
+        /// The surrender deadline, after which any shortfall is overdue.
         SurrenderDeadline = 8 "surrender-deadline";
         /// Vintages that can be surrendered for a year until its deadline.
         Vintages = 9 "vintages";
@@ -295,8 +298,8 @@ codes! {
         CarryOverShare = 13 "carry-over-share";
         /// Whether new repos are allowed.
         Repos = 14 "repos";
-        /// Whether an account without daily limits needs a checker for every operation that such
-        /// limits cover, such as a withdrawal or a pledge offer.
+        /// Whether an account without daily limits always needs a checker for withdrawals, pledge
+        /// offers and the other operations that daily limits cover.
         SecondPerson = 15 "second-person";
         /// Whether natural persons may open accounts.
         Persons = 16 "persons";
@@ -345,11 +348,11 @@ codes! {
         CoverLimit = 36 "cover-limit";
         /// Number of days after which the security for an unpaid debt can be taken.
         RepaymentDays = 37 "repayment-days";
-        /// Under strict controls, the minimum quantity of listed trades that a day must deliver for
-        /// its price to trigger margin calls.
+        /// Under strict controls, a day's price can trigger margin calls only if its delivered
+        /// listed trades total at least this many tonnes.
         MarginVolume = 38 "margin-volume";
-        /// Grace period in days after a firm's emissions were raised or its application was
-        /// declined.
+        /// The extra days that a firm gets to surrender after its emissions were raised, its
+        /// application was declined, or its purchase was delivered late.
         GraceDays = 39 "grace-days";
         /// The pre-allocation share of steel, cement and aluminium.
         PreAllocationShareIndustry = 40 "pre-allocation-share-industry";
@@ -372,16 +375,17 @@ codes! {
     }
     /// The reason why reductions that the CCER registry has frozen can never be used as an offset.
     OffsetRefusal {
-        /// No open emitter account matches the item's account number and credit code.
+        /// No open emitter account matches the account number and credit code that the CCER
+        /// registry reported.
         NotBound = 1 "not bound";
         /// The project's owner is an emitter.
         EmittersProject = 2 "an emitter's project";
     }
     /// The action that the CCER registry is instructed to take on frozen reductions.
     InstructionKind {
-        /// Cancel them, because they were used as an offset.
+        /// Cancel the frozen CCER, because it was used as an offset.
         Cancel = 1 "cancel";
-        /// Return them to their holder.
+        /// Return the frozen CCER to its holder.
         Release = 2 "release";
     }
     /// An emitter's industry sector.

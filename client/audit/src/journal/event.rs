@@ -156,12 +156,13 @@ kinds! {
     14 ClearingDisputed { date: Date, clearing_sha256: [u8; 32], }
     /// A trade was replaced or voided.
     15 TradeAmended { date: Date, before: TradeLine, after: Option<TradeLine>, reason: String, }
-    /// Delivery of these trades was attempted for the first time. All except the held trades were
-    /// delivered.
+    /// The ledger made its first attempt to deliver a range of trades. It delivered all except
+    /// those in `held`.
     16 TradesDelivered { date: Date, first: u64, count: u64, held: Vec<(u64, TradeStatus)>, }
-    /// Held trades were retried or failed.
+    /// Trades whose delivery was on hold were retried, or were marked as failed.
     17 HeldTradesTried { date: Date, results: Vec<(u64, TradeStatus)>, }
-    /// Single trades were delivered immediately.
+    /// Trades that were submitted individually, rather than in the day's chunks, were delivered
+    /// immediately.
     18 TradesSettled { date: Date, first: u64, count: u64, trades_sha256: [u8; 32], }
     /// The day's statements were issued.
     19 StatementsIssued { date: Date, }
@@ -169,7 +170,7 @@ kinds! {
     20 ObjectionRaised { date: Date, account: u64, text: String, }
     /// The registry resolved an objection.
     21 ObjectionResolved { date: Date, account: u64, resolution: String, }
-    /// The day became final.
+    /// The day was finalized.
     22 DayFinal { date: Date, }
     /// The day was suspended.
     23 DaySuspended { date: Date, }
@@ -475,7 +476,7 @@ kinds! {
     175 TopupsShortened { date: Date, deadline_ms: i64, parties: Vec<u64>, document: String, }
     /// A pledge's maximum secured amount was set.
     176 PledgeCeilingSet { parties: PledgeParties, ceiling_fen: i64, document: String, }
-    /// A final day's prices for margin calls were set.
+    /// The prices for margin calls were set from the trades of a finalized day.
     177 MarginPricesSet { date: Date, prices: Vec<(Instrument, i64)>, }
     /// A firm's sectors were recorded.
     178 SectorsSet { account: u64, sectors: Vec<Sector>, document: String, }

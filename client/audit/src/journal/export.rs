@@ -68,8 +68,9 @@ pub async fn export(
             }
             on_progress(wire.event, journal.event_count.max(wire.event));
         }
-        // Trades are written in their current form. An amendment made during the export must be in
-        // the file too, because it records the original trade.
+        // The file holds trades as amended, and only the amendment event records the original
+        // trade. So if a trade was amended during the export, continue until that event is in the
+        // file too.
         let now = feed.journal().await?.stamp.unwrap_or_default().log_index;
         if !feed.amends_through(now).await? {
             let statement = statement(&journal)?;
@@ -123,8 +124,8 @@ impl<W: Write> ExportWriter<W> {
         self.record(TRADES, &content)
     }
 
-    /// Writes the node's statement and the hash of the whole file. Returns the file's length and
-    /// that hash.
+    /// Writes the node's description of its journal, and then the hash of the whole file. Returns
+    /// the file's length and that hash.
     pub(crate) fn finish(mut self, statement: &Statement) -> io::Result<(u64, [u8; 32])> {
         self.record(STATEMENT, &statement.to_bytes())?;
         let sha256: [u8; 32] = self.sha256.clone().finalize().into();

@@ -36,9 +36,9 @@ pub struct Statement {
     pub event_count: u64,
     /// Root of the Merkle tree over the events.
     pub root_sha256: [u8; 32],
-    /// The node's Raft log index at that time.
+    /// The node's Raft log index at the time of the export.
     pub log_index: u64,
-    /// Ledger time at that index, in milliseconds since 1970.
+    /// The ledger time at `log_index`, in milliseconds since 1970.
     pub ledger_time_ms: i64,
 }
 
@@ -75,7 +75,8 @@ impl Statement {
 pub struct FileReport {
     /// Counts of the items checked.
     pub counts: AuditCounts,
-    /// The node's statement, whose size and root match the events.
+    /// The node's description of its journal. The audit found that its event count and Merkle root
+    /// match the file's events.
     pub statement: Statement,
     /// The hash at the end of the file.
     pub sha256: [u8; 32],
@@ -83,8 +84,12 @@ pub struct FileReport {
 
 /// Audits an exported journal.
 ///
-/// Checks that the file is intact, that every event is valid, that the size and root match the
-/// node's statement, and that the journal is consistent with `checkpoint`, if one is given.
+/// Checks that:
+///
+/// - the file is intact;
+/// - every event is valid;
+/// - the event count and Merkle root are those that the node reported at the export;
+/// - the journal is consistent with `checkpoint`, if one is given.
 ///
 /// # Errors
 /// - [`AuditError::Broken`] with the first violation found.

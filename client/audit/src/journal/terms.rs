@@ -43,7 +43,8 @@ fields! {
         instrument: Instrument, tonnes: i64, from: FreePart, reference_price_fen: i64,
         reference_date: Date, warning_price_fen: i64, disposal_price_fen: i64, expires_at_ms: i64,
     }
-    /// The daily totals of an account that its representatives may commit without a checker.
+    /// An account's daily limits: the total tonnes and fen that its representatives may commit per
+    /// day without a checker.
     + Copy DailyLimits { tonnes: i64, fen: i64, }
     /// Reductions from one project that the CCER registry has frozen for a firm.
     OffsetItem {

@@ -139,14 +139,14 @@ impl Wire for TradeLine {
     }
 }
 
-/// A range of positions among a day's trades. Positions start at 1 and follow the order of
-/// acceptance.
+/// A range of one day's trades, by sequence number. Sequence numbers start at 1 and follow the
+/// order of acceptance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TradeRange {
     /// The settlement day.
     pub date: Date,
     /// The first position.
     pub first: u64,
-    /// Number of consecutive trades from that position on.
+    /// Number of consecutive trades, starting at `first`.
     pub count: u64,
 }

@@ -1,4 +1,5 @@
-//! Compares control accounts, open withdrawals and the reserve's claims, page by page.
+//! Compares a node's control accounts, open withdrawals and debts to the reserve with the books,
+//! page by page.
 
 use registry_proto::registry::{GetReconciliationRequest, ListWithdrawalsRequest};
 

@@ -169,7 +169,7 @@ impl Auditor {
                 (CashPot::Suspense, &bank.suspense_yuan),
             ];
             for (pot, yuan) in pots {
-                let what = format!("{pot} control account of bank {id}, in fen");
+                let what = format!("balance of the control account `{pot}` of bank {id}, in fen");
                 same(what.clone(), books.pot(pot), fen(&what, yuan)?)?;
             }
             let (as_of, yuan, at_ms) =
@@ -210,7 +210,7 @@ impl Auditor {
             ];
             for (pot, tonnes) in gone {
                 same(
-                    format!("{pot} control account of {code}, in tonnes"),
+                    format!("balance of the control account `{pot}` for {code}, in tonnes"),
                     books.pot(pot),
                     tonnes,
                 )?;

@@ -24,8 +24,8 @@ macro_rules! same_fields {
 }
 
 impl Auditor {
-    /// Compares the page of a node's pledges that follows the first `compared` pledges. Returns the
-    /// new total compared.
+    /// Compares the next page of a node's pledges with the books. `compared` is the number of
+    /// pledges on earlier pages. Returns that number plus the pledges on this page.
     pub(crate) fn compare_pledges(
         &self,
         compared: u64,
@@ -62,8 +62,8 @@ impl Auditor {
         same("number of pledges on the node", self.pledges.all.len() as u64, compared)
     }
 
-    /// Compares one page of a node's active freezes. The page starts after the number `after`. If
-    /// `is_last` is set, no freeze may remain.
+    /// Compares one page of a node's active freezes with the books. The page starts after the
+    /// freeze number `after`. If `is_last` is set, the books must have no later freeze.
     pub(crate) fn compare_freezes(
         &self,
         after: u64,
@@ -149,7 +149,7 @@ fn substitution(other: &OtherTonnes) -> wire::Substitution {
     }
 }
 
-/// Values a pledge at the last settled close.
+/// Values a pledge's collateral at the latest closing price.
 fn value(pledge: &Pledge, ceiling_fen: Option<i64>, books: &Books) -> wire::PledgeValue {
     let known = books.instruments.get(&pledge.instrument).copied().unwrap_or_default();
     let value_fen = i128::from(pledge.tonnes) * i128::from(known.last_close_fen);

@@ -82,7 +82,8 @@ impl Feed {
         Ok(if due { self.ready.pop_front() } else { None })
     }
 
-    /// Returns whether any event that has not been returned yet amends a trade.
+    /// Returns whether a trade is amended by any event that the caller has not yet taken from the
+    /// feed.
     pub(crate) async fn amends_through(&mut self, log_index: u64) -> Result<bool, AuditError> {
         self.look(log_index).await?;
         while let Some(page) = self.pages.next().await? {

@@ -46,8 +46,8 @@ pub(crate) struct Pages {
     /// The number of events that the node reported, at the log index `as_of`.
     last: u64,
     as_of: u64,
-    /// Number of events to request per page. It adapts to the number that the previous page could
-    /// hold.
+    /// Number of events to request per page. It is adjusted to the number of events that fitted in
+    /// the previous page.
     size: u64,
 }
 
@@ -219,7 +219,7 @@ impl Source {
                 if record.sequence != after_sequence {
                     let found = record.sequence;
                     let text = format!(
-                        "the node returned the trade at position {found} instead of \
+                        "the node returned the trade with sequence number {found} instead of \
                          {after_sequence}"
                     );
                     return Err(ClientError::Protocol(text).into());

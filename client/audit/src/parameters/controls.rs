@@ -17,8 +17,8 @@ impl Parameters {
         self.number(Name::RepaymentDays, ALL, today).unwrap_or(5)
     }
 
-    /// Returns the minimum quantity of listed trades that a day must deliver for its price to be
-    /// used for margin calls.
+    /// Returns the minimum volume for margin calls. A day's price is used for them only if its
+    /// delivered listed trades total at least this many tonnes.
     pub(crate) fn margin_tonnes(&self, of: Instrument, today: i64) -> i64 {
         self.number(Name::MarginVolume, (Some(of), None), today).unwrap_or(1_000)
     }

@@ -10,7 +10,8 @@ const MINUTE_MS: i64 = 60_000;
 /// A source of the money or the allowances that a defaulting party is short of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// For a seller, its own `registered` allowances. For a buyer, the registry's fee income.
+    /// The source other than the reserve. A seller's shortfall is covered from its own `registered`
+    /// allowances, and a buyer's from the registry's fee income.
     Own,
     Reserve,
 }

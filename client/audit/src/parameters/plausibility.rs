@@ -55,8 +55,10 @@ impl Auditor {
         )
     }
 
-    /// Returns whether a list of closed days can take full effect. Every listed day must exist, and
-    /// no upcoming trading day in the list may lie before the effective date `from`.
+    /// Returns whether a change to `closed-days` would really close every day that it lists.
+    ///
+    /// It would not if a listed day does not exist, or if a listed trading day is still to be
+    /// opened but comes before the effective date `from`.
     fn closes_all(&self, year: u64, days: &[InclusiveSpan], today: i64, from: i64) -> bool {
         let names_leap_day =
             days.iter().any(|(first, last)| *first == LEAP_DAY || *last == LEAP_DAY);

@@ -14,11 +14,11 @@ pub(super) enum Value {
     /// A number in the parameter's unit, an account number, or a date as days since 1970-01-01. A
     /// switch is 1 for `on` or `strict`, and otherwise 0.
     Number(i64),
-    /// A list of ranges: trading hours in seconds of the day, closed days as MMDD, or vintages.
+    /// A list of pairs. Most parameters use them as inclusive ranges: trading hours in seconds of
+    /// the day, closed days as MMDD, or vintages.
     ///
-    /// Two kinds of parameter use the pairs differently. `buyer-cover` and `seller-cover` list
-    /// their sources in order, with 1 for the reserve and 0 for the other source. `index-weights`
-    /// lists each vintage with its weight.
+    /// `buyer-cover` and `seller-cover` list their sources in order, with 1 for the reserve and 0
+    /// for the other source. `index-weights` pairs each vintage with its weight.
     Stretches(Vec<InclusiveSpan>),
 }
 

@@ -24,8 +24,8 @@ pub(crate) struct Signatures {
     /// The holder of each key, or `None` once the key is revoked.
     keys: BTreeMap<[u8; 32], Option<String>>,
     demands: BTreeMap<SigningRole, Date>,
-    /// A change to the signature requirements. It takes effect after its own approval has been
-    /// checked.
+    /// A pending change to a role's signature requirement. It takes effect only after the event
+    /// that approves it has been checked.
     demanded: Option<(SigningRole, Option<Date>)>,
     signed: Option<Signed>,
 }

@@ -92,7 +92,7 @@ impl Auctions {
             (&one.notice.reference, one.notice.applicant) == (&notice.reference, notice.applicant)
         });
         let place = replaced.unwrap_or(all.len());
-        same("number of an auction", place as u64 + 1, number)?;
+        same("number assigned to the auction", place as u64 + 1, number)?;
         between(
             format!("number of auctions on {}", notice.date),
             (1, MAX_AUCTIONS_PER_DAY),
@@ -156,7 +156,7 @@ impl Auctions {
         let found = self.days.get_mut(&date).into_iter().flatten().find(|one| one.has(trade));
         found.ok_or_else(|| {
             Violation::new(
-                format!("notice of auction trade {}", trade.number),
+                format!("auction notice that covers trade {}", trade.number),
                 "a matching notice",
                 "none",
             )

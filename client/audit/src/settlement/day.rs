@@ -14,7 +14,8 @@ use registry_core::formats::{FormatError, TradesHasher};
 /// Minimum time that the parties must have left when a top-up window is shortened.
 const NOTICE_MS: i64 = 30 * 60_000;
 
-/// The state of a day. There is no final state, because a day is dropped when it becomes final.
+/// The state of a settlement day. There is no variant for a finalized day, because the audit drops
+/// a day when it is finalized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
     Open,
@@ -60,7 +61,7 @@ impl Wire for Slot {
     }
 }
 
-/// The settlement day that is not yet final.
+/// The settlement day that is not yet finalized.
 #[derive(Clone, Debug)]
 pub(crate) struct Day {
     pub(crate) date: Date,
@@ -308,12 +309,12 @@ impl Day {
         }
     }
 
-    /// Checks that the day may become final.
+    /// Checks that the day may be finalized.
     pub(crate) fn finish(&self) -> CheckResult {
         self.must_be(&[State::Delivered])?;
         self.must_not_hold_trades()?;
         same(
-            "whether statements were issued before the day is final",
+            "whether statements were issued before the day is finalized",
             true,
             self.statements_issued,
         )?;

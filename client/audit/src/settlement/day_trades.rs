@@ -28,7 +28,7 @@ impl Day {
         self.append(first, trades, false)
     }
 
-    /// Audits single trades that are delivered immediately.
+    /// Audits trades that are submitted individually and delivered immediately.
     pub(crate) fn settle(
         &mut self,
         first: u64,
@@ -44,7 +44,7 @@ impl Day {
     }
 
     fn append(&mut self, first: u64, trades: &[TradeLine], immediate: bool) -> CheckResult {
-        same("position of the first trade", self.slots.len() as u64 + 1, first)?;
+        same("sequence number of the first trade", self.slots.len() as u64 + 1, first)?;
         let mark = if immediate { TradeStatus::Delivered } else { TradeStatus::Accepted };
         for trade in trades {
             if self.places.insert(trade.number, self.slots.len()).is_some() {
@@ -149,12 +149,12 @@ impl Day {
         books: &mut Books,
     ) -> CheckResult<u64> {
         self.must_be(&[State::Confirmed])?;
-        same("position where delivery continues", self.cursor + 1, first)?;
+        same("sequence number of the next trade to deliver", self.cursor + 1, first)?;
         let (last, all) = (self.cursor.saturating_add(count), self.slots.len() as u64);
         if count == 0 || last > all {
             return Err(Violation::new(
-                "position of the last delivered trade",
-                format!("a new position, at most {all}"),
+                "sequence number of the last delivered trade",
+                format!("the sequence number of an undelivered trade, at most {all}"),
                 last,
             ));
         }
@@ -176,14 +176,14 @@ impl Day {
                 // Skip trades that were voided or settled immediately.
                 (_, None) => {}
                 (before, Some(mark)) => {
-                    let what = format!("state of trade {} before it is {mark}", slot.trade.number);
+                    let what = format!("state of trade {} before it is marked as {mark}", slot.trade.number);
                     return Err(Violation::new(what, TradeStatus::Accepted, before));
                 }
             }
         }
         if let Some((place, _)) = held.next() {
-            let expected = format!("ascending positions from {first} to {last}");
-            return Err(Violation::new("positions of the held trades", expected, place));
+            let expected = format!("ascending sequence numbers from {first} to {last}");
+            return Err(Violation::new("sequence numbers of the held trades", expected, place));
         }
         self.cursor = last;
         if last == all {
@@ -192,10 +192,12 @@ impl Day {
         Ok(delivered)
     }
 
-    /// Audits the retry or failure of held trades. Returns the number delivered.
+    /// Audits an event that retries held trades or marks them as failed. Returns the number of
+    /// trades delivered.
     ///
-    /// `default` holds the rules for parties that have not topped up in time. If it is given, those
-    /// rules decide which trades may fail, and a trade can still be retried after the deadline.
+    /// `default` contains the rules for parties that have missed the top-up deadline. If it is
+    /// `Some`, those rules decide which trades may fail, and a trade can still be retried after the
+    /// deadline.
     pub(crate) fn try_held(
         &mut self,
         results: &[(u64, TradeStatus)],
@@ -232,10 +234,10 @@ impl Day {
                 (mark, ..) if mark.is_held() => must_be_short(books, &slot.trade, *mark)?,
                 (mark, before, _) if before.failed() == Some(*mark) => {}
                 (_, before, _) => {
-                    let what = format!("result of trade {number}, which is {before}");
+                    let what = format!("new state of trade {number}, which was {before}");
                     return Err(Violation::new(
                         what,
-                        "delivered, held, or failed for the same reason",
+                        "delivered, held, or failed for the reason that it was held",
                         mark,
                     ));
                 }

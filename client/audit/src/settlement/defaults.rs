@@ -47,8 +47,8 @@ pub(crate) struct DefaultTerms {
 enum Outcome {
     Waits,
     Fails,
-    /// The trade can be delivered after drawing these allowances and this money. Both are zero if
-    /// neither party is short.
+    /// The trade can be delivered, using these tonnes and fen to cover the parties' shortfalls.
+    /// Both amounts are zero if neither party is short.
     Covered {
         tonnes: Drawn,
         fen: Drawn,
@@ -127,8 +127,9 @@ impl DefaultTerms {
         }
     }
 
-    /// Checks that a trade may stay held or fail after the top-up window. The stated reason must be
-    /// the original reason for the hold or a current shortfall.
+    /// Checks a trade that stays held or fails after the top-up window. A party must still be
+    /// short. The event's reason must be either a current shortfall or the reason why the trade was
+    /// first held.
     pub(crate) fn check_undelivered(
         &self,
         trade: &TradeLine,
@@ -144,7 +145,7 @@ impl DefaultTerms {
         if !reasons.any(|held| held == mark || held.failed() == Some(mark)) {
             return Err(Violation::new(
                 what,
-                format!("{short}, or failed for the same reason"),
+                format!("{short}, or failed for that reason"),
                 mark,
             ));
         }
@@ -219,8 +220,8 @@ impl Auditor {
         }
     }
 
-    /// Audits the retry or failure of held trades. Returns the number delivered and the event that
-    /// must follow.
+    /// Audits an event that retries held trades or marks them as failed. Returns the number of
+    /// trades delivered, and the event that must follow.
     pub(crate) fn try_held(
         &mut self,
         event: &Event,
@@ -235,7 +236,8 @@ impl Auditor {
         if let Some((trade, TradeStatus::HeldForCash)) = results.last() {
             self.just_held = Some(JustHeld::of(event, *trade));
         }
-        // Cover is atomic: once allowances have been drawn, the trade must deliver.
+        // Once allowances have been drawn to cover the seller's shortfall, the trade must be
+        // delivered in the same log entry.
         match (awaited, &results[..]) {
             (Some(Awaited::Covered { trade }), [(_, TradeStatus::HeldForCash)]) => {
                 Ok((delivered, Some(Awaited::Lending { trade: *trade, topped_up: false })))

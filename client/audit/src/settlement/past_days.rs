@@ -1,4 +1,4 @@
-//! Tracks the facts about final days that later checks need: objections, and gaps in trading.
+//! Tracks the facts about finalized days that later checks need: objections, and gaps in trading.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,20 +14,21 @@ use crate::state::stored_books::kept;
 /// Maximum number of objections by one account to one day.
 const MAX_OBJECTIONS: u64 = 3;
 
-/// Facts about final days. Books saved by an older release have none, and the checks that need them
-/// are then skipped.
+/// Facts about finalized settlement days. An audit state saved by an older release does not have
+/// these facts, and the checks that need them are then skipped.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PastDays {
     /// The first day that was opened.
     pub(crate) first: Option<Date>,
     finals: BTreeSet<Date>,
-    /// The accounts that traded on the last final day.
+    /// The accounts that traded on the most recently finalized day.
     traders: Option<BTreeSet<u64>>,
-    /// The instruments that had listed trades on the last final day.
+    /// The instruments that had listed trades on the most recently finalized day.
     listed: BTreeSet<Instrument>,
     /// Number of objections to the last opened day, by account.
     objections: BTreeMap<u64, u64>,
-    /// Accounts with an unresolved objection to the last final day.
+    /// The accounts with an unresolved objection to their statement of the most recently finalized
+    /// day.
     unanswered: BTreeSet<u64>,
 }
 
@@ -69,7 +70,7 @@ impl PastDays {
         match self.first.filter(|first| *first <= totals.through) {
             None => Ok(()),
             Some(first) => Err(Violation::new(
-                "last day covered by the earlier trading totals",
+                "last day covered by the trading totals from before the registry started",
                 format!("a day before {first}"),
                 totals.through,
             )),
@@ -117,7 +118,7 @@ impl Auditor {
             && self.last_date.is_some_and(|last| date <= last)
             && finals.first().is_none_or(|known| date < *known)
             && self.day.as_ref().is_none_or(|day| date < day.date);
-        same(format!("whether {date} is a final day"), true, finals.contains(&date) || is_unknown)
+        same(format!("whether {date} is a finalized settlement day"), true, finals.contains(&date) || is_unknown)
     }
 
     /// Returns whether any day from `first` to `last` is a trading day in the current calendar.
@@ -134,16 +135,18 @@ impl Auditor {
         self.has_trading_day(first, to.days())
     }
 
-    /// Checks that none of the days whose sales count for a carry-over can still be opened.
+    /// Checks that no day from `from` to `to` can still be opened for settlement. Such a day could
+    /// add to the sales that a carry-over is based on.
     pub(crate) fn check_sold_days(&self, from: Date, to: Date) -> CheckResult {
         same(
-            format!("whether a day up to {to} can still be opened"),
+            format!("whether a settlement day on or before {to} can still be opened"),
             false,
             self.can_open_one_of(from, to),
         )
     }
 
-    /// Sets the previous close for the open day only. The instrument's last close does not change.
+    /// Sets the previous close, on which the price limits are based, for the open settlement day
+    /// only. The latest closing price in the books does not change.
     pub(crate) fn set_previous_close(&mut self, event: &Event) -> CheckResult {
         let EventKind::PreviousCloseSet { date, instrument, price_fen, .. } = event.what else {
             return Ok(());

@@ -41,7 +41,8 @@ impl<'p> Limits<'p> {
     fn on(day: &Day, parameters: &'p Parameters, of: (Instrument, TradeWay)) -> Self {
         let ((instrument, way), date) = (of, day.date.days());
         let band_bp = parameters.band_bp(way, instrument, date);
-        // An instrument that was registered after the stream ended has no close on this day.
+        // An instrument that was registered after the day stopped accepting trades has no previous
+        // close, so it has no price limits.
         let price_fen = day.last_closes_fen.get(&instrument).map_or(1..=i64::MAX, |close_fen| {
             rounded_half_up(*close_fen, WHOLE_BP - band_bp)
                 ..=rounded_half_up(*close_fen, WHOLE_BP + band_bp)

@@ -72,7 +72,7 @@ fn an_entrusted_surrender_that_cannot_be_is_caught() {
         (
             "a number without a rest",
             vec![entrusted(1, [10, 10], 1)],
-            "no allowances remain for the firm",
+            "leaves no allowances to allocate",
         ),
         (
             "from a holder",

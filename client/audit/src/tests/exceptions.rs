@@ -45,7 +45,7 @@ async fn a_missing_event_or_trade_is_an_error_and_not_a_shorter_report() {
     let (mut few_events, mut few_trades) = (held_after(&life()), held_after(&life()));
     few_events.events.truncate(40);
     few_trades.trades.truncate(4);
-    for (node, missing) in [(few_events, "event 41"), (few_trades, "position 5")] {
+    for (node, missing) in [(few_events, "event 41"), (few_trades, "sequence number 5")] {
         let error = read(&node, DAY, ReportState::default()).await.expect_err(missing);
         assert!(error.to_string().contains(missing), "{error}");
     }

@@ -354,7 +354,7 @@ async fn a_node_that_holds_something_else_is_caught() {
         (
             "a control account",
             |h| h.reconciliations[1].reserve_yuan = "0.01".to_owned(),
-            "reserve control account of bank 103",
+            "control account `reserve` of bank 103",
         ),
         (
             "lost control accounts",

@@ -89,6 +89,6 @@ fn a_reference_stands_behind_its_booking_since_the_fifth_version() {
         steps
     };
     audit(&behind(OFFICER, BANK)).expect("its own");
-    caught("by another", &behind("registry/officer-2", BANK), "actor of a payment's reference");
-    caught("of another bank", &behind(OFFICER, 103), "bank of a payment's reference");
+    caught("by another", &behind("registry/officer-2", BANK), "actor that records the payment");
+    caught("of another bank", &behind(OFFICER, 103), "bank named in the payment's reference");
 }

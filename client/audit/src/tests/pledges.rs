@@ -757,7 +757,7 @@ fn freezes_take_what_is_free_first_and_give_it_back() {
         (
             "an offer left open",
             offered().controlled(frozen(tonnes(1_050), vec![]), seized(400, 600)),
-            "which the freeze must end first",
+            "which must end before the freeze",
         ),
         ("released", stayed().by(BANK, release(100, 0, ""), back(100)), "court freezes that block"),
         (

@@ -231,7 +231,7 @@ fn a_repo_does_not_open_after_its_return_fell_due_since_the_fourth_version() {
         after((2..=version).fold(life(), activated), &deeds)
     };
     audit(&opened_at(3, 0, due())).expect("right before");
-    caught("too late", &opened_at(4, 0, due()), "fell due before it opened");
+    caught("too late", &opened_at(4, 0, due()), "fell due before the offer was accepted");
     audit(&opened_at(4, 0, due() - 1)).expect("in time");
     audit(&opened_at(4, due(), due() + 1)).expect("agreed on when it was due already");
 }

@@ -161,7 +161,7 @@ fn a_final_day_never_changes() {
         let mut after = steps[steps.len() - 1].clone();
         (after.event.what, after.event.number) = (what, after.event.number + 1);
         steps.push(after);
-        caught(&case, &steps, "settlement day 2021-12-16: expected 2021-12-17, the only day");
+        caught(&case, &steps, "settlement day 2021-12-16: expected 2021-12-17, the only settlement day");
     }
 }
 
@@ -171,7 +171,7 @@ fn days_follow_each_other() {
         (
             "a day inside another",
             instead("DayClosed", 0, opened(20_211_217)),
-            "when 2021-12-17 opens",
+            "when 2021-12-17 is opened",
         ),
         ("the same day again", instead("DayOpened", 1, opened(DAY)), "settlement day"),
         ("an earlier day", instead("DayOpened", 1, opened(20_211_215)), "settlement day"),

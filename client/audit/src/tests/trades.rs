@@ -45,7 +45,7 @@ fn trades_that_are_not_those_accepted_are_caught() {
             "TradesAccepted",
             1,
             |s| with!(s, TradesAccepted, first, |first: &mut u64| *first += 1),
-            "position of the first",
+            "sequence number of the first",
         ),
         (
             "a single trade's content",
@@ -59,7 +59,7 @@ fn trades_that_are_not_those_accepted_are_caught() {
             "TradesSettled",
             0,
             |s| with!(s, TradesSettled, first, |first: &mut u64| *first -= 1),
-            "position of the first",
+            "sequence number of the first",
         ),
         (
             "the manifest's hash",
@@ -207,7 +207,7 @@ fn a_trade_delivers_once_with_both_legs_or_is_held_for_a_reason() {
     use TradeStatus::{
         Accepted, Delivered, FailedForCash, FailedForGoods, HeldForCash, HeldForGoods, Voided,
     };
-    const NEXT: &str = "position where delivery continues";
+    const NEXT: &str = "sequence number of the next trade to deliver";
     let second = |what| instead("TradesDelivered", 1, what);
     let both = || vec![(4, HeldForCash), (5, HeldForCash)];
     let cases = [
@@ -216,9 +216,9 @@ fn a_trade_delivers_once_with_both_legs_or_is_held_for_a_reason() {
         (
             "places beyond the last",
             second(delivered(3, 5, both())),
-            "position of the last delivered trade",
+            "number of the last delivered trade",
         ),
-        ("no places", second(delivered(3, 0, vec![])), "position of the last delivered trade"),
+        ("no places", second(delivered(3, 0, vec![])), "number of the last delivered trade"),
         (
             "a buyer who cannot pay",
             second(delivered(3, 4, vec![(5, HeldForCash)])),
@@ -238,17 +238,17 @@ fn a_trade_delivers_once_with_both_legs_or_is_held_for_a_reason() {
         (
             "held at a later place",
             second(delivered(3, 1, vec![(9, HeldForCash)])),
-            "positions of the held",
+            "sequence numbers of the held",
         ),
         (
             "a single trade held",
             second(delivered(3, 1, vec![(3, HeldForCash)])),
-            "state of trade 11 before it is held",
+            "state of trade 11 before it is marked as held",
         ),
         (
             "a voided trade held",
             instead("TradesDelivered", 0, delivered(1, 2, vec![(2, HeldForGoods)])),
-            "state of trade 2 before it is held",
+            "state of trade 2 before it is marked as held",
         ),
         (
             "tried though delivered",
@@ -276,15 +276,15 @@ fn a_trade_delivers_once_with_both_legs_or_is_held_for_a_reason() {
         (
             "failed for another reason",
             instead("HeldTradesTried", 2, tried(4, FailedForGoods)),
-            "result of trade 4",
+            "new state of trade 4",
         ),
         (
             "delivered after the deadline",
             instead("HeldTradesTried", 2, tried(4, Delivered)),
             "held trade 4",
         ),
-        ("accepted again", instead("HeldTradesTried", 0, tried(3, Accepted)), "result of trade 3"),
-        ("voided when tried", instead("HeldTradesTried", 0, tried(3, Voided)), "result of trade 3"),
+        ("accepted again", instead("HeldTradesTried", 0, tried(3, Accepted)), "new state of trade 3"),
+        ("voided when tried", instead("HeldTradesTried", 0, tried(3, Voided)), "new state of trade 3"),
         (
             "failed twice",
             instead("StatementsIssued", 0, tried(4, FailedForCash)),

@@ -24,17 +24,17 @@ fn reductions_keep_to_their_share_when_they_are_asked_and_approved() {
     caught(
         "rounded up",
         &under(7, &[share("2020", "7.59"), asks(76)]),
-        "at most 75 for an obligation of 1000",
+        "at most 75 t, because the obligation is 1000",
     );
     caught(
         "of another year",
         &under(7, &[share("2021", "9"), asks(51)]),
-        "at most 50 for an obligation of",
+        "at most 50 t, because the obligation is",
     );
     caught(
         "smaller since",
         &under(7, &[asks(50), share("", "4"), approves(50)]),
-        "at most 40 for an obligation of",
+        "at most 40 t, because the obligation is",
     );
 }
 

@@ -3,8 +3,8 @@
   const takeKey = () => {
     const key = /^#key=(\w+)$/.exec(location.hash)?.[1];
     if (!key) return;
-    // Wall displays that one proxy serves share the browser's storage, so each URL path stores its key in a separate
-    // item.
+    // Several wall displays can be served through one proxy, and then share the browser's local storage. So store a
+    // separate key for each URL path.
     localStorage.setItem(location.pathname === '/' ? 'key' : `key:${location.pathname}`, key);
     history.replaceState(null, '', location.pathname);
   };

@@ -22,12 +22,12 @@ pub(crate) struct Accounts {
     freezes: BTreeSet<(u64, u64)>,
     /// The scope of each restriction, by account and restriction number.
     restrictions: BTreeMap<(u64, u64), RestrictionScope>,
-    /// The numbers of the events that issued an instrument to an account under one document,
-    /// without reversed events.
+    /// The numbers of the issuance events, by account, instrument and document. Reversed issuances
+    /// are removed.
     issuances: BTreeMap<IssuanceKey, BTreeSet<u64>>,
-    /// Each account's trading fees for final days, minus the trading fees already charged.
+    /// Each account's trading fees for finalized days, minus the trading fees already charged.
     uncharged_fen: BTreeMap<u64, i64>,
-    /// The turnover of each final day whose fee has not been charged, by account and day.
+    /// The turnover on which trading fees have not been charged yet, by account and finalized day.
     uncharged_turnover_fen: BTreeMap<u64, BTreeMap<Date, i128>>,
 }
 
@@ -76,7 +76,7 @@ impl Accounts {
         }
     }
 
-    /// Records an account's turnover on a day that has become final.
+    /// Records an account's turnover on a day that has been finalized.
     pub(super) fn add_turnover(&mut self, account: u64, date: Date, fen: i128, fee_bp: i64) {
         if fee_bp > 0 {
             self.uncharged_turnover_fen.entry(account).or_default().insert(date, fen);
@@ -84,7 +84,8 @@ impl Accounts {
         }
     }
 
-    /// Removes a reversed trade from the fee of a final day, unless that fee was charged.
+    /// Reduces an account's trading fee for a finalized day, after one of its trades was reversed.
+    /// A fee that was already charged is not changed.
     pub(super) fn reverse_turnover(&mut self, account: u64, date: Date, fen: i64, fee_bp: i64) {
         let days = self.uncharged_turnover_fen.get_mut(&account);
         let Some(turnover_fen) = days.and_then(|days| days.get_mut(&date)) else { return };

@@ -19,8 +19,8 @@ pub(crate) struct Banks {
 
 kept!(Banks: balances_fen, unconfirmed);
 
-/// A bank's own balance report that agrees with the books, and so confirms the deposits booked up
-/// to and including a day.
+/// A bank's confirmation of all deposits up to and including a day. The bank confirms them by
+/// reporting a balance that agrees with the books.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Confirmation {
     pub(crate) bank: u64,
@@ -79,11 +79,10 @@ impl Banks {
         self.balances_fen.range((bank, i64::MIN)..=(bank, day)).next_back().map(|(_, fen)| *fen)
     }
 
-    /// Returns the day against whose books a balance report is compared, and the book balance on
-    /// that day.
+    /// Returns the day and the book balance with which a bank's balance report is compared.
     ///
-    /// There are no books from before the bank was admitted. Such a date occurs when historical
-    /// days are replayed, so the current books are used for it.
+    /// If the report is dated before the bank was admitted, today's balance is used. This happens
+    /// when historical days are replayed.
     pub(crate) fn books_for(&self, event: &Event, bank: u64, as_of: Date) -> (i64, i64) {
         let today = beijing_days(event.ledger_time_ms);
         let day = as_of.days().min(today);

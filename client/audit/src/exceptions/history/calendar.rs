@@ -15,7 +15,8 @@ pub enum Controls {
     /// The default procedures.
     #[default]
     Basic,
-    /// Additional approvals, confirmations and limits.
+    /// Strict controls, which require additional approvals and confirmations and set additional
+    /// limits.
     Strict,
 }
 

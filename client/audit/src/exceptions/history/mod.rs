@@ -19,7 +19,8 @@ use crate::journal::event::{Event, EventKind as E};
 use crate::journal::trade::TradeLine;
 use crate::state::stored_books::kept;
 
-/// The facts known after an event. Their size does not depend on the number of delivered trades.
+/// The facts from earlier events that the report's rules need. Memory use does not grow with the
+/// number of delivered trades.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
     pub(super) accounts: accounts::Accounts,
@@ -72,7 +73,8 @@ impl History {
         Ok(())
     }
 
-    /// Records the first delivery attempt of the trade at `position` in its day.
+    /// Records the first attempt to deliver a trade. `position` is the trade's sequence number
+    /// within its day.
     pub(super) fn record_trade(&mut self, event: &Event, position: u64, trade: &TradeLine) {
         self.settlement.count_in_close(trade, 1);
         let is_held = matches!(&event.what, E::TradesDelivered { held, .. }

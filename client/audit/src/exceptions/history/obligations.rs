@@ -23,7 +23,7 @@ kept!(Obligations: obligations, pending, instructions);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Obligation {
-    /// The number of the emissions record that is in force.
+    /// The number of the current emissions record, after any corrections.
     entry: u64,
     pub(crate) verified_tonnes: i64,
     /// Tonnes that are surrendered or await a decision.
@@ -129,7 +129,7 @@ impl Obligations {
         years.map(|((_, year), obligation)| (*year, *obligation))
     }
 
-    /// Returns the year and the obligation for which an emissions record is in force.
+    /// Returns the year and the obligation whose current emissions record has the number `entry`.
     pub(crate) fn by_entry(&self, account: u64, entry: u64) -> Option<(u64, Obligation)> {
         self.of_account(account).find(|(_, obligation)| obligation.entry == entry)
     }

@@ -1,4 +1,4 @@
-//! Closing prices, and the sums of the settlement day in progress.
+//! Tracks closing prices, and the turnover and held trades of the settlement day in progress.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,11 +16,11 @@ pub(crate) struct Settlement {
     pub(crate) closes_fen: BTreeMap<Instrument, i64>,
     /// The closes before the day in progress.
     pub(crate) previous_closes_fen: BTreeMap<Instrument, i64>,
-    /// The positions of the trades that the exchange submitted in chunks, as half-open ranges. The
-    /// gaps between the ranges are trades that were settled immediately.
+    /// The sequence numbers of the trades that the exchange submitted in chunks, as half-open
+    /// ranges. The gaps between the ranges are trades that were settled immediately.
     streamed: Vec<(u64, u64)>,
     voided: BTreeSet<u64>,
-    /// The held trades by number. No other trades are retained.
+    /// The trades whose delivery is on hold, by trade number. The report retains no other trades.
     held: BTreeMap<u64, TradeLine>,
     /// By instrument, the total amount in fen and the total quantity of the day's listed trades
     /// that have not failed.
@@ -60,7 +60,7 @@ impl Settlement {
         }
     }
 
-    /// Returns the positions of the trades that an event attempts to deliver for the first time.
+    /// Returns the ranges of trades that an event attempts to deliver for the first time.
     pub(crate) fn trades_tried(&self, event: &Event) -> Vec<TradeRange> {
         match event.what {
             E::TradesSettled { date, first, count, .. } => vec![TradeRange { date, first, count }],
@@ -100,8 +100,8 @@ impl Settlement {
         }
     }
 
-    /// Returns the close that an instrument would have without these listed trades and those that
-    /// failed earlier. It is rounded half up, like the published close.
+    /// Returns an instrument's closing price, recomputed without `trades` and without the trades
+    /// that failed earlier. It is rounded half up, like the published closing price.
     pub(crate) fn close_without(
         &self,
         instrument: Instrument,
@@ -136,7 +136,8 @@ impl Settlement {
         self.turnover.get(&account).map_or(0, |(fen, _)| fee_fen(*fen, fee_bp))
     }
 
-    /// Removes a reversed trade from the sums of the last day, if that day is not final.
+    /// Subtracts a reversed trade from its buyer's and seller's turnover on the settlement day in
+    /// progress.
     pub(super) fn reverse_turnover(&mut self, trade: &ReversedTrade) {
         for (account, bought) in [(trade.buyer, trade.tonnes), (trade.seller, 0)] {
             if let Some((fen, tonnes)) = self.turnover.get_mut(&account) {

@@ -83,7 +83,8 @@ pub(super) fn carry_over_limit(
     lines
 }
 
-/// Lists the firms that bought on the day of a surrender deadline, and are still short.
+/// Lists the firms that bought allowances on the day of a surrender deadline, and have not yet
+/// applied to surrender their whole obligation.
 pub(super) fn deadline_purchases(event: &Event, history: &History, date: Date) -> Vec<Exception> {
     let mut lines = Vec::new();
     let today = beijing_days(event.ledger_time_ms);
@@ -93,7 +94,8 @@ pub(super) fn deadline_purchases(event: &Event, history: &History, date: Date) -
             let deadline = history.calendar.parameters.surrender_deadline(year, today);
             if short > 0 && deadline == Some(date.days()) {
                 let text = format!(
-                    "the firm bought on the deadline for {year}, and has yet to submit {short} t"
+                    "the firm bought on the day of the surrender deadline for {year}, and has \
+                     not yet applied to surrender {short} t"
                 );
                 let line = Exception::new(Kind::BoughtOnDeadline, event, text);
                 lines.push(line.account(account).tonnes(bought));

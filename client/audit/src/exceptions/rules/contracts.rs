@@ -11,7 +11,8 @@ use crate::journal::terms::{PledgeParties, PledgeTerms};
 use crate::parameters::WHOLE_BP;
 use crate::repo::RepoTerms;
 
-/// A claim above this share of the principal exceeds normal interest and costs.
+/// A pledgee's claim is reported if it is above this share of the loan's principal (150 %), because
+/// normal interest and costs do not explain it.
 const EXCESSIVE_CLAIM_BP: i64 = 15_000;
 /// A loan below this share of the collateral's value is suspicious: the pledge may exist only to
 /// shield the allowances from a recall.

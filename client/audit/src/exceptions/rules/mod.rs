@@ -34,7 +34,8 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
             money::balance_report(event, history, *bank, *as_of, *balance_fen)
         }
         E::FeeCharged { .. } => {
-            one(Kind::ManualFee, "an officer entered this fee, and the tariff did not compute it")
+            one(Kind::ManualFee, "an officer entered this fee by hand, instead of having it computed from the \
+                 fee rate")
         }
         E::WithdrawalConfirmed { withdrawal }
             if event
@@ -55,7 +56,8 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::TonnesCovered { trade, seller, .. } => money::tonnes_cover(event, *trade, *seller),
         E::SecurityTaken { account, bank, claim_fen, .. } => {
             let text =
-                "the reserve took the security for an overdue debt, and this amount is still owed";
+                "the reserve took the security for an overdue debt, and the amount shown is \
+                 still owed";
             vec![line(Kind::SecurityTaken, text).account(*account).bank(*bank).fen(*claim_fen)]
         }
         E::LockedProceedsTaken { instrument, owed, .. } => {
@@ -77,8 +79,8 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::TradeReversed { date, trade, .. } => vec![trading::reversal(event, *date, *trade)],
         E::PendingRecallSet { instrument, tonnes, .. } => {
             let (kind, text) = match tonnes {
-                0 => (Kind::Override, "a pending recall was ended by order"),
-                _ => (Kind::Reversal, "these allowances are still to be recalled"),
+                0 => (Kind::Override, "a pending recall was ended by an official order"),
+                _ => (Kind::Reversal, "the allowances shown are still to be recalled"),
             };
             vec![line(kind, text).goods(*instrument, *tonnes)]
         }
@@ -167,7 +169,8 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
             one(Kind::ParameterChange, &format!("the last usable day of {instrument} was changed"))
         }
         E::LimitsSet { .. } => {
-            one(Kind::ParameterChange, "the account's daily limits for one person were changed")
+            one(Kind::ParameterChange, "the daily limits up to which one person may act alone for the account were \
+                 changed")
         }
         E::SectorsSet { .. } => one(Kind::ParameterChange, "the account's sectors were recorded"),
         E::PersonRegistered { .. } => {
@@ -192,7 +195,8 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
     lines
 }
 
-/// Describes an event that lifts a safeguard, or replaces the normal procedure with a decision.
+/// Returns the report's description of an override: an event that lifts a safeguard or bypasses the
+/// normal procedure. Returns `None` for other events.
 fn override_description(what: &E) -> Option<&'static str> {
     Some(match what {
         E::DaySuspended { .. } => "the settlement day was suspended",
@@ -200,15 +204,15 @@ fn override_description(what: &E) -> Option<&'static str> {
         E::PreviousCloseSet { .. } => "the previous close was set by hand",
         E::TopupsShortened { .. } => "the top-up window was shortened",
         E::PledgeCeilingSet { document, .. } if !document.is_empty() => {
-            "the maximum secured amount of a pledge was changed by order"
+            "the maximum secured amount of a pledge was changed by an official order"
         }
         E::RestrictionLifted { .. } => "a restriction of the account was lifted",
         E::FreezeLifted { .. } => "a court's freeze was lifted",
         E::PledgeReleased { document, .. } if !document.is_empty() => {
-            "a pledge was released by order, and not by its pledgee"
+            "a pledge was released by an official order, not by its pledgee"
         }
-        E::CarriedOver { .. } => "allowances were carried over by order, without an application",
-        E::PaidOut { .. } => "money of the fees or the reserve was paid out of the market",
+        E::CarriedOver { .. } => "allowances were carried over by an official order, without an application",
+        E::PaidOut { .. } => "fee income or reserve money was paid out of the market",
         E::Restored { .. } => "the registry was restored from a backup",
         E::ClusterChanged { change, .. } => match change {
             ClusterChange::OverrideIssued => "a sealed override for a failover was issued",

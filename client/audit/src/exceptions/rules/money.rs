@@ -10,7 +10,8 @@ use crate::journal::code::{CashPot, Date, beijing_days};
 use crate::journal::event::{Event, EventKind as E};
 use crate::journal::posting::Posting;
 
-/// Lists every deposit as unconfirmed. The reporter changes the kind when a bank confirms it.
+/// Returns an "unconfirmed deposit" line for each bank at which the event books a deposit. The
+/// reporter changes the line's kind if the bank later confirms the deposit.
 pub(super) fn unconfirmed_deposits(event: &Event) -> impl Iterator<Item = Exception> {
     deposits(event).into_iter().map(|(bank, fen)| {
         let text =
@@ -102,14 +103,15 @@ pub(super) fn tonnes_cover(event: &Event, trade: u64, seller: u64) -> Vec<Except
         .collect()
 }
 
-/// Lists the taking of locked proceeds. The line's amount is the money that went into the reserve.
+/// Returns the report line for locked proceeds that the reserve took for an overdue debt. The
+/// line's amount is the money that the reserve received.
 pub(super) fn proceeds_taken(event: &Event) -> Exception {
     let taken_fen = event.postings.iter().find_map(|posting| match *posting {
         Posting::CashPot { pot: CashPot::Reserve, fen, .. } => Some(fen),
         _ => None,
     });
-    let text = "the reserve took these locked proceeds for an overdue debt, and these allowances \
-                are still owed";
+    let text = "the reserve took the locked proceeds shown for an overdue debt, and the allowances \
+         shown are still owed";
     Exception::new(Kind::SecurityTaken, event, text).fen(taken_fen.unwrap_or(0))
 }
 
@@ -121,7 +123,7 @@ pub(crate) fn reserve_debts(history: &History) -> impl Iterator<Item = Exception
                 format!("the account has given security, and must repay the reserve by {date}")
             }
             None => {
-                "the account still owes this to the reserve, and has given no security".to_owned()
+                "the account still owes the reserve the amount shown, and has given no security".to_owned()
             }
         };
         Exception::summary(Kind::ReserveDebt, origin, text).account(account)

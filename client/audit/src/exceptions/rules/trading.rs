@@ -13,7 +13,8 @@ use crate::journal::event::Event;
 use crate::journal::trade::TradeLine;
 
 const MINUTE_MS: i64 = 60_000;
-/// The default top-up window. One held trade blocks the next day for the whole window.
+/// A top-up window is reported as long if it exceeds this duration, which is the default. A single
+/// held trade can block the next settlement day for the whole window.
 const LONG_TOPUP_WINDOW_MS: i64 = 120 * MINUTE_MS;
 /// A close is listed as distorted if failed trades moved it by more than this share.
 const CLOSE_DISTORTION_BP: i64 = 100;
@@ -31,12 +32,14 @@ pub(super) fn opening(
     if let Some(first) = skipped.next() {
         let count = 1 + skipped.count();
         let text =
-            format!("opening {date} skipped trading days from {first} on ({count} in total)");
+            format!("when {date} was opened, trading days from {first} on were skipped ({count} in \
+                 total)");
         lines.push(Exception::new(Kind::SkippedDay, event, text));
     }
     if topup_window_ms > LONG_TOPUP_WINDOW_MS {
         let minutes = topup_window_ms.unsigned_abs().div_ceil(MINUTE_MS.unsigned_abs());
-        let text = format!("a held trade of {date} can block the next day for {minutes} minutes");
+        let text = format!("the top-up window of {date} is long, so one held trade can delay the next day by \
+             {minutes} minutes");
         lines.push(Exception::new(Kind::LongTopUpWindow, event, text));
     }
     lines

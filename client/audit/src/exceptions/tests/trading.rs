@@ -44,7 +44,7 @@ fn weekends_holidays_and_closed_days_are_not_skipped_days() {
     journal.add(OFFICER, E::HolidaysSet { dates: vec![date(20_261_016)] }).open_day();
     assert_eq!(journal.on(20_261_019).open_day().listed(), NOTHING);
     let line = journal.on(20_261_022).open_day().only(Kind::SkippedDay);
-    assert!(line.description.ends_with("from 2026-10-20 on (2 in total)"), "{line:?}");
+    assert!(line.description.ends_with("from 2026-10-20 on were skipped (2 in total)"), "{line:?}");
 }
 
 #[test]

@@ -79,7 +79,7 @@ fn a_freeze_queues_only_for_assets_that_other_freezes_hold() {
     sound(&all![first, second(ALL_FEN).and(queued(2, 500))]);
     forged(&all![first, second(ALL_FEN)], "FreezeQueued");
     forged(&all![first, second(ALL_FEN).and(queued(2, 499))], "fen: 500");
-    forged(&all![first, second(ALL_FEN + 1).and(queued(2, 501))], "waits behind other freezes");
+    forged(&all![first, second(ALL_FEN + 1).and(queued(2, 501))], "queued after other freezes");
     forged(&all![first, alone(OFFICER, queued(1, 1))], "cause of the event");
 }
 

@@ -51,13 +51,13 @@ fn a_trade_keeps_to_its_notice_and_is_in_no_close() {
         (TradeLine { price_fen: 7_999, ..bid() }, "price of auction trade"),
         (TradeLine { price_fen: 9_001, ..bid() }, "price of auction trade"),
         (TradeLine { tonnes: 151, ..bid() }, "quantity of auction trade"),
-        (TradeLine { traded_at_ms: late, ..bid() }, "notice of auction trade"),
-        (TradeLine { seller: BUYER, buyer: SELLER, ..bid() }, "notice of auction trade"),
-        (TradeLine { instrument: code("CCER"), ..bid() }, "notice of auction trade"),
+        (TradeLine { traded_at_ms: late, ..bid() }, "notice that covers trade"),
+        (TradeLine { seller: BUYER, buyer: SELLER, ..bid() }, "notice that covers trade"),
+        (TradeLine { instrument: code("CCER"), ..bid() }, "notice that covers trade"),
     ] {
         forged(&[first(), streamed(trade)], what);
     }
-    forged(&[settled(bid())], "notice of auction trade");
+    forged(&[settled(bid())], "notice that covers trade");
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn no_trade_can_be_of_two_notices() {
     sound(&other(AuctionSide::Buys, SELLER, ""));
     forged(&other(AuctionSide::Sells, SELLER, "11:00-12:00"), "notices that overlap");
     forged(&other(AuctionSide::Buys, BUYER, ""), "notices that overlap");
-    forged(&[first(), announced(2, notice())], "number of an auction");
+    forged(&[first(), announced(2, notice())], "number assigned to the auction");
 }
 
 #[test]

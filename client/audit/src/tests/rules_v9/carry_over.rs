@@ -118,15 +118,15 @@ fn a_limit_follows_from_the_registrys_own_figures() {
     ] {
         forged(&all![days(), fixed(limit)], what);
     }
-    forged(&all![days(), fixed(limit()).later(0)], "over and final");
+    forged(&all![days(), fixed(limit()).later(0)], "ended and are finalized");
     forged(&all![days(), fixed(limit()).by(OFFICER)], "RestOfOrder");
     forged(&all![days(), fixed(limit()).by_two(A, OFFICER)], "maker of the operation");
     let open = fixed(CarryOverLimit { cut_off: date(OPEN_DAY), ..limit() }).later(2 * DAY_MS);
-    forged(&all![days(), row(3, CarryOverCutOff, "2025", "2021-12-17"), open], "over and final");
+    forged(&all![days(), row(3, CarryOverCutOff, "2025", "2021-12-17"), open], "ended and are finalized");
     let known = fixed(CarryOverLimit { sold_from: date(DAY), ..taken_over(SELLER, 7) });
     forged(
         &all![days(), row(3, CarryOverSalesFrom, "2025", "2021-12-16"), known],
-        "first day is after",
+        "registry started after",
     );
 }
 
@@ -155,7 +155,7 @@ fn applications_keep_to_the_limit_and_are_decided_once() {
         &all![two, fixed(taken_over(SELLER, 9_999)), officers(processed(1, 10_000))],
         "0 to 9999",
     );
-    forged(&all![days(), applied(1, 1)], "a limit that has been set");
+    forged(&all![days(), applied(1, 1)], "a limit that was set before");
     forged(
         &all![two, declined(1, 10_000), officers(processed(1, 10_000))],
         "a pending carry-over application",

@@ -47,7 +47,7 @@ fn a_final_day_takes_objections_until_the_next_one_opens() {
         plain(EventKind::ObjectionResolved { date, account: BUYER, resolution: document() });
     let both = all![raised(BUYER), answered];
     sound(&all![final_day(), both, both, both, day_opened(MONDAY)]);
-    forged_under(8, &all![final_day(), both], "all days are final");
+    forged_under(8, &all![final_day(), both], "all settlement days are finalized");
     forged(&all![final_day(), both, both, both, both], "objections of account 2: expected 1 to 3");
     forged(&all![final_day(), raised(BUYER), raised(BUYER)], "at most one unresolved objection");
     forged(
@@ -56,7 +56,7 @@ fn a_final_day_takes_objections_until_the_next_one_opens() {
     );
     forged(&all![final_day(), raised(POOR)], "an account that traded on that day");
     forged(&all![final_day(), answered], "is unresolved");
-    forged(&all![final_day(), day_opened(MONDAY), both], "the only day that is not final");
+    forged(&all![final_day(), day_opened(MONDAY), both], "the only settlement day that is not finalized");
 }
 
 #[test]
@@ -100,7 +100,7 @@ fn trading_fees_are_each_days_share_once_and_two_officers_pay_them_out() {
     forged(&all![days, charged(MONDAY, 1_076)], "expected 1077");
     forged(&all![paid, charged(MONDAY, 0)], "fees for days after 2021-12-20");
     forged(&all![days, charged(MONDAY, 1_077).by("firm/2")], "expected the registry");
-    forged(&[charged(OPEN_DAY, 0)], "is a final day");
+    forged(&[charged(OPEN_DAY, 0)], "is a finalized settlement day");
     let mut other = charged(MONDAY, 1_077);
     other.events[0].1[0] = cash(POOR, 102, -1_077);
     forged(&all![days, other], "payer of trading fees");

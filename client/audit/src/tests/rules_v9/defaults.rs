@@ -90,7 +90,7 @@ fn a_held_trade_is_tried_again_after_the_deadline() {
         &all![unpaid(), alone(OFFICER, result(FailedForCash))],
         "no failure before the top-up deadline",
     );
-    forged(&all![unpaid(), late(result(FailedForGoods))], "or failed for the same reason");
+    forged(&all![unpaid(), late(result(FailedForGoods))], "or failed for that reason");
 }
 
 #[test]

@@ -71,7 +71,7 @@ fn a_lock_is_a_deed_that_freezes_restrictions_and_closure_know() {
     forged(&[offered(), accepted(), frozen(SELLER), taken(BUYER, 1, 99)], "account 1 is frozen");
     sound(&[offered(), accepted(), frozen(SELLER), released(100, 0)]);
     let house = opened(HolderKind::Institution);
-    forged(&all![house, offered_to(NEW), closed(NEW)], "allowances locked in its favour");
+    forged(&all![house, offered_to(NEW), closed(NEW)], "are locked for this account");
     forged(&all![house, closed(NEW), offered_to(NEW)], "an account that is not closed");
 }
 

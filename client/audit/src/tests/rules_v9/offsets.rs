@@ -126,8 +126,8 @@ fn the_obligation_falls_with_the_answer_alone() {
     assert_listed(&all![approved, row(2, CcerBridge, "", "off"), answered(1, false)], 50, 0);
     assert_listed(&all![approved, answered(1, true)], 0, 0);
     assert_listed(&all![asked, decided(1, Release, 50), answered(1, false)], 0, 0);
-    forged(&all![asked, answered(1, false)], "an unanswered instruction");
-    forged(&all![approved, answered(1, false), answered(1, false)], "an unanswered instruction");
+    forged(&all![asked, answered(1, false)], "an instruction for this account");
+    forged(&all![approved, answered(1, false), answered(1, false)], "an instruction for this account");
     forged(&all![approved, answered(1, false).by(OFFICER)], "expected the bridge");
     forged(&all![asked, decided(1, Cancel, 50).by(OFFICER)], "expected province/42");
     forged(&all![asked, decided(1, Cancel, 49)], "quantity of surrender 1");
@@ -156,7 +156,7 @@ fn each_tonne_of_an_item_goes_one_way_once() {
     );
     forged(
         &all![received(), alone(A, instruction(1, Some(SELLER), Cancel, 1, None))],
-        "belongs to no surrender",
+        "is not for a surrender",
     );
     forged(&all![received(), came(2, item(), None)], "received once");
 }
@@ -179,7 +179,7 @@ fn an_item_is_refused_when_it_can_never_be_used_and_only_then() {
     sound(&[on(), own(Some(EmittersProject)).and(back(Some(SELLER), 80))]);
     forged(&[on(), own(None)], "owner is an emitter");
     forged(&[on(), own(Some(EmittersProject))], "Refusal");
-    forged(&[on(), own(Some(EmittersProject)).and(back(Some(SELLER), 79))], "quantity left");
+    forged(&[on(), own(Some(EmittersProject)).and(back(Some(SELLER), 79))], "in a refused offset");
     forged(&[came(1, item(), None)], "bridge to the CCER registry is switched on");
     forged(&[on(), came(1, item(), None).by(OFFICER)], "expected the bridge");
 }
@@ -198,9 +198,9 @@ fn an_application_is_a_deed_with_eligible_reductions_within_the_share() {
     forged(&after(few.clone()), "SecondPerson");
     sound(&all![received(), few, applied(1, 50).by_two(MAKER, OFFICER)]);
     forged(&all![received(), applied(1, 1).by("firm/2")], "firm/1 or an officer");
-    forged(&all![received(), applied(1, 51)], "at most 50 for an obligation of 1000");
+    forged(&all![received(), applied(1, 51)], "at most 50 t, because the obligation is 1000");
     let issued_here = alone(A, compliance::applied(1, 2020, code("CCER"), 20));
-    forged(&all![received(), issued_here, applied(2, 31)], "at most 50 for an obligation of 1000");
+    forged(&all![received(), issued_here, applied(2, 31)], "at most 50 t, because the obligation is 1000");
 }
 
 #[test]
@@ -210,7 +210,7 @@ fn an_approval_counts_what_is_confirming() {
     sound(&all![first, decided(2, Cancel, 25)]);
     forged(
         &all![first, lowered(999), decided(2, Cancel, 25)],
-        "at most 49 for an obligation of 999",
+        "at most 49 t, because the obligation is 999",
     );
     sound(&all![first, lowered(0), answered(1, false)]);
     let both = all![received(), applied(1, 50), surrendered(2, 950), decided(1, Cancel, 50)];

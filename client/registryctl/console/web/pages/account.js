@@ -108,7 +108,7 @@ function Overview({ account }) {
     figure(t('Trading'), 'trading_tco2e'), figure(t('Pending in'), 'pending_in_tco2e'), figure(t('Pledged'), 'pledged_tco2e'),
     figure(t('Frozen'), 'frozen_tco2e'), figure(t('Pending out'), 'pending_out_tco2e'), figure(t('Close'), 'close_yuan'), figure(t('Value, CNY'), 'value_yuan'),
   ];
-  const cash = [text(t('Bank'), 'bank_id'), figure(t('Available, CNY'), 'available_yuan'), figure(t('Being paid out, CNY'), 'pending_out_yuan')];
+  const cash = [text(t('Bank'), 'bank_id'), figure(t('Available, CNY'), 'available_yuan'), figure(t('Pending out, CNY'), 'pending_out_yuan')];
   /** @param {string} title @param {Column[]} columns @param {Row[]} rows @param {string} [empty] */
   const part = (title, columns, rows, empty) => html`<div class=${columns.length > COLUMNS_IN_A_HALF ? 'across' : undefined}>
     <h3>${title}</h3><${Table} title=${title} columns=${columns} rows=${rows} empty=${empty} /></div>`;
@@ -139,8 +139,8 @@ function Overview({ account }) {
 function SetAside({ account }) {
   /** @param {string} name @param {string} title @param {import('../read.js').Got} got @param {Column[]} columns */
   const part = (name, title, got, columns) => {
-    // Ignore two errors. An older node denies the call because it does not have these lists, and the overview section
-    // already reports an unknown account.
+    // Hide two errors. `NOT_AUTHORISED` comes from an older node that does not have these lists. `UNKNOWN_ACCOUNT` is
+    // already shown in the overview section.
     const isTold = got.fault && !['NOT_AUTHORISED', 'UNKNOWN_ACCOUNT'].includes(got.fault.reason);
     return (got.data?.rows.length > 0 || isTold) && html`<${Section} name=${name} title=${title} got=${got}
       show=${(/** @type {Row} */ list) => html`<${Table} title=${title} columns=${columns} rows=${[...list.rows].reverse()} />`} />`;

@@ -26,7 +26,7 @@ export function Page({ chosen }) {
   const instrument = chosen.instrument ?? (board.data ? mostTraded(board.data.prices) : board.fault && all[0]?.instrument);
   const prices = useList('prices', 'prices', instrument ? { instrument } : null);
   const published = useView('published', {}, { version: 0, everyMs: 60_000 });
-  // A truncated list is missing the latest days, because they come last, so do not show it.
+  // Do not show a truncated list. The days are sorted oldest first, so it would be missing the latest days.
   const rows = prices.data?.is_cut ? undefined : prices.data?.rows;
   const origins = published.data?.days;
   // Redraw the chart only when the figures change.
