@@ -96,8 +96,8 @@ impl AccountArg {
     }
 }
 
-/// Returns the account in a firm's or clearing house's certificate, for example 17 for `firm/17`
-/// and for its representative `firm/17-a`.
+/// Returns the account number in the TLS certificate of a firm or a clearing house. For example, it
+/// is 17 both for `firm/17` and for that firm's representative `firm/17-a`.
 pub(crate) fn own_account(holder: &Holder) -> Option<u64> {
     let has_one = matches!(holder.role.as_str(), "firm" | "clearing");
     let number = holder.name.split('-').next().filter(|_| has_one)?;
@@ -176,7 +176,7 @@ mod tests {
         }
         assert_eq!(read("17"), AccountArg::Number(17));
         assert_eq!(read("１７"), AccountArg::Number(17));
-        // A credit code that has only digits is not an account number.
+        // A credit code that consists only of digits must not be mistaken for an account number.
         let digits = "914403001922038216";
         assert_eq!(read(digits), AccountArg::Code(digits.to_owned()));
     }

@@ -14,20 +14,20 @@ pub(crate) struct AdviceContext {
     pub(crate) role: String,
 }
 
-/// Whether a request was rejected before or after it reached the Raft log. This decides which
-/// request id the corrected request must use.
+/// Whether a request was rejected before or after it was written to the Raft log. This decides
+/// which request id the corrected request must use.
 ///
-/// A rejection after the log is final for its request id, so the corrected request needs a new id.
-/// After an earlier rejection the caller must keep the id, because a previous attempt with that id
-/// may have been applied.
+/// If the request is in the log, every retry with its id returns the same rejection, so the
+/// corrected request needs a new id. If the request never reached the log, the caller must keep the
+/// id, because a previous attempt with that id may have been applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RejectionPoint {
     BeforeTheLog,
     ByTheLog,
 }
 
-/// The message with which a node denies a call. Nodes build it from two pieces, so the complete
-/// sentence is written here for the Chinese catalogue to pick up.
+/// The message with which a node denies a call. The node's source builds it from two pieces, so the
+/// test that collects texts for translation finds the complete sentence only here.
 const DENIED: &str = "{role} may not call {rpc}";
 
 /// Returns one sentence of advice for a failed call.
@@ -37,9 +37,9 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
             if rejected.reason == "POSITION_AHEAD" && rejected.field == "after_event" =>
         {
             "check the event number. If you did receive that event, the registry was restored \
-             to an earlier state. In that case, ask the registry which event is the last that \
-             it kept, reconcile the later events that you received, and resume after the kept \
-             event"
+             to an earlier state. In that case, ask the registry for the number of the last \
+             event that survived the restore. Reconcile the later events that you received, and \
+             resume from that number"
                 .to_owned()
         }
         ClientError::Rejected(rejected) => {
@@ -176,8 +176,8 @@ pub(crate) fn for_reason(
         "GOODS_SHORT" | "CASH_SHORT" => short(reason, asked),
         "NOT_TRADING_DAY" => "choose a trading day; `day holidays` sets the calendar",
         "PREVIOUS_DAY_UNRESOLVED" => {
-            "finish the previous settlement day first (`day show`, `day finalize`); for a \
-             carry-over, the sales period cannot end on a day that is not final"
+            "finalize the previous settlement day first (`day show`, `day finalize`); for a \
+             carry-over, the last day on which sales are counted must already be finalized"
         }
         "FUTURE_DAY" | "DAY_ORDER" => {
             "settlement days must be opened in order, and not before their date"
@@ -277,7 +277,7 @@ pub(crate) fn for_reason(
         "UNKNOWN_PROVINCE" | "OTHER_PROVINCE" | "PROVINCE_TAKEN" | "PROVINCE_MISSING" => asked
             .either(
                 &["registry", "auditor", "province"],
-                "check the province's accounts: `compliance province`",
+                "check which firms belong to the province: `compliance province`",
                 ASK_REGISTRY,
             ),
         "EMISSIONS_RECORDED" | "UNKNOWN_EMISSIONS" | "EMISSIONS_SUPERSEDED" => {
@@ -299,16 +299,16 @@ pub(crate) fn for_reason(
              `compliance surrenders` shows the state"
         }
         "TOO_MANY_REQUESTS" => {
-            "list the pending requests with `compliance surrenders`, and withdraw some: \
-             `compliance decline-help`"
+            "list your pending requests for help with `compliance surrenders`, then withdraw \
+             some of them with `compliance decline-help`"
         }
         "OBLIGATION_OPEN" => {
             "check the remaining obligation with `compliance obligation`; until it is \
              fulfilled, you can get only a notice (`compliance notice`), not a certificate"
         }
         "PRE_ALLOCATION_LIMIT" => {
-            "check the earlier allocations with `compliance allocations`, and allocate the rest \
-             as a true-up after the emissions are verified"
+            "check the earlier allocations with `compliance allocations`; after the emissions \
+             are verified, allocate the rest with `--kind true-up`"
         }
         "PARAMETER_IN_USE" => {
             "propose the change again, and either set --from to the date in the error message \
@@ -333,7 +333,8 @@ pub(crate) fn for_reason(
         }
         "PERIOD_REVERSED" => "swap the start and the end of the period",
         "POSITION_AHEAD" | "POSITION_BEFORE_RECORDS" => {
-            "choose an event or a time between the registry's first event and now"
+            "choose an event or a time that is between the registry's first event and the \
+             present"
         }
         "MESSAGE_TOO_LARGE" => match asked.task {
             Task::Submit | Task::SettleDay => "send smaller chunks: --chunk-trades",
@@ -348,8 +349,9 @@ pub(crate) fn for_reason(
         "UNKNOWN_REPO" | "NOT_REPO_PARTY" | "REPO_STATE" | "REPO_EXPIRED" | "RETURN_NOT_DUE"
         | "TOO_MANY_REPOS" => "check the repo's state: `repo list`",
         "RETURN_DATE_PASSED" => "propose a repo with a later return date: `repo propose`",
-        // The advice insists on 0 grams. If the user opened the account with the rejected file's
-        // grams and then repeated that file, the person would be credited twice.
+        // The advice says to open the account with 0 grams. If the user opened it with the grams
+        // from the rejected file, and then sent that file again, the person would be credited
+        // twice.
         "UNKNOWN_INCLUSIVE_ACCOUNT" => {
             "open the personal account first: run `inclusive load` with a file that lists the \
              person with 0 grams"
@@ -368,8 +370,8 @@ pub(crate) fn for_reason(
 fn about_accounts(reason: &str, asked: &AdviceContext) -> Option<&'static str> {
     let of_account = |advice| asked.either(&["registry", "auditor", "firm"], advice, ASK_REGISTRY);
     Some(match reason {
-        // The advice begins with a check, because an earlier attempt at this same operation may be
-        // what used up the daily limit.
+        // The advice first tells the user to check whether the operation was already applied. An
+        // earlier attempt at the same operation may have used up the daily limit.
         "SECOND_PERSON_NEEDED" => {
             "first see whether the operation was already applied or proposed (`events list`, \
              `control list`); if not, add --propose and use a new request id, so that a second \
@@ -417,8 +419,8 @@ fn malformed(task: Task, refused: RejectionPoint) -> &'static str {
     }
 }
 
-/// Returns advice for `REQUEST_ID_REUSED`. The caller may have sent the request before, so the
-/// advice must not suggest sending it again before checking whether it was applied.
+/// Returns advice for `REQUEST_ID_REUSED`. The operation may already have been applied, so the
+/// advice must tell the caller to check that before sending it again.
 fn reused(asked: &AdviceContext) -> &'static str {
     match asked.task {
         Task::Load => {
@@ -459,8 +461,8 @@ fn reused(asked: &AdviceContext) -> &'static str {
     }
 }
 
-/// Returns advice for a shortage of allowances or cash. A trade that is settled immediately is
-/// never held, so it must be sent again instead of retried.
+/// Returns advice for a shortage of allowances or cash. A trade for immediate settlement is not
+/// kept for a later retry, so the advice for such a trade is to send it again.
 fn short(reason: &str, asked: &AdviceContext) -> &'static str {
     let goods = reason == "GOODS_SHORT";
     match (asked.task == Task::SettleTrade, goods, asked.may(REGISTRY)) {
@@ -537,7 +539,8 @@ mod tests {
         }
     }
 
-    /// Returns the offset at which a hint suggests a different request id or run.
+    /// Returns the position in the advice at which it suggests a different request id or `--run`,
+    /// if it does.
     fn asks_anew(hint: &str) -> Option<usize> {
         let anew = [
             "new request id",
@@ -551,9 +554,11 @@ mod tests {
         anew.iter().filter_map(|words| hint.find(words)).min()
     }
 
-    /// A hint that suggests a new request id must first name a command that shows whether an
-    /// earlier attempt was applied. The exception is a rejection that went through the Raft log,
-    /// which proves that no attempt was applied.
+    /// Advice that suggests a new request id must first name a command that checks whether an
+    /// earlier attempt was applied.
+    ///
+    /// The exception is a rejection that is recorded in the Raft log, because it proves that no
+    /// attempt was applied.
     #[test]
     fn no_hint_leads_to_booking_twice() {
         let is_safe = |hint: &str, reason: &str, refused: RejectionPoint| {
@@ -572,8 +577,9 @@ mod tests {
                     assert!(is_safe(hint, reason, refused), "{told}");
                 }
             }
-            // The remedy in errors.md is the same wherever a request was rejected, so it must be
-            // safe in the stricter case.
+            // errors.md gives one remedy whether the request was rejected before or after it
+            // reached the Raft log. The remedy must therefore be safe for a rejection before the
+            // log, when an earlier attempt may have been applied.
             let remedy = reasons::remedy(reason).unwrap_or_default();
             assert!(
                 is_safe(remedy, reason, RejectionPoint::BeforeTheLog),
@@ -582,7 +588,8 @@ mod tests {
         }
     }
 
-    /// Returns whether nodes give this reason only after the request has gone through the log.
+    /// Returns whether nodes give this reason code only for a request that was written to the Raft
+    /// log.
     fn is_decided_by_the_log_only(reason: &str) -> bool {
         matches!(reason, "GOODS_SHORT" | "CASH_SHORT" | "CHUNK_GAP" | "QUOTA_EXCEEDED")
     }

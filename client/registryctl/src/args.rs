@@ -302,7 +302,7 @@ pub(crate) enum Command {
     /// Announce and list one-way auctions (exchange, province, registry).
     #[command(subcommand)]
     Auction(AuctionCommand),
-    /// Manage CCER offsets that are frozen for a surrender (firm, registry).
+    /// Manage CCER offsets that are set aside for a surrender (firm, registry).
     #[command(subcommand)]
     Offset(OffsetCommand),
     /// Carry allowances over into a later vintage, within a limit (firm, registry).
@@ -318,8 +318,8 @@ pub(crate) enum Command {
     ///
     /// The names are invented, and the credit codes are valid.
     ///
-    /// Of every 3,768 firms, 100 belong to one corporate group. `generate-day` gives that group a
-    /// quarter of all buyers and sellers.
+    /// Of every 3,768 firms, 100 belong to one corporate group. In the trades from `generate-day`,
+    /// a quarter of all buyers and sellers are from that group.
     GeneratePopulation(GeneratePopulation),
     /// Generate a file of sample trades for trials, without contacting a node.
     ///
@@ -335,10 +335,11 @@ pub(crate) enum Command {
     GenerateDay(GenerateDay),
     /// Load the firms in a file into an empty registry (two registry officers).
     ///
-    /// It creates banks, an instrument, accounts, allowances and cash.
+    /// The command creates banks, an instrument, accounts, allowances and cash.
     ///
-    /// The registry assigns new account numbers. With --keep-numbers it uses the file's numbers, or
-    /// opens no account if it cannot. The load stops at a firm that already has an account.
+    /// The registry assigns new account numbers, unless you give --keep-numbers. If the file's
+    /// numbers cannot be kept, no account is opened. Loading stops at the first firm that already
+    /// has an account.
     LoadPopulation(LoadPopulation),
     /// Settle a whole day from a file of its trades (registry and exchange).
     ///

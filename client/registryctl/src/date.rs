@@ -51,8 +51,8 @@ impl FromStr for DaySelector {
 fn read(text: &str, today: Date) -> Result<Day, Malformed> {
     let text: String = text.trim().chars().map(narrow).collect();
     let named = match text.to_ascii_lowercase().as_str() {
-        // Accept an empty value, which a script's unset variable produces. The node rejects it
-        // unless the date is optional.
+        // Accept an empty value, which a script passes if its variable is unset. The node rejects
+        // an empty date unless the date is optional.
         "" => return Ok(Day::default()),
         "today" | "今天" => Some(today),
         "yesterday" | "昨天" => today.previous_day(),
@@ -83,8 +83,10 @@ fn date(text: &str) -> Result<Date, String> {
     }
 }
 
-/// Parses `YYYYMMDD` with a year that starts with 19 or 20. A date that ends with such a year, like
-/// `07212021`, is never misread: its fifth and sixth digits are not a valid month.
+/// Parses `YYYYMMDD`, where the year starts with 19 or 20.
+///
+/// A date in which the year comes last, such as `07212021`, is never misread. Its fifth and sixth
+/// digits (19 or 20) would be the month, so it is rejected.
 fn packed(text: &str) -> Option<(i32, u8, u8)> {
     let is_year = text.starts_with("19") || text.starts_with("20");
     let parts = (text.get(..4)?, text.get(4..6)?, text.get(6..)?);
@@ -149,7 +151,8 @@ impl From<&Day> for String {
 }
 
 impl DaySelector {
-    /// Returns the date, querying the registry for the latest day if none was given.
+    /// Returns the date that the user gave, or else queries the registry for the latest settlement
+    /// day.
     pub(crate) async fn date(&self, global: &Global) -> Result<String> {
         self.latest_that(global, |_| true).await
     }
@@ -172,8 +175,8 @@ impl DaySelector {
         suits: impl Fn(DayState) -> bool,
     ) -> Result<String> {
         let Self::Named(day) = self else {
-            // Fetching the last two settlement days is enough, because only the last day can be
-            // unfinished.
+            // Fetching the two latest settlement days is enough, because only the latest day can
+            // still be in progress.
             let days = last_two(global).await?;
             let suiting = days.iter().find(|day| suits(day.state())).or(days.first());
             return Ok(suiting.map(|day| day.date.clone()).ok_or_else(no_day)?);
@@ -202,7 +205,7 @@ async fn last_two(global: &Global) -> Result<Vec<proto::Day>> {
     Ok(reply.days)
 }
 
-/// Builds the rejection that a node returns for an unknown day.
+/// Builds the same rejection that a node returns for a settlement day that does not exist.
 fn no_day() -> ClientError {
     ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_DAY".to_owned(),

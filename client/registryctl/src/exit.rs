@@ -51,8 +51,8 @@ pub(crate) struct Coded {
     pub(crate) hint: &'static str,
 }
 
-/// Error context that gives a location in a file. It is printed on its own line, so that the reason
-/// code comes first.
+/// The location in a file to which an error refers. It is printed on a separate line, so that the
+/// error message still starts with the reason code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Place(pub(crate) String);
 
@@ -62,7 +62,8 @@ impl fmt::Display for Place {
     }
 }
 
-/// Error context with advice for this specific case, printed instead of the general advice.
+/// Advice that is attached to one particular error. It is printed instead of the general advice for
+/// the error's reason code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Advice(pub(crate) String);
 
@@ -76,16 +77,16 @@ impl fmt::Display for Advice {
 pub(crate) const OTHER: u8 = 1;
 /// The exit code for a usage error, the same as clap's.
 const USAGE: u8 = 2;
-/// The rules rejected the request.
+/// The exit code when the registry's rules rejected the request.
 pub(crate) const REJECTED: u8 = 3;
 /// The exit code when the timeout expired and this attempt was not applied. An earlier attempt with
 /// the same request id may still take effect.
 pub(crate) const UNAVAILABLE: u8 = 4;
 /// The exit code when the timeout expired and the write may or may not have been applied.
 const UNKNOWN: u8 = 5;
-/// The caller's certificate does not permit the call.
+/// The exit code when the caller's TLS certificate does not permit the call.
 const DENIED: u8 = 6;
-/// An audit found an inconsistency, or a verification failed.
+/// The exit code when an audit found an inconsistency, or a verification failed.
 pub(crate) const BROKEN: u8 = 7;
 
 /// The reason codes of [`Coded`] errors that exit with `BROKEN`.
@@ -159,7 +160,8 @@ fn for_people(error: &anyhow::Error, asked: &AdviceContext) -> String {
     }
     if let Some(ClientError::Rejected(rejected)) = client_error(error) {
         for (key, value) in &rejected.metadata {
-            // The first line already names the field.
+            // Skip the key `field`, because the first line of the error already names the invalid
+            // field.
             if key != "field" {
                 lines.push(format!("  {}", output::line(key, value)));
             }
@@ -168,7 +170,7 @@ fn for_people(error: &anyhow::Error, asked: &AdviceContext) -> String {
     lines.join("\n")
 }
 
-/// Formats the error as one JSON object.
+/// Formats an error as one JSON object.
 pub(crate) fn as_json(error: &anyhow::Error, asked: &AdviceContext) -> Value {
     let mut object = json!({
         "reason": reason(error),
@@ -300,7 +302,7 @@ fn reason(error: &anyhow::Error) -> &str {
     }
 }
 
-/// Returns the reason code of an error that comes from neither a node nor a backup.
+/// Returns the reason code for an error that is neither a node's response nor a backup error.
 fn uncommon(error: &anyhow::Error) -> &'static str {
     match error.downcast_ref::<Coded>() {
         Some(coded) => coded.reason,

@@ -22,7 +22,7 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 
 static RESUME_ADVICE: Mutex<Option<String>> = Mutex::new(None);
 
-/// A signal that asks the process to end. The values are the same on every Unix.
+/// A signal that asks the process to end. The signal numbers are the same on every Unix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Signal {
     Hangup = 1,
@@ -52,11 +52,14 @@ impl Signal {
         mask.is_some_and(|mask| mask & (1 << (self as u8 - 1)) != 0)
     }
 
-    /// Ends the process by raising this signal again. After a normal exit, a shell loop would
-    /// continue with its next command, such as the next payment, although the user pressed Ctrl-C.
+    /// Ends the process by raising this signal again, so that the shell sees the interruption.
+    ///
+    /// If the process exited normally, a shell loop would run its next command, such as the next
+    /// payment, although the user pressed Ctrl-C.
     fn end_process(self) -> ! {
-        // The signal's default action must be restored first. Safe Rust cannot do that, but `exec`
-        // does, so replace the process with a shell that kills itself.
+        // To die from the signal, the process must first restore the signal's default action. Safe
+        // Rust cannot do that, but `exec` does. So replace the process with a shell that sends the
+        // signal to itself.
         let (name, code) = (self.name().trim_start_matches("SIG"), self.exit_code());
         let mut shell = std::process::Command::new("/bin/sh");
         shell.args(["-c", r#"kill -s "$0" $$; exit "$1""#, name, &code.to_string()]);

@@ -25,8 +25,8 @@ pub(crate) const OBLIGATIONS: &[&str] = &["registry", "auditor", "firm", "provin
 /// officers at the firm's request.
 pub(crate) const HOLDERS: &[&str] = &["registry", "firm"];
 
-/// Adds `advice` to an error that reveals an older node. That is the case if the node denied or did
-/// not know the call, although the caller has one of the permitted `roles`.
+/// Adds `advice` to an error that shows that the node runs an older release. An older node denies
+/// or does not implement the call, although the caller has one of the permitted `roles`.
 pub(crate) fn explained(
     error: ClientError,
     global: &Global,
@@ -43,8 +43,8 @@ pub(crate) fn explained(
 
 /// Adds advice to use an upgraded node, if the error shows that the node is too old for the call.
 ///
-/// A caller that names another party's account or province is denied with a different message. That
-/// error gets no advice, because an upgrade would not help.
+/// If the caller was denied for naming another party's account or province, the message differs and
+/// no advice is added, because an upgrade would not help.
 pub(crate) fn upgraded(error: ClientError, global: &Global, roles: &[&str]) -> Error {
     let advice = "the node runs an older release: use an upgraded node (--endpoints)";
     match &error {
@@ -53,7 +53,7 @@ pub(crate) fn upgraded(error: ClientError, global: &Global, roles: &[&str]) -> E
     }
 }
 
-/// Returns [`upgraded`] as a closure for `map_err`.
+/// Wraps [`upgraded`] in a closure that can be passed to `map_err`.
 pub(crate) fn call_of<'a>(
     global: &'a Global,
     roles: &'a [&'a str],

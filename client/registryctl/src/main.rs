@@ -50,15 +50,16 @@ fn main() -> ExitCode {
         .with_env_filter(tracing_subscriber::EnvFilter::from_env("REGISTRYCTL_LOG"))
         .with_ansi(output::may_colour_notes())
         .with_writer(std::io::stderr)
-        // Otherwise the subscriber would report a failed write to standard error by writing to
-        // standard error again.
+        // Turn off the logger's own error reports. If a write to standard error failed, it would
+        // report that on standard error again.
         .log_internal_errors(false)
         .init();
     let task = Task::of(&cli.command);
-    // Ignore --stale-ok for a write. Its lookups, such as finding an account by credit code, must
-    // not use stale data.
+    // Ignore --stale-ok for a command that writes. The lookups that prepare the write, such as
+    // finding an account by credit code, must not use stale data.
     cli.global.stale_ok &= task.is_read();
-    // `settle-day` uses two identities of its own, so the caller's role is irrelevant.
+    // `settle-day` acts with two separately given identities, so the role of the global identity is
+    // irrelevant.
     let role = if task == Task::SettleDay { None } else { task::role(&cli.global) };
     let asked = AdviceContext { task, role: role.unwrap_or_default() };
     let writes = WriteTracker::default();

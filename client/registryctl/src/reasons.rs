@@ -15,8 +15,8 @@ pub(crate) struct Explained {
     /// The gRPC status code, or `None` for a reason code that only the client programs produce.
     pub(crate) code: Option<&'static str>,
     pub(crate) meaning: String,
-    /// The remedy. It is empty for a reason code that only the client programs produce, because
-    /// `meaning` then includes the remedy.
+    /// The remedy for the error. It is empty for a reason code that only client programs produce,
+    /// because their `meaning` already includes the remedy.
     pub(crate) remedy: String,
 }
 
@@ -29,7 +29,8 @@ static EXPLAINED: LazyLock<BTreeMap<&str, Explained>> = LazyLock::new(|| {
     given_by_nodes(page).chain(given_by_programs(page)).collect()
 });
 
-/// Parses the table rows, whose columns are the reason, the gRPC code, the meaning and the remedy.
+/// Parses the table in `errors.md` that lists the nodes' reason codes. Its columns are the reason
+/// code, the gRPC code, the meaning and the remedy.
 fn given_by_nodes(page: &'static str) -> impl Iterator<Item = (&'static str, Explained)> {
     page.lines().filter_map(|line| {
         let mut cells = line.strip_prefix("| `")?.trim_end_matches(" |").split(" | ");
@@ -39,8 +40,9 @@ fn given_by_nodes(page: &'static str) -> impl Iterator<Item = (&'static str, Exp
     })
 }
 
-/// Parses the bulleted lists of reason codes that the client library and this program produce. A
-/// code that nodes also return is skipped, because its table row takes precedence.
+/// Parses the bullet lists in `errors.md`, which describe the reason codes of the client library
+/// and of this program. A code that nodes also return is skipped, because its table row takes
+/// precedence.
 fn given_by_programs(page: &'static str) -> impl Iterator<Item = (&'static str, Explained)> {
     let is_given_by_nodes = |reason: &str| page.contains(&format!("\n| `{reason}` | "));
     page.lines().filter_map(move |line| {

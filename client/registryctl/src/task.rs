@@ -32,23 +32,26 @@ use crate::exit::Usage;
 /// The class of a command, for error handling.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Task {
-    /// A command that changes nothing in the registry, or that sends no request id.
+    /// A command that changes nothing in the registry, or a command that sends no request id (such
+    /// as `failover`).
     Read,
-    /// A read of the price board.
+    /// A command that reads daily prices.
     Prices,
-    /// One write under one request id.
+    /// A command that sends a single write with a single request id.
     Write,
-    /// One trade that is settled immediately.
+    /// A command that settles a single trade immediately.
     SettleTrade,
-    /// A stream of chunks, with request ids derived from `--run`.
+    /// `day submit`, which sends trades in chunks. The chunks' request ids are derived from
+    /// `--run`.
     Submit,
-    /// Delivery: a stream that has no request id.
+    /// `day deliver`, a streaming call that has no request id.
     Deliver,
     /// `load-population`, `account load`: many writes, with request ids derived from `--run`.
     Load,
     /// `settle-day`: many writes, with request ids derived from `--run`.
     SettleDay,
-    /// `bank import`: many writes, each made idempotent by its bank reference.
+    /// `bank import`, which sends many writes. The bank's reference for each payment prevents it
+    /// from being booked twice.
     Import,
 }
 
@@ -193,8 +196,8 @@ impl Task {
     }
 }
 
-/// Returns whether an interruption of the command must be reported, which is the case if it changes
-/// the ledger or a node. Long-running services and drills are excluded, because they handle signals
+/// Returns whether the command changes the ledger or a node, so that its outcome must be reported
+/// if it is interrupted. Long-running services and drills are excluded, because they handle signals
 /// themselves.
 pub(crate) fn changes_cluster(command: &Command) -> bool {
     let has_effect_without_request_id = matches!(
@@ -253,8 +256,8 @@ pub(crate) fn only_looks(command: &Command) -> bool {
     Task::of(command).is_read() && !does_something && !writes_a_file
 }
 
-/// Returns the caller's role from the certificate. If that cannot be read, the role is taken from
-/// the identity's name, `ROLE-NAME`.
+/// Returns the role in the caller's TLS certificate. If the certificate cannot be read, the role is
+/// taken from the identity's name, which has the form `ROLE-NAME`.
 pub(crate) fn role(global: &Global) -> Option<String> {
     let (_, caller) = global.connection.caller().ok()?;
     let holder = caller.identity().ok().and_then(|identity| identity.holder().ok());

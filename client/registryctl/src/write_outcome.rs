@@ -23,8 +23,8 @@ pub(crate) struct Interrupted {
     text: String,
 }
 
-/// Error context that says what is known about the write with a request id. It is added to errors
-/// that would otherwise suggest that nothing was applied, and is printed on its own line.
+/// A note on an error that says what is known about the outcome of a write. It is printed on its
+/// own line, for errors that would otherwise suggest that nothing was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RequestOutcome {
     pub(crate) request_id: String,
@@ -78,8 +78,8 @@ pub(crate) fn interrupted(
     if names_a_write { error } else { annotate(error, asked.task, given_id, writes) }
 }
 
-/// Adds a line that says whether the command's write was applied, unless the error already makes
-/// that clear.
+/// Adds a line to an error that says whether the command's write was applied, unless the error
+/// already makes that clear.
 pub(crate) fn annotate(
     error: Error,
     task: Task,
@@ -91,9 +91,9 @@ pub(crate) fn annotate(
         return error;
     }
     let (id, text) = match (writes.last_applied.as_deref(), given_id) {
-        // Add nothing in two cases. An alarm is printed after the result, so the user already knows
-        // that the write was applied. A command that set its own resume advice is not resumed with
-        // --request-id.
+        // In two cases the error needs no line about the write's outcome. An alarm is printed after
+        // the result, so the user already knows that the write was applied. A command that called
+        // `set_resume_advice` is not resumed with --request-id.
         (Some(_), _) if error.is::<Alarm>() || interrupt::resume_advice().is_some() => {
             return error;
         }

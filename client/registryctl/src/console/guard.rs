@@ -47,8 +47,8 @@ const HEADERS: [(&str, &str); 6] = [
     ("cross-origin-resource-policy", "same-origin"),
 ];
 
-/// The access key that a browser must send to get data. It is never a cookie, because all ports of
-/// a host share cookies.
+/// The access key that a browser must send to get data. It is not stored in a cookie, because
+/// browsers send cookies to every port of a host.
 pub(super) struct Key(String);
 
 impl Key {

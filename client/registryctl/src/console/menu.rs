@@ -1,5 +1,7 @@
-//! The pages that each role sees, and the API routes (views) that each page reads. The menu only
-//! hides pages whose calls would be denied. The nodes enforce access.
+//! Defines which console pages each role sees, and which API routes (views) each page reads.
+//!
+//! The menu is only a convenience: it hides pages whose calls would be denied. Access is enforced
+//! by the nodes.
 
 use anyhow::{Result, bail};
 
@@ -8,7 +10,8 @@ use crate::exit::Usage;
 
 /// A page of the console.
 pub(super) struct Entry {
-    /// The page's name. Its code is in `pages/<name>.js` and the folder `pages/<name>`.
+    /// The name of a console page. The page's code is in `pages/<name>.js` and in the folder
+    /// `pages/<name>`.
     pub(super) name: &'static str,
     roles: &'static [&'static str],
     pub(super) views: &'static [&'static str],
@@ -96,7 +99,7 @@ impl Menu {
     }
 
     /// Returns the menu of a wall display. Fails unless `role` is the least privileged role that
-    /// can read the page, because the machine is in a public place.
+    /// can read the display's page, because the display's machine stands in a public place.
     pub(super) fn of_wall(wall: WallKind, role: &str) -> Result<Self> {
         let (page, needed) = match wall {
             WallKind::Prices => (&PRICES, "display"),
@@ -124,7 +127,8 @@ impl Menu {
         self.pages.iter().any(|page| page.views.contains(&name))
     }
 
-    /// Returns whether a file belongs to one of this menu's pages or is shared by all pages.
+    /// Returns whether a static file is needed by this menu, because it belongs to one of the
+    /// menu's pages or is shared by all pages.
     pub(super) fn has_file(&self, path: &str) -> bool {
         if path == "index.html" || path.starts_with("public/") {
             return self.is_public() == path.starts_with("public/");

@@ -73,8 +73,8 @@ pub(crate) struct Console {
     /// Folder in which `drill` stores its reports.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]
     reports: PathBuf,
-    /// Only for a registry with sample data: file that lists the days whose figures the exchange
-    /// really published. The price board labels all other days as generated.
+    /// File that lists the days for which the exchange really published figures. The price board
+    /// labels all other days as generated. Only for a registry with sample data.
     #[arg(long, value_name = "FILE")]
     published_days: Option<PathBuf>,
     #[command(flatten)]
@@ -83,7 +83,7 @@ pub(crate) struct Console {
 
 /// The state that all requests share.
 struct Site {
-    /// The global flags, with the connector that all views share.
+    /// The global flags, including the connection to the cluster that all views share.
     global: Global,
     holder: Holder,
     menu: Menu,
@@ -167,7 +167,9 @@ impl Console {
     }
 }
 
-/// Opens the browser on a temporary file that redirects to the link. The link contains the key, and
+/// Opens the browser on a temporary file that redirects to the console's link.
+///
+/// The link is not passed on the browser's command line, because it contains the access key and
 /// every user of the machine can read command lines.
 fn open_browser(link: &str) -> Result<NamedTempFile> {
     let failed = "cannot write the file that opens the browser; use --no-browser";

@@ -25,7 +25,7 @@ use super::{Site, assets, told};
 use crate::exit::{Usage, client_error};
 use crate::language::{self, Language};
 
-/// The maximum length of a parameter. No date, year or number is longer.
+/// The maximum length of a query parameter's value. No valid date, year or number is longer.
 const LONGEST_VALUE: usize = 20;
 
 /// A read in progress. Identical requests that arrive meanwhile share it.
@@ -95,9 +95,10 @@ impl PublicRequest {
         }
     }
 
-    /// Starts reading the view from the nodes. If the limit of concurrent reads is reached, a
-    /// request with parameters fails instead of waiting, because waiting reads would pile up while
-    /// the nodes are slow.
+    /// Starts reading the view's data from the nodes.
+    ///
+    /// If too many reads are already running, a request with query parameters fails instead of
+    /// waiting. Otherwise waiting reads would pile up while the nodes are slow.
     fn begin(self, site: Arc<Site>) -> SharedRead {
         let busy = || PublicResponse::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE");
         let turn = match self.asked.is_empty() {

@@ -23,8 +23,8 @@ use crate::commands::cluster::drill::now_ms;
 use crate::views::stamp;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(400);
-/// How long a read that a quorum confirmed counts as current, measured from its start. Pages poll
-/// every 0.3 s, so they show a lost quorum within 1.5 s.
+/// How long the data from a quorum-confirmed read is treated as current, counted from the start of
+/// the read. Browsers poll every 0.3 s, so they show a lost quorum within 1.5 s.
 const FRESHNESS_TIMEOUT: Duration = Duration::from_millis(1_100);
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// The longest that an unresponsive node can delay the status of the other nodes.
@@ -35,11 +35,11 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The result of the latest poll of the ledger.
 #[derive(Clone, Default)]
 pub(super) struct LedgerStatus {
-    /// The time when the last read started, or `None` if no quorum confirmed that read. The type is
-    /// not `Instant`, because that clock stops while a laptop sleeps.
+    /// The time at which the latest read started, or `None` if no quorum confirmed that read. This
+    /// is not an `Instant`, because the monotonic clock stops while a laptop sleeps.
     confirmed_at: Option<SystemTime>,
-    /// The metadata (stamp) of the last response with `as_of_ms` added, or null before the first
-    /// response.
+    /// The metadata (stamp) of the latest response, plus the field `as_of_ms`. It is null until the
+    /// first response arrives.
     pub(super) stamp: Value,
     /// A counter that changes whenever the ledger changes in a way that the caller can see.
     pub(super) changes: u64,
@@ -57,7 +57,8 @@ impl LedgerStatus {
 pub(super) struct StatusPoller {
     wanted: watch::Sender<Option<PageActivity>>,
     ledger: watch::Sender<LedgerStatus>,
-    /// The output of `cluster status`, or null for roles that may not request it.
+    /// The latest output of `cluster status`, or null if the console's role may not run that
+    /// command.
     cluster: watch::Sender<Value>,
     expires_at_ms: watch::Sender<i64>,
 }
@@ -155,7 +156,8 @@ impl StatusPoller {
     }
 }
 
-/// The time of the last request from a page, and of the first request after an idle period.
+/// When a browser last sent a request, and when browsers resumed sending requests after the last
+/// idle period.
 #[derive(Clone, Copy)]
 struct PageActivity {
     at: Instant,
@@ -168,8 +170,8 @@ impl PageActivity {
     }
 }
 
-/// Returns the response metadata (stamp) and a counter that changes with the ledger. It uses the
-/// cheapest read that `role` may make.
+/// Polls the ledger with the cheapest read that `role` may make. Returns the response's metadata
+/// (stamp), and a counter that changes whenever the ledger does.
 async fn position(
     global: &Global,
     role: &str,
@@ -177,7 +179,8 @@ async fn position(
 ) -> Result<(Option<Stamp>, u64)> {
     let reads = ReadClient::new(global.connector()?.with_timeout(READ_TIMEOUT));
     let consistency = consistency.into();
-    // These roles may not read the number of events, so use the log index as the change counter.
+    // These roles may not read the number of events, so detect changes by the Raft log index
+    // instead.
     if ["operator", "display"].contains(&role) {
         let reply =
             reads.list_instrument_totals(ListInstrumentTotalsRequest { consistency }).await?;
@@ -187,8 +190,8 @@ async fn position(
     Ok((reply.stamp, reply.event_count))
 }
 
-/// Merges a new status with the previous one. An unresponsive node stays listed with its known
-/// details and the time when it was last seen, even if no node responds.
+/// Merges a new cluster status with the previous one. An unresponsive node stays listed, with its
+/// last known details and the time when it was last seen. This applies even if no node responds.
 fn merge_with_last_seen(before: &Value, status: Option<Value>, now_ms: i64) -> Value {
     let known = before["nodes"].as_array().map(Vec::as_slice).unwrap_or_default();
     let mut status = status.unwrap_or_else(|| {

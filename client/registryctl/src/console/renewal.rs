@@ -14,8 +14,8 @@ use crate::output;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Watches the files of the identity with which the console calls the nodes, and the files of a
-/// wall's TLS certificate.
+/// Watches two sets of TLS files for renewal: the identity with which the console calls the nodes,
+/// and the certificate that a wall display presents to browsers.
 pub(super) async fn watch(
     site: &Site,
     mut identity: Identity,
@@ -43,7 +43,7 @@ fn reload_identity(site: &Site, current: &mut Identity) -> Result<bool> {
     // that the console started with.
     let Holder { role, name, expires_at_ms, .. } = found.holder()?;
     if (&role, &name) != (&site.holder.role, &site.holder.name) {
-        bail!("the new certificate belongs to another holder, {role}/{name}");
+        bail!("the new TLS certificate is for a different identity, {role}/{name}");
     }
     site.global.connector()?.renew(&found)?;
     site.pulse.set_expires_at_ms(expires_at_ms);
@@ -51,7 +51,8 @@ fn reload_identity(site: &Site, current: &mut Identity) -> Result<bool> {
     Ok(true)
 }
 
-/// Logs each renewal, and each failure once rather than at every check.
+/// Logs each renewal of a TLS certificate. A failure to load the new files is logged only once, not
+/// at every check.
 struct RenewalLog {
     success: &'static str,
     last_failure: Option<String>,

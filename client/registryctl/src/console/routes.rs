@@ -65,12 +65,13 @@ async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<QueryParams>
     })
 }
 
-/// Reads a view on a blocking thread, because commands expect their own thread and the language is
-/// set per thread.
+/// Reads a view's data on a blocking thread, because a command may block its thread and the
+/// language is set per thread.
 async fn read(view: &'static View, site: Arc<Site>, mut asked: QueryParams) -> Response {
     let turn = READ_PERMITS.acquire().await;
     let answered = tokio::task::spawn_blocking(move || {
-        // Hold the permit on this thread, because the read continues after the browser disconnects.
+        // Keep the semaphore permit on this thread, because the read continues even if the browser
+        // disconnects.
         let _turn = turn;
         language::reading(language_of(&mut asked), || {
             let answer = Handle::current().block_on(Box::pin(answer(view, &site, asked)));

@@ -10,8 +10,8 @@ use crate::language::say;
 use crate::output;
 use crate::task::Task;
 
-/// The JSON keys whose values are sentences written by registryctl or a node, and are translated.
-/// Other values may come from users and are not translated.
+/// The JSON keys whose values the console translates, because they are sentences from registryctl
+/// or a node. Values under other keys may be user input, and are not translated.
 const SENTENCES: [&str; 11] = [
     "verdict", "told", "alarm", "alarms", "one_city", "does", "hint", "purpose", "what",
     "failures", "meaning",
@@ -37,9 +37,11 @@ pub(super) fn fault(error: &anyhow::Error, site: &Site) -> Value {
     json!({ "error": told })
 }
 
-/// Adds `as_of_ms` to a response's metadata. It is the latest time at which the response was
-/// certainly up to date. Ledger time is unsuitable for this, because it does not advance while
-/// nothing is booked.
+/// Adds `as_of_ms` to a response's metadata: the latest time at which the response was certainly up
+/// to date.
+///
+/// The ledger's own time cannot serve this purpose, because it does not advance while nothing is
+/// booked.
 pub(super) fn date(stamp: &mut Value, asked_at_ms: i64) {
     stamp["as_of_ms"] = match stamp["stale_ms"].as_i64() {
         None => asked_at_ms.into(),

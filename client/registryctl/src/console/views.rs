@@ -28,11 +28,11 @@ pub(super) type QueryParams = BTreeMap<String, String>;
 pub(super) struct View {
     pub(super) name: &'static str,
     source: Source,
-    /// The parameters that a page may send. Each is a flag of the command, except `text`, which is
-    /// its positional argument.
+    /// The query parameters that a browser may send to this view. Each becomes a flag of the view's
+    /// command, except `text`, which becomes the positional argument.
     asks: &'static [&'static str],
-    /// The flags that name the caller's own bank, account or province. The console fills them in
-    /// from the caller's certificate.
+    /// The flags of the view's command that name a bank, an account or a province. The console sets
+    /// them to the caller's own, from the caller's TLS certificate.
     own: &'static [&'static str],
     /// Whether the view fails when there is no quorum, instead of falling back to a stale read. It
     /// is set where a stale result would mislead, or where the command has no stale mode.
@@ -41,9 +41,10 @@ pub(super) struct View {
 
 enum Source {
     Command(&'static [&'static str]),
-    /// A page of events. `events list` cannot be used, because it prints as it reads.
+    /// The view returns one page of events. It cannot run `events list`, because that command
+    /// prints events as it reads them instead of returning them.
     Events,
-    /// A function that needs no call to a node.
+    /// The view's data comes from a local function, without calling a node.
     Here(fn(&Site, &QueryParams) -> Result<Value>),
 }
 
@@ -110,7 +111,8 @@ pub(super) const VIEWS: &[View] = &[
     of("drill-running", Source::Here(|site, _| Ok(drill::shown::running(&site.reports)))),
 ];
 
-/// The command parser without the connection flags, which no page may set.
+/// The parser for the commands that views run. It has no connection flags, so that a browser
+/// request cannot change the cluster or the identity.
 static COMMANDS: LazyLock<Mutex<clap::Command>> = LazyLock::new(|| {
     Mutex::new(Command::augment_subcommands(clap::Command::new("view").no_binary_name(true)))
 });
@@ -142,8 +144,8 @@ impl View {
         }
     }
 
-    /// Reads the view. Without a quorum it falls back to a stale read, unless `is_never_stale` is
-    /// set. The response's metadata then marks the result as stale.
+    /// Reads the view's data. Without a quorum, it reads one node's local state instead, unless
+    /// `is_never_stale` is set. The response's metadata then marks the result as stale.
     async fn page(&self, site: &Site, asked: &QueryParams) -> Result<Page> {
         match self.confirmed(site, asked).await {
             Err(error) if is_unavailable(&error) && !self.is_never_stale => {
@@ -153,8 +155,8 @@ impl View {
         }
     }
 
-    /// Reads the view with a quorum's confirmation. Fails immediately once the quorum is known to
-    /// be lost.
+    /// Reads the view's data, confirmed by a quorum. Fails without waiting if the quorum is known
+    /// to be lost.
     pub(super) async fn confirmed(&self, site: &Site, asked: &QueryParams) -> Result<Page> {
         let asked = self.checked(asked)?;
         tokio::select! {

@@ -18,16 +18,17 @@ use crate::exit::Usage;
 pub(super) struct Wall {
     /// Serve a single page to wall displays, instead of serving all pages to this machine.
     ///
-    /// Each page needs a certificate with exactly the role listed below. The server accepts at most
-    /// 512 connections, and loads renewed certificates without a restart. A page labels a day as
-    /// "today" only if none of three clocks shows a later date: the screen's, the console's and the
-    /// ledger's.
+    /// Each page needs a TLS certificate with exactly the role listed below. The server accepts at
+    /// most 512 connections, and loads renewed certificates without a restart. A page stops
+    /// labelling a day as "today" once the date has changed on the screen's clock, the console's
+    /// clock or the ledger's clock.
     #[arg(long, value_enum, requires_all = ["listen", "tls_cert", "tls_key"])]
     wall: Option<WallKind>,
     /// With --wall: address and port to listen on, such as 0.0.0.0:7443.
     #[arg(long, value_name = "ADDRESS", requires = "wall")]
     listen: Option<SocketAddr>,
-    /// With --wall: PEM file of the certificate that the screens' browsers trust.
+    /// With --wall: PEM file of the server's TLS certificate. The browsers on the wall displays
+    /// must trust it.
     #[arg(long, value_name = "FILE", requires = "wall")]
     tls_cert: Option<PathBuf>,
     /// With --wall: PEM file of the private key for --tls-cert.
@@ -41,11 +42,11 @@ pub(super) struct Wall {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum WallKind {
-    /// The price board; needs a certificate with the role display.
+    /// The price board. Needs a TLS certificate with the role `display`.
     Prices,
-    /// The latest settlement day; needs an auditor's certificate.
+    /// The progress of the latest settlement day. Needs an auditor's TLS certificate.
     Settlement,
-    /// Public information as pages, CSV and JSON; needs a certificate with the role display.
+    /// Public information as pages, CSV and JSON. Needs a TLS certificate with the role `display`.
     Public,
 }
 
@@ -54,7 +55,7 @@ impl Wall {
         self.wall
     }
 
-    /// Opens the wall's TLS listener. Returns `None` without `--wall`.
+    /// Opens the TLS listener that serves wall displays. Returns `None` if `--wall` was not given.
     pub(super) async fn door(&self) -> Result<Option<Frontend>> {
         let (Some(address), Some(cert), Some(tls_key)) =
             (self.listen, &self.tls_cert, &self.tls_key)

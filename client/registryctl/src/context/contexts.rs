@@ -8,7 +8,8 @@
 //! identity = "/home/li/pki/bank-102"
 //! ```
 //!
-//! Users also edit the file by hand, so comments and unknown keys are preserved.
+//! Users also edit the contexts file by hand, so registryctl preserves its comments and unknown
+//! keys.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -117,7 +118,8 @@ impl Contexts {
         Ok(settings)
     }
 
-    /// Returns the current context, which applies when no other source gives a setting.
+    /// Returns the context that the contexts file marks as `current`. It supplies the settings that
+    /// no flag or environment variable gives.
     pub(crate) fn current(&self) -> Result<Option<(&str, &Settings)>> {
         let Some(name) = &self.current else { return Ok(None) };
         match self.all.get(name) {
@@ -134,7 +136,8 @@ impl Contexts {
         self.current.as_deref() == Some(name)
     }
 
-    /// Applies `edit` to the file, unless `edit` fails. Returns the resulting contexts.
+    /// Applies `edit` to the contexts file and returns the resulting contexts. If `edit` fails, the
+    /// file is unchanged.
     pub(crate) fn change(edit: impl FnOnce(&Self, &mut DocumentMut) -> Result<()>) -> Result<Self> {
         let Some(path) = path() else {
             bail!(Usage(format!(

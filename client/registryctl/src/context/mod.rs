@@ -22,8 +22,8 @@ use crate::args::Global;
 use crate::exit::{Advice, Usage, client_error};
 use crate::language::Language;
 
-/// Returns the language of the context named `typed`, or of the current context if `typed` is
-/// `None`. Returns `None` if the contexts file cannot be read.
+/// Returns the language of the context whose name is in `typed`, or of the current context if no
+/// name is given. Returns `None` if the contexts file cannot be read.
 pub(crate) fn language(typed: Option<&str>) -> Option<Language> {
     let contexts = Contexts::read().ok()?;
     match typed {
@@ -88,7 +88,8 @@ impl Global {
         self.held.clone().map_or_else(|| self.connector_as(self.own_identity()?), Ok)
     }
 
-    /// Returns a copy of the flags that reuses `connector` instead of connecting again.
+    /// Returns a copy of the global flags whose commands reuse `connector` instead of opening a new
+    /// connection.
     pub(crate) fn holding(&self, connector: Connector) -> Self {
         Self { held: Some(connector), ..self.clone() }
     }
@@ -132,8 +133,8 @@ impl Global {
         self.checking_revocation(caller.identity()?)
     }
 
-    /// Makes the identity refuse nodes that the revocation list in `--crl` revokes, if a list is
-    /// given.
+    /// If `--crl` gives a revocation list, configures the identity to refuse nodes whose TLS
+    /// certificate is on that list.
     fn checking_revocation(&self, identity: Identity) -> Result<Identity> {
         Ok(match self.connection.crl()? {
             Some((_, crl)) => identity.checking_revocation(&crl)?,

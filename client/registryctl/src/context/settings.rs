@@ -26,13 +26,13 @@ pub(crate) struct Settings {
     /// USER is looked up in the folder of the context's identity. Overrides --ca, --cert and --key.
     #[arg(long, visible_alias = "as", global = true, env = "REGISTRY_IDENTITY")]
     pub(crate) identity: Option<PathBuf>,
-    /// PEM file of the client CA.
+    /// PEM file of the client CA's certificate, with which the nodes are verified.
     #[arg(long, global = true, env = "REGISTRY_CA")]
     pub(crate) ca: Option<PathBuf>,
-    /// PEM file of the caller's certificate.
+    /// PEM file of your TLS certificate.
     #[arg(long, global = true, env = "REGISTRY_CERT")]
     pub(crate) cert: Option<PathBuf>,
-    /// PEM file of the caller's key.
+    /// PEM file of your private key.
     #[arg(long, global = true, env = "REGISTRY_KEY")]
     pub(crate) key: Option<PathBuf>,
     /// Revocation list of the client CA, in PEM or DER. No connection is made to a node whose
@@ -43,17 +43,19 @@ pub(crate) struct Settings {
     /// the call.
     #[arg(long, global = true, env = "REGISTRY_CLUSTER_ID", value_name = "ID")]
     pub(crate) cluster_id: Option<String>,
-    /// The user's language. Only a context can set it.
+    /// The user's language. Within these settings, it can come only from a context, not from the
+    /// environment.
     #[arg(skip)]
     pub(crate) language: Option<Language>,
-    /// The file that tells the console which days of a sample registry are real. Only a context can
-    /// set it.
+    /// For a registry with sample data: the file that lists the days whose figures the exchange
+    /// really published. This setting can come only from a context.
     #[arg(skip)]
     pub(crate) published_days: Option<PathBuf>,
 }
 
 impl Settings {
-    /// Returns these settings with only the flags for whose names `kept` returns `true`.
+    /// Returns a copy of these settings that keeps a value only if `kept` returns `true` for the
+    /// name of its flag.
     pub(super) fn only(self, kept: impl Fn(&str) -> bool) -> Self {
         Self {
             endpoints: if kept("endpoints") { self.endpoints } else { Vec::new() },

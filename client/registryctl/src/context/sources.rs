@@ -27,12 +27,13 @@ pub(crate) enum Source {
     Context(String),
     /// An environment variable.
     Environment,
-    /// The current context, which applies when no other source gives the setting.
+    /// The context that the contexts file marks as `current`. It is used if no other source gives
+    /// the setting.
     Current(String),
 }
 
 impl Source {
-    /// Returns the source's code for JSON and CSV.
+    /// Returns the identifier by which JSON and CSV output name this source of a setting.
     pub(crate) fn code(&self) -> &'static str {
         match self {
             Self::Typed => "TYPED",
@@ -92,8 +93,8 @@ impl FromArgMatches for Connection {
     }
 
     fn from_arg_matches_mut(matches: &mut ArgMatches) -> Result<Self, clap::Error> {
-        // First note which flags were typed on the command line. Parsing removes the values from
-        // `matches`, and their sources with them.
+        // Record which flags were given on the command line before parsing them. Parsing removes
+        // each value from `matches`, together with the information about where it came from.
         let was_typed =
             |id: &&clap::Id| matches.value_source(id.as_str()) == Some(ValueSource::CommandLine);
         let typed: Vec<String> = matches.ids().filter(was_typed).map(ToString::to_string).collect();
@@ -189,8 +190,8 @@ impl Connection {
         Ok((source, caller))
     }
 
-    /// Returns the identity as DIR/USER. For a bare USER, DIR is the folder of the context's
-    /// identity.
+    /// Completes an identity to the form DIR/USER. If only USER is given, DIR is taken from the
+    /// identity that is saved in the context.
     pub(crate) fn in_folder(&self, identity: &Path) -> Result<PathBuf> {
         let mut parts = identity.components();
         let (Some(Component::Normal(user)), None) = (parts.next(), parts.next()) else {
@@ -225,8 +226,11 @@ impl Connection {
         self.context().ok()??.1.language
     }
 
-    /// Returns the file that lists a sample registry's real trading days. It is taken only from the
-    /// context that supplies the endpoints, because another context describes a different registry.
+    /// Returns the file that lists the days with real published figures, for a registry with sample
+    /// data.
+    ///
+    /// The file is taken only from the context that supplies the endpoints, because any other
+    /// context describes a different registry.
     pub(crate) fn published_days(&self) -> Result<Option<PathBuf>> {
         Ok(match self.endpoints()? {
             Some((Source::Context(name) | Source::Current(name), _)) => {

@@ -1,8 +1,10 @@
 //! The examples in each command's help, read from `examples.txt`.
 //!
-//! In that file, a line that names a command starts its examples. Each example is a `# purpose`
-//! line followed by the command. A line `GROUP > a, b` lists the group's most used commands, and
-//! the group's help shows the first example of each.
+//! In that file, a line with a command's name starts the examples for that command. Each example is
+//! a `# purpose` line followed by the command line.
+//!
+//! A line `GROUP > a, b` lists the most used commands of a command group. The group's help shows
+//! the first example of each listed command.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -26,15 +28,15 @@ pub(super) struct Example {
     pub(super) command: &'static str,
 }
 
-/// The file's entry for a command or a group.
+/// The section of `examples.txt` for one command or command group.
 #[derive(Debug, Default)]
 pub(super) struct Section {
-    /// The most used commands of a group.
+    /// The most frequently used commands, if this section describes a command group.
     pub(super) wanted: Vec<&'static str>,
     pub(super) examples: Vec<Example>,
 }
 
-/// The sections, keyed by the command's path without the program name.
+/// The sections of `examples.txt`, keyed by the command's path without the program name.
 pub(super) static SECTIONS: LazyLock<BTreeMap<&str, Section>> = LazyLock::new(|| read(FILE));
 
 fn read(file: &'static str) -> BTreeMap<&'static str, Section> {
@@ -81,7 +83,7 @@ fn in_lines(command: &str) -> String {
     let mut column = 0;
     let flags = command.split(" --").enumerate().flat_map(|(place, part)| {
         let part = if place == 0 { part.to_owned() } else { format!("--{part}") };
-        // A long value, such as a key in hex, needs its own line.
+        // A long value, such as a signing key in hexadecimal, needs its own line.
         let fits = place == 0 || INDENT.len() + part.chars().count() <= LINE;
         part.splitn(if fits { 1 } else { 2 }, ' ').map(str::to_owned).collect::<Vec<_>>()
     });

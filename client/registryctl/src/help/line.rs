@@ -6,11 +6,11 @@ use clap::{Arg, Command};
 
 /// An invalid command line, parsed as far as possible.
 pub(super) struct Line<'a> {
-    /// The last valid command on the line.
+    /// The deepest subcommand that was recognised on the command line.
     pub(super) command: &'a Command,
     /// The command's path without the program name, such as `account get`.
     pub(super) path: String,
-    /// The words after the command, without flags and their values.
+    /// The words that follow the recognised command, excluding flags and their values.
     pub(super) words: Vec<String>,
 }
 
@@ -41,7 +41,7 @@ impl<'a> Line<'a> {
         self.command = inner;
     }
 
-    /// Returns whether the next word is this flag's value.
+    /// Returns whether `flag` consumes the next word on the command line as its value.
     fn takes_next(&self, tree: &Command, flag: &str) -> bool {
         let Some(name) = flag.strip_prefix("--") else { return false };
         let is_meant = |argument: &&Arg| {

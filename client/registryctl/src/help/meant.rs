@@ -1,7 +1,7 @@
-//! Suggests commands and flags for an unknown word.
+//! Suggests commands and flags when the user enters a word that registryctl does not know.
 //!
-//! `said.txt` lists Chinese words and the usual terms of other programs. All other suggestions come
-//! from similarity to the command names.
+//! `said.txt` maps Chinese words, and the usual terms of other programs, to our commands and flags.
+//! All other suggestions come from similar spelling.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -15,8 +15,8 @@ const FILE: &str = include_str!("said.txt");
 const MAX_SUGGESTIONS: usize = 3;
 /// The minimum similarity at which a word counts as a typo of a name. Identical words score 1.
 const MIN_SIMILARITY: f64 = 0.7;
-/// Synonyms for "show": first the verbs that a user might type, then the names that such commands
-/// have in registryctl. `LIST` and `MAKE` have the same layout.
+/// Synonyms for "show". The first list has verbs that a user might try, and the second has the
+/// matching command names in registryctl. `LIST` and `MAKE` have the same layout.
 const SHOW: (&[&str], &[&str]) = (
     &[
         "get", "show", "describe", "view", "info", "detail", "details", "status", "state", "find",
@@ -89,19 +89,19 @@ fn said(words: &str) -> Vec<String> {
     meant.iter().map(|meant| (*meant).to_owned()).collect()
 }
 
-/// Finds the longest known Chinese word that occurs inside the input, and returns its suggestions.
-/// Chinese is typed without spaces, so the input may be a whole phrase.
+/// Finds the longest Chinese word from `said.txt` that occurs in the user's input, and returns the
+/// suggestions for that word. Chinese has no spaces, so the input may be a whole phrase.
 fn within(typed: &str) -> Vec<String> {
     let parts = SYNONYMS.keys().filter(|said| !said.is_ascii() && typed.contains(**said));
     parts.max_by_key(|said| said.chars().count()).map(|part| said(part)).unwrap_or_default()
 }
 
-/// Returns suggestions for a user who typed the verb first, such as `account get` for `get
-/// account`.
+/// Returns the commands to suggest if the user put the verb before the noun. For `get account`, it
+/// suggests `account get`.
 fn turned(tree: &Command, verb: &str, noun: &str) -> Vec<String> {
     let singular = noun.strip_suffix('s').unwrap_or(noun);
     let group = [noun, singular].into_iter().find_map(|name| tree.find_subcommand(name));
-    // A plural noun suggests `list`.
+    // If the user asked to show a plural noun, such as `accounts`, suggest `list`.
     let verb = if noun != singular && shows(verb) { "list" } else { verb };
     let turned = group.map(|group| match group.find_subcommand(verb) {
         Some(inner) => vec![format!("{} {}", group.get_name(), inner.get_name())],
@@ -164,7 +164,8 @@ fn last(path: &str) -> &str {
     path.rsplit(' ').next().unwrap_or(path)
 }
 
-/// Returns a similarity from 0 to 1. A prefix of three or more letters scores at least `MIN_SIMILARITY`.
+/// Returns how similar the user's word is to a name, from 0 to 1. If the word is a prefix of the
+/// name and has three or more letters, it scores at least `MIN_SIMILARITY`.
 fn likeness(typed: &str, name: &str) -> f64 {
     let likeness = strsim::normalized_damerau_levenshtein(typed, name);
     let is_beginning = typed.chars().count() > 2 && name.starts_with(typed);

@@ -26,7 +26,8 @@ pub(crate) use refusal::Refusal;
 /// The maximum width of help in columns, even on a wider terminal.
 const WIDTH: usize = 100;
 
-/// The order of the groups in help: business commands first, then infrastructure.
+/// The order in which help lists the command groups: business commands first, then commands for
+/// infrastructure.
 const ORDER: [&str; 31] = [
     "console",
     "account",
@@ -61,7 +62,7 @@ const ORDER: [&str; 31] = [
     "drill",
 ];
 
-/// The groups that run `show` when no subcommand is given.
+/// The command groups that run their `show` subcommand if no subcommand is given.
 const SHOW_ALONE: [&str; 2] = ["day", "price"];
 
 /// Returns the command tree. All parsing, help, completions and manual pages start from it.
@@ -93,7 +94,8 @@ fn without_repeated_globals(root: Command) -> Command {
     })
 }
 
-/// Returns the purpose of each example, with its command.
+/// Returns the one-line description of each help example, with the command that the example belongs
+/// to.
 #[cfg(test)]
 pub(crate) fn purposes() -> impl Iterator<Item = (&'static str, &'static str)> {
     let sections = examples::SECTIONS.iter();
@@ -120,7 +122,8 @@ pub(crate) fn parse<T: Into<OsString>>(line: impl IntoIterator<Item = T>) -> Res
     parsed.map_err(|error| Refusal::of(error, &line))
 }
 
-/// Parses the line again with `show` inserted, if its group defaults to `show`.
+/// Parses the command line again with `show` inserted after the command group, if that group runs
+/// `show` by default.
 fn as_shown(typed: &[OsString]) -> Option<Cli> {
     let tree = command();
     let group = line::Line::new(&tree, typed).path;
@@ -156,8 +159,8 @@ fn with_help(command: Command, path: &[&str], language: Language) -> Command {
     })
 }
 
-/// If a command has its own `--version` flag, as pledge commands do, frees that name and keeps only
-/// `-V` for printing the program's version.
+/// Removes clap's built-in `--version` from a command that defines its own flag of that name, as
+/// pledge commands do. `-V` still prints the program's version.
 fn with_own_version(command: Command) -> Command {
     if !command.get_arguments().any(|argument| argument.get_id() == "version") {
         return command;
@@ -167,7 +170,8 @@ fn with_own_version(command: Command) -> Command {
     command.arg(program.help("Print version"))
 }
 
-/// Configures a flag's help. The root's `-h` omits the global flags, and its `--help` shows them.
+/// Sets how a flag appears in help. Global flags are listed by `registryctl --help`, but not by
+/// `registryctl -h`.
 fn shown(argument: Arg) -> Arg {
     let says_nothing = argument.get_default_values().iter().any(|value| value.is_empty());
     let is_hidden = says_nothing || argument.is_hide_default_value_set();

@@ -1,4 +1,5 @@
-//! The output for a command line that is not executed.
+//! Prints help or an error message when a command line is not executed, because it asks for help or
+//! is invalid.
 
 use std::error::Error as _;
 use std::ffi::OsString;
@@ -22,7 +23,7 @@ use crate::task::Task;
 /// The reason why a command line is not executed.
 #[derive(Debug)]
 pub(crate) enum Refusal {
-    /// Help or the version was requested, or no command was given.
+    /// The user asked for help or for the program's version, or gave no command.
     Shown(clap::Error),
     /// The command line is invalid.
     Usage { error: anyhow::Error, format: Format },
@@ -55,7 +56,8 @@ impl Refusal {
             Self::Shown(shown) => {
                 let code = u8::try_from(shown.exit_code()).unwrap_or(exit::OTHER);
                 match told::print(shown) {
-                    // A closed pipe is not an error: the reader has seen enough.
+                    // A closed pipe is not an error: the receiving program, such as `head`, needs
+                    // no more output.
                     Err(error) if error.kind() != io::ErrorKind::BrokenPipe => exit::OTHER.into(),
                     _ => code.into(),
                 }
@@ -79,7 +81,7 @@ fn format(typed: &[OsString]) -> Format {
     format.unwrap_or(Format::Table)
 }
 
-/// An invalid command line, and the command that it reached.
+/// A command line that clap rejected, with the subcommand that was recognised before the error.
 struct InvalidLine<'a> {
     error: &'a clap::Error,
     tree: &'a Command,
@@ -195,7 +197,8 @@ impl InvalidLine<'_> {
         }
     }
 
-    /// Returns a flag's help text, which gives its unit, its limits and the source of its value.
+    /// Returns a flag's help text for use as advice. The help gives the flag's unit and limits, and
+    /// says where to find its value.
     fn meaning(&self, flag: &str) -> String {
         let mut command = self.line.command.clone();
         command.build();
@@ -228,7 +231,8 @@ impl InvalidLine<'_> {
         }
     }
 
-    /// Returns the offending flag or value, without clap's value placeholder.
+    /// Returns the flag or value that caused the error, without clap's placeholder such as
+    /// `<ACCOUNT>`.
     fn flag(&self) -> String {
         without_value(&self.text(ContextKind::InvalidArg)).to_owned()
     }
@@ -276,8 +280,9 @@ fn example_of(command: &str) -> Option<&'static str> {
     let line: Vec<OsString> = example.split(' ').map(OsString::from).collect();
     let asked = super::read(super::command(), &line).ok()?;
     let changes_nothing = match &asked.command {
-        // These commands are classed as reads because they send no request id. They can still move
-        // the leader or wipe a node, so only a dry run is safe.
+        // `Task` treats these commands as reads, because they send no request id. They can still
+        // move the leader or wipe a node, so their example is safe to paste only if it is a dry
+        // run.
         args::Command::Failover(_) | args::Command::Cluster(ClusterCommand::Bootstrap(_)) => {
             example.ends_with("--dry-run")
         }

@@ -47,8 +47,8 @@ fn told(text: Option<&StyledStr>) -> Option<String> {
     text.map(|text| Language::Zh.say(&text.to_string()).into_owned())
 }
 
-/// Adds a space after each punctuation mark, because clap breaks lines only at spaces. [`print()`]
-/// removes the spaces again.
+/// Adds a space after each Chinese punctuation mark, because clap breaks lines only at spaces.
+/// [`print()`] removes those spaces again.
 fn breakable(text: &str) -> String {
     let parts = text.split_inclusive(BREAK_AFTER).map(|part| part.trim_start_matches(' '));
     parts.collect::<Vec<_>>().join(" ")

@@ -1,5 +1,5 @@
-//! Wraps the usage of commands with many required flags. Otherwise clap prints it on one line of
-//! any length.
+//! Wraps the usage line of commands that have many required flags. clap would print it on one line,
+//! however long it is.
 
 use clap::{Arg, Command};
 

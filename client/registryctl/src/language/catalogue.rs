@@ -9,10 +9,11 @@ use polib::po_file::{self, POParseError, POParseOptions};
 use super::system;
 use super::template::{ENDS, Template};
 
-/// The catalogues of sentences: help, this program, the client library, the nodes, `bank import`
-/// and the exceptions report.
+/// The Chinese catalogues of sentences. There is one each for help, this program, the client
+/// library, the nodes, `bank import` and the exceptions report.
 ///
-/// The last file has the sentences that only nodes of older releases send. It is edited by hand.
+/// The last catalogue has the sentences that only nodes of older releases send. It is edited by
+/// hand.
 pub(super) const SENTENCES: [(&str, &str); 7] = [
     ("help.po", include_str!("../../zh/help.po")),
     ("registryctl.po", include_str!("../../zh/registryctl.po")),

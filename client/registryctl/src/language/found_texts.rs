@@ -6,7 +6,8 @@ use std::path::Path;
 
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 
-/// The macros whose texts are for developers or logs, and are not translated.
+/// The macros whose string arguments are meant for developers or logs, and are therefore not
+/// translated.
 const UNTRANSLATED_MACROS: [&str; 21] = [
     "assert",
     "assert_eq",
@@ -31,7 +32,7 @@ const UNTRANSLATED_MACROS: [&str; 21] = [
     "event",
 ];
 
-/// The calls whose first argument is a field key.
+/// The names of the functions and methods that take a field's key as their first argument.
 const GIVEN_KEYS: [&str; 10] = [
     ".with(",
     ".with_wide(",
@@ -45,7 +46,7 @@ const GIVEN_KEYS: [&str; 10] = [
     "titled(",
 ];
 
-/// Each English text, with the first file that contains it.
+/// Maps each English text to the first source file in which it was found.
 pub(super) type Found = BTreeMap<String, String>;
 
 /// Collects the sentences in a folder's Rust sources, excluding tests.
@@ -125,10 +126,10 @@ fn in_source(source: &str) -> Vec<String> {
 fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
     let mut name = String::new();
     let (mut is_macro, mut is_attribute) = (false, false);
-    // Set from `#[cfg(test)]` to the end of that item.
+    // True from a `#[cfg(test)]` attribute until the end of the item that it marks.
     let mut is_test = false;
-    // Set after `const WHAT`. That constant names one of the auditor's checks, and is collected
-    // even if it is a single word.
+    // Whether the tokens belong to a constant named `WHAT`. Such a constant names one of the
+    // auditor's checks, so its text needs a translation even if it is a single word.
     let mut is_what = false;
     for token in tokens {
         match token {
@@ -153,7 +154,8 @@ fn collect(tokens: TokenStream, is_said: bool, texts: &mut Vec<String>) {
                 let is_silent = is_macro && UNTRANSLATED_MACROS.contains(&name.as_str());
                 let is_told = !is_silent && name != "expect" && !is_test;
                 if is_told {
-                    // The first argument of `check` names the check, often with a single word.
+                    // The first argument of a call to `check` names an audit check. It needs a
+                    // translation even if it is a single word.
                     let first = group.stream().into_iter().next().filter(|_| name == "check");
                     let what = first.and_then(|first| text_of(&first.to_string()));
                     texts.extend(what.filter(|what| !is_sentence(what)));

@@ -57,8 +57,8 @@ pub(crate) fn reading<T>(language: Language, work: impl FnOnce() -> T) -> T {
     done
 }
 
-/// Returns the two catalogues that the console's pages use: their sentences, and the titles of
-/// fields and states.
+/// Returns the two Chinese catalogues for the console's web pages. The first translates sentences,
+/// and the second translates the names of fields and states.
 pub(crate) fn for_pages() -> [BTreeMap<String, String>; 2] {
     [catalogue::PAGES, catalogue::FIELDS].map(|file| catalogue::entries(file).into_iter().collect())
 }
@@ -133,8 +133,10 @@ pub(crate) fn worded(word: &'static str) -> String {
     word.to_owned()
 }
 
-/// Marks a field key as needing a translated title. The test for missing titles finds a key that is
-/// passed to a record as a literal, but needs this marker for a key that is passed in a variable.
+/// Marks a field's key as needing a translated title.
+///
+/// The test for missing titles scans the sources for keys that are passed to a record as literals.
+/// It finds a key that is passed in a variable only through this marker.
 pub(crate) const fn titled(key: &'static str) -> &'static str {
     key
 }

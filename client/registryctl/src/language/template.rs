@@ -72,8 +72,8 @@ impl Template {
         names
     }
 
-    /// Returns the number of literal bytes. A match is more reliable for a template with more of
-    /// them.
+    /// Returns the length in bytes of the template's literal text, excluding placeholders. The
+    /// longer that text is, the more reliable a match is.
     pub(super) fn own_bytes(&self) -> usize {
         let literals = self.0.iter().map(|part| match part {
             Part::Literal(literal) => literal.len(),
@@ -86,15 +86,19 @@ impl Template {
         self.0.iter().any(|part| part.name().is_some())
     }
 
-    /// Returns the arguments with which this template produces `text`, if it can.
+    /// Matches `text` against this template, and returns the name and value of each placeholder.
+    /// Returns `None` if the text does not match.
     pub(super) fn matched<'t>(&self, text: &'t str) -> Option<Vec<(&str, &'t str)>> {
         let mut found = Vec::new();
         let is_short = text.len() <= LONGEST;
         (is_short && matched(&self.0, text, &mut found)).then_some(found)
     }
 
-    /// Returns whether the matched arguments are plausible, so that a short template does not
-    /// mistranslate an unrelated text. `is_known` returns whether a text is in the catalogue.
+    /// Returns whether the arguments that were extracted from a text are plausible for this
+    /// template.
+    ///
+    /// Without this check, a short template could match an unrelated text and mistranslate it.
+    /// `is_known` returns whether a text is in the catalogue.
     pub(super) fn admits(
         &self,
         zh: &Self,
@@ -106,8 +110,8 @@ impl Template {
                 |part: &Part| matches!(part, Part::Argument(of) if of.name == name && of.is_text);
             zh.0.iter().any(is_it)
         };
-        // An argument may contain "; " or ": " only if it is itself translated. Otherwise the match
-        // has run across two sentences.
+        // The text matched to a placeholder may contain "; " or ": " only if that text is itself
+        // translated. Otherwise the template has wrongly matched across two sentences.
         let ends = |value: &str| ENDS.iter().any(|end| value.contains(end));
         if arguments.iter().any(|(name, value)| ends(value) && !is_text(name)) {
             return false;
@@ -123,8 +127,8 @@ impl Template {
         arguments.iter().all(|(name, value)| is_value(value) || (is_text(name) && is_known(value)))
     }
 
-    /// Returns whether the text starts in a way that makes a false match unlikely: with a label
-    /// (`next: …`), or with a number between literal words (`line 6 of …`).
+    /// Returns whether the start of this template is distinctive enough to make a false match
+    /// unlikely. It must be a label (`next: …`), or a number between literal words (`line 6 of …`).
     fn has_sure_beginning(&self, arguments: &[(&str, &str)]) -> bool {
         let is_number = |value: &str| value.parse::<u64>().is_ok();
         match &self.0[..] {
@@ -136,7 +140,8 @@ impl Template {
         }
     }
 
-    /// Returns whether the template only joins two arguments, as in `{giver} or {receiver}`.
+    /// Returns whether the template consists only of two placeholders and a joining word, as in
+    /// `{giver} or {receiver}`.
     fn only_joins(&self) -> bool {
         matches!(&self.0[..], [Part::Argument(_), Part::Literal(word), Part::Argument(_)]
             if word.trim().len() <= JOINING)
@@ -180,7 +185,8 @@ fn is_word(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|letter| letter.is_ascii_lowercase())
 }
 
-/// Returns whether the text has two consecutive English words, unlike a number, name or path.
+/// Returns whether the text contains two consecutive English words. A number, a name or a path does
+/// not.
 fn is_prose(text: &str) -> bool {
     let words = text.split(' ').map(|word| is_word(word.trim_end_matches([',', ':', ';'])));
     words.clone().zip(words.skip(1)).any(|(one, next)| one && next)

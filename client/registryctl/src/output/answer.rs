@@ -30,8 +30,8 @@ pub(crate) fn answer(page: Page, cli: &Cli) -> Result<()> {
     }
 }
 
-/// Prints the result to standard error instead. The command must not fail at this point, because
-/// the user would repeat a write that was applied.
+/// Prints the result to standard error when standard output cannot be written. The command must
+/// still succeed, because a failure would make the user repeat a write that was applied.
 fn print_to_stderr_instead(lost: &Coded, text: &str) {
     notes::note(&format!("the command was executed; {lost}. The result is:"));
     notes::tell(text.trim_end());
@@ -49,8 +49,10 @@ fn text(page: Page, cli: &Cli) -> Result<String> {
     }
 }
 
-/// Returns the lines that do not fit in a CSV file and go to standard error instead: the headline,
-/// the legal notice, warnings about stale or one-city data, and the command for the next page.
+/// Returns the lines that go to standard error because CSV has no place for them.
+///
+/// They are the headline, the legal notice, the command for the next page, and any warning that the
+/// data may be stale or is durable in only one city.
 fn beside(page: &Page, format: Format) -> Vec<String> {
     if format != Format::Csv {
         return Vec::new();

@@ -86,8 +86,8 @@ fn leave_out(columns: &mut Vec<Column>, room: usize) -> usize {
     before - columns.len()
 }
 
-/// Returns the column widths. Spare width is shared equally, first for the cells and then for the
-/// titles.
+/// Returns the column widths. Spare terminal width is shared equally among the columns, first until
+/// their cells fit on one line, and then until their titles do.
 fn widths(columns: &[Column], room: usize) -> Vec<usize> {
     let mut widths: Vec<usize> = columns.iter().map(Column::least).collect();
     let mut spare = room.saturating_sub(total(widths.iter().copied()));
@@ -112,7 +112,7 @@ fn widths(columns: &[Column], room: usize) -> Vec<usize> {
 /// A list rendered as a text table.
 pub(super) struct Table {
     pub(super) text: String,
-    /// The number of columns that did not fit.
+    /// The number of columns that were omitted because the terminal is too narrow.
     pub(super) left_out: usize,
     pub(super) has_moments: bool,
 }

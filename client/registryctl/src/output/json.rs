@@ -13,8 +13,8 @@ impl Page {
         self.into_json()
     }
 
-    /// Returns the page as JSON for the console. Where table output prints a list as sentences,
-    /// each record also gets its sentences under the key `told`.
+    /// Converts the result to JSON for the console. For lists that table output prints as
+    /// sentences, each record also includes its sentences, under the key `told`.
     pub(crate) fn into_told(mut self) -> Value {
         for section in &mut self.sections {
             if let Section::Many(Many { records, is_told: true, .. }) = section {

@@ -38,7 +38,7 @@ impl Lines {
         Ok(stdout::write(&(self.heading()? + &line))?)
     }
 
-    /// Returns the header on the first call, and an empty string afterwards.
+    /// Returns the CSV header on the first call, and an empty string on later calls.
     fn heading(&mut self) -> Result<String> {
         if replace(&mut self.is_begun, true) {
             return Ok(String::new());

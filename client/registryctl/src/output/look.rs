@@ -9,9 +9,9 @@ use crate::args::Global;
 /// When to use colour. Red marks rising prices, green falling prices, and yellow warnings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Colour {
-    /// On terminals, unless NO_COLOR is set.
+    /// Use colour on a terminal, unless NO_COLOR is set.
     Auto,
-    /// Always, even in files and pipes.
+    /// Always use colour, even in files and pipes.
     Always,
     /// Never.
     Never,
@@ -39,7 +39,7 @@ pub(crate) struct Look {
 }
 
 impl Look {
-    /// Returns the settings for standard output and the given flags.
+    /// Returns the width and colour settings for standard output, according to the global flags.
     pub(super) fn of(global: &Global) -> Self {
         let terminal = Term::stdout();
         let room = match global.wide {

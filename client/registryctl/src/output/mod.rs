@@ -40,10 +40,10 @@ pub(crate) use words::{grouped, line, lines, moment, plain, title, visible_lines
 pub(crate) enum Format {
     /// Tables for people to read.
     Table,
-    /// One JSON object, or one object per line for a stream.
+    /// JSON for programs: one object, or one object per line for streamed output.
     Json,
-    /// One list with a header for spreadsheets, with the same columns and values as JSON. Only for
-    /// commands that change nothing.
+    /// CSV for spreadsheets: one list with a header row, and the same columns and values as JSON.
+    /// Only for commands that change nothing.
     Csv,
 }
 

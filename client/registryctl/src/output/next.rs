@@ -1,5 +1,5 @@
-//! Pagination. A cell whose key begins with `next_after`, `next_before` or `next_from` holds the
-//! value at which the next page starts.
+//! Pagination. A result says where its next page starts in a value whose key begins with
+//! `next_after`, `next_before` or `next_from`.
 
 use std::ffi::OsString;
 
@@ -31,7 +31,8 @@ pub(super) fn is_about_pages(cell: &Cell) -> bool {
 }
 
 impl Next {
-    /// Returns the next page that a cell names, or `None` at the end of the list.
+    /// Reads the start of the next page from a pagination cell. Returns `None` if there is no next
+    /// page.
     pub(super) fn of(cell: &Cell) -> Option<Self> {
         let from = match &cell.value {
             Value::String(from) if !from.is_empty() => from.clone(),
@@ -45,8 +46,8 @@ impl Next {
         Self { flag: "--after", from: last.to_string() }
     }
 
-    /// Returns the flag and value that a script passes for the next page, replacing any earlier
-    /// value.
+    /// Returns the flag and value that select the next page. A script passes them instead of any
+    /// previous value of that flag.
     pub(super) fn argument(&self) -> String {
         format!("{} {}", self.flag, self.from)
     }
@@ -55,12 +56,13 @@ impl Next {
     pub(super) fn told(&self) -> String {
         let next = match self.command(std::env::args_os()) {
             Some(command) => format!("next: {command}"),
-            None => format!("next: the same command with {}", self.argument()),
+            None => format!("for the next page, repeat the command with {}", self.argument()),
         };
         language::say(&next).into_owned()
     }
 
-    /// Returns the typed command with the pagination flag replaced.
+    /// Returns the command line that the user entered, with the pagination flag set to the start of
+    /// the next page.
     fn command(&self, typed: impl Iterator<Item = OsString>) -> Option<String> {
         let typed: Vec<String> = typed.map(OsString::into_string).collect::<Result<_, _>>().ok()?;
         let (mut words, mut is_value) = (Vec::new(), false);

@@ -28,8 +28,8 @@ pub(super) fn room_of_answers() -> usize {
     ROOM.get().copied().unwrap_or(usize::MAX)
 }
 
-/// Returns the settings for standard error. Lines are not wrapped, so that commands in them can be
-/// copied.
+/// Returns the width and colour settings for standard error. Lines are not wrapped, so that the
+/// user can copy a suggested command.
 pub(super) fn look() -> Look {
     Look { room: usize::MAX, coloured: may_colour_notes() }
 }
@@ -61,7 +61,7 @@ pub(crate) fn note(text: &str) {
     }
 }
 
-/// Highlights a text that the user must not miss.
+/// Highlights a text on standard error that the user must not miss.
 pub(crate) fn trouble(text: &str) -> String {
     look().trouble(text)
 }

@@ -1,4 +1,5 @@
-//! A command's result: values, lists, and the stamp (the response's ledger position and freshness).
+//! A command's result, which consists of single values, lists, and the response's metadata (the
+//! stamp: log position and freshness).
 
 use serde_json::Value;
 
@@ -33,7 +34,7 @@ pub(super) struct Many {
     pub(super) records: Vec<Record>,
     /// A sample record that supplies the columns of an empty list.
     pub(super) columns: Record,
-    /// Whether table output prints the records' sentences instead of a table.
+    /// Whether table output prints this list as sentences instead of as rows and columns.
     pub(super) is_told: bool,
 }
 
@@ -66,8 +67,8 @@ impl Page {
         self.one(Record::default().with_detail("warning", text.as_str())).note(text)
     }
 
-    /// Adds a legal notice that must accompany the result in every format. It is printed before the
-    /// ledger position (the stamp).
+    /// Adds a legal notice that must accompany the result in every output format. It is printed
+    /// before the line with the response's log position.
     pub(crate) fn with_notice(mut self, notice: &'static str) -> Self {
         if self.notice.replace(notice).is_none() {
             let stamp = self.sections.iter().position(|of| matches!(of, Section::Stamp(_)));
@@ -94,19 +95,21 @@ impl Page {
         self
     }
 
-    /// Adds the stamp, which gives the result's ledger position and freshness.
+    /// Adds the response's metadata (its stamp): the log position that the result reflects, and how
+    /// fresh it is.
     pub(crate) fn stamp(mut self, record: Record) -> Self {
         self.sections.push(Section::Stamp(record));
         self
     }
 
-    /// Sets a text, such as a script, that replaces the table output. JSON carries it under `name`.
+    /// Sets a text, such as a shell script, that is printed unchanged instead of tables. In JSON
+    /// output, the text is under the key `name`.
     pub(crate) fn verbatim(mut self, name: &'static str, text: String) -> Self {
         self.verbatim = Some(text.clone());
         self.one(Record::default().with_detail(name, text))
     }
 
-    /// Sets the verdict, which is the first line of table output.
+    /// Sets the headline, a one-line summary that table output prints first.
     pub(crate) fn with_headline(mut self, headline: String) -> Self {
         self.headline = Some(headline);
         self

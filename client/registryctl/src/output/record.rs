@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use super::words;
 use crate::language;
 
-/// A field name, in the style of the protos.
+/// A field's name in snake case, as in the `.proto` files.
 pub(super) type Key = Cow<'static, str>;
 
 /// One value of a record.
@@ -23,8 +23,8 @@ pub(super) struct Cell {
     pub(super) wide: bool,
     /// For a price: whether it is above or below its reference price, which decides its colour.
     pub(super) trend: Option<Ordering>,
-    /// Whether the cell goes at the end of a CSV row, after the values that tables do not show. See
-    /// `followed_by`.
+    /// Whether this cell is written in the last columns of a CSV row, even after the CSV-only
+    /// values. `followed_by` sets it.
     is_last: bool,
 }
 
@@ -54,7 +54,8 @@ pub(crate) struct Record {
     pub(super) shown: Vec<Cell>,
     /// Values that appear only in JSON and CSV.
     pub(super) details: Vec<(Key, Value)>,
-    /// Sentences or summaries that table output prints in place of `details`.
+    /// Sentences that table output prints for this record. Tables omit `details`, and these
+    /// sentences replace them.
     pub(super) texts: Vec<String>,
 }
 
@@ -126,7 +127,8 @@ impl Record {
         self
     }
 
-    /// Marks each of `prices` as above or below the price under the key `base`.
+    /// Compares each price whose key is in `prices` with the price under the key `base`, so that
+    /// tables can colour it as a rise or a fall.
     pub(crate) fn compared_with(mut self, base: &str, prices: &[&str]) -> Self {
         let Some(base) = self.get(base).and_then(Cell::price) else { return self };
         for cell in self.shown.iter_mut().filter(|cell| prices.contains(&&*cell.key)) {
@@ -141,8 +143,8 @@ impl Record {
         self
     }
 
-    /// Adds a text for table output. In a stream it follows the record's values. In a list added
-    /// with `Page::told` it is one of the record's sentences.
+    /// Adds a sentence for table output. Streaming output prints the sentence after the record's
+    /// values. A list that was added with `Page::told` prints it instead of a table row.
     pub(crate) fn with_text(mut self, text: String) -> Self {
         self.texts.push(text);
         self
@@ -161,8 +163,8 @@ impl Record {
         self
     }
 
-    /// Appends values that a later release added. They become the last CSV columns, so that
-    /// existing columns keep their positions.
+    /// Appends the values in `later`, which were added to this output in a newer release. They
+    /// become the last CSV columns, so that the older columns keep their positions.
     pub(crate) fn followed_by(self, mut later: Self) -> Self {
         for cell in &mut later.shown {
             cell.is_last = true;

@@ -12,8 +12,8 @@ use crate::exit::Usage;
 /// The byte order mark, by which Excel and WPS recognise UTF-8.
 pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// Lists that a result has in addition to its main list, and only when something is wrong. CSV
-/// output prints them only if `--list` names them.
+/// The names of the extra lists that a result contains only when something is wrong. CSV output
+/// prints such a list only if `--list` names it.
 const SECONDARY_LISTS: [&str; 2] = ["effects", "node_alarms"];
 
 impl Page {

@@ -14,7 +14,8 @@ use crate::language::say;
 enum Kind {
     Values,
     List,
-    /// A line saying that a list is empty. Consecutive lines of this kind form one block.
+    /// A line that says that a list is empty. No blank line separates consecutive lines of this
+    /// kind.
     Nothing,
     Stamp,
 }
@@ -66,7 +67,7 @@ pub(super) fn text(page: &Page, look: Look) -> String {
         }
     }
     told.add_values(&mut values, look);
-    // Name the time zone, unless the line with the ledger position (the stamp) already does.
+    // State the time zone, unless the line with the response's log position already states it.
     if page.stamped().is_none() && told.has_moments {
         told.add(Kind::Stamp, &format!("{}\n", say("times are Beijing time")));
     }
@@ -146,16 +147,16 @@ fn many(name: &str, table: &Table) -> String {
     format!("{heading}\n{rows}")
 }
 
-/// Formats a stamp: the ledger position, and warnings if the result is stale or durable in only one
-/// city.
+/// Formats a response's metadata (its stamp): the log position that the result reflects, and a
+/// warning if the result may be stale or is durable in only one city.
 pub(super) fn stamped(stamp: &Record, is_stale: bool, look: Look) -> String {
     let [time, log_index, term, node] =
         ["ledger_time_ms", "log_index", "term", "served_by_node"].map(|key| stamp.words(key));
     let position = match (&*time, &*log_index) {
         ("", "0" | "") => String::new(),
         ("", _) => format!("log index {log_index}, term {term}, answered by node {node}"),
-        // Label the time as that of the last entry. Ledger time does not advance while nothing is
-        // written, so it does not show how fresh the result is.
+        // Label this time as the time of the last log entry. It says nothing about how fresh the
+        // result is, because the ledger's time does not advance while nothing is written.
         _ => format!(
             "last entry {time} Beijing time, log index {log_index}, term {term}, node {node}"
         ),

@@ -7,8 +7,8 @@ use time::macros::format_description;
 
 use crate::language;
 
-/// The key suffixes of counts and quantities. Only these get thousands separators, because ids are
-/// pasted into other commands.
+/// The suffixes that mark a key as holding a count or a quantity. Only such values get thousands
+/// separators. Ids get none, because users paste them into other commands.
 const FIGURES: [&str; 20] = [
     "_yuan",
     "_tco2e",
@@ -32,7 +32,8 @@ const FIGURES: [&str; 20] = [
     "delivered",
 ];
 
-/// The key suffixes of ids. Ids start at 1, so 0 means absent or hidden from the caller.
+/// The suffixes that mark a key as holding an id. Ids start at 1, so 0 means that the id is absent
+/// or hidden from the caller.
 const NAMES: [&str; 7] =
     ["_id", "_account", "_bank", "_number", "sequence", "province", "activated_log_index"];
 
@@ -40,11 +41,11 @@ const NAMES: [&str; 7] =
 const SENTENCE_KEYS: [&str; 9] =
     ["alarm", "alarms", "check", "cities", "effect", "found", "node_alarms", "one_city", "risk"];
 
-/// The keys whose values are state words.
+/// The keys whose values name a state, such as a node's Raft state.
 const STATES: [&str; 2] = ["raft_state", "standing"];
 
-/// The reason codes for holding a trade. Chinese tables show a description but keep the code too,
-/// so that the user can pass the code to `registryctl explain`.
+/// The reason codes that say why a trade is held (not yet delivered). Chinese tables show the code
+/// beside its description, so that the user can pass it to `registryctl explain`.
 pub(crate) const HELD_FOR: [&str; 3] = ["CASH_SHORT", "GOODS_SHORT", "ACCOUNT_FROZEN"];
 
 const HOUR_MS: i64 = 3_600_000;
@@ -210,8 +211,8 @@ fn visible(text: &str) -> String {
     told
 }
 
-/// Escapes a multi-line text and prefixes its continuation lines, so that they cannot pass for this
-/// program's own output.
+/// Escapes a multi-line text and adds a prefix to every line after the first, so that those lines
+/// cannot be mistaken for this program's own output.
 pub(crate) fn lines(text: &str) -> String {
     text.lines().map(visible).collect::<Vec<String>>().join("\n  | ")
 }

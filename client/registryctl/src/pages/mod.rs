@@ -14,7 +14,7 @@ pub(crate) struct Page {
     /// The page's path in the repository.
     path: &'static str,
     markdown: &'static str,
-    /// The Chinese text, which only runbooks have.
+    /// The page's Chinese translation. Only runbooks have one.
     chinese: Option<&'static str>,
 }
 
@@ -68,7 +68,7 @@ pub(crate) const RUNBOOKS: &[Page] = runbooks! {
     "sealed-override"
 };
 
-/// The background pages that the runbooks refer to.
+/// The pages of the manual that are not runbooks, but that runbooks link to.
 pub(crate) const BACKGROUND: &[Page] = pages! {
     "operation" "docs/operation/two-cities.md"
     "alarms" "docs/reference/alarms.md"

@@ -29,7 +29,7 @@ fn linked(words: &str, target: &str) -> String {
     }
 }
 
-/// Returns the command that prints a link's target.
+/// Returns the registryctl command that prints the page to which a Markdown link points.
 fn command(target: &str) -> Option<String> {
     let path = target.split('#').next().unwrap_or_default();
     let page = path.strip_suffix(".md")?;

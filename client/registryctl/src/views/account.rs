@@ -19,7 +19,7 @@ pub(crate) fn account_line(line: &Account) -> Record {
     account(line).with_words("holdings_tco2e", holdings, words).and(money(line))
 }
 
-/// Returns a list row for a bank, which may not see holdings.
+/// Returns an account's list row as a bank sees it: with cash, but without holdings of allowances.
 pub(crate) fn customer_line(line: &Account) -> Record {
     account(line).and(money(line))
 }
@@ -30,7 +30,8 @@ fn money(line: &Account) -> Record {
     Record::default().with_words("cash_yuan", cash, words)
 }
 
-/// Returns the pairs as a JSON list of objects, and as `key:value` text for tables.
+/// Formats key-value pairs in two ways: as a list of objects for JSON, and as `key:value` text for
+/// tables.
 pub(crate) fn pairs<K: Clone + Display + Into<Value>, V: Display>(
     key: &str,
     value: &str,

@@ -33,7 +33,8 @@ pub(crate) fn limit(limit: &CarryOverLimit) -> Record {
 /// set, the record also shows how much of it is left.
 pub(crate) fn standing(reply: &GetCarryOverLimitReply) -> Record {
     let limit = reply.fixed.as_ref().map(|fixed| fixed.limit_tco2e);
-    // A limit may have been lowered below the quantity already used.
+    // The limit may have been lowered below the quantity already carried over, so do not let the
+    // remainder go negative.
     let left = limit.map(|limit| limit.saturating_sub(reply.used_tco2e).max(0));
     Record::default()
         .with("limit_tco2e", limit.map(|tonnes| tonnes.to_string()))

@@ -10,11 +10,12 @@ pub(crate) fn topology(topology: &Topology) -> Record {
     topology_with_unreachable(topology, &[])
 }
 
-/// Returns the topology as a record. The table output also names the unresponsive voters in
-/// `silent`, because a node can hold a voter slot while it is down.
+/// Returns the cluster topology as a record. `silent` lists the voters that did not respond. Table
+/// output names them, because a filled voter slot does not mean that the node is running.
 pub(crate) fn topology_with_unreachable(topology: &Topology, silent: &[&NodeRecord]) -> Record {
     let city = |of: &CityRecord| {
-        // Each pair holds the wording for JSON, which scripts may compare, and that for tables.
+        // Each pair holds two wordings. The first is for JSON, where scripts may compare it, and
+        // the second is for tables.
         let (json_witness, witness) =
             if of.is_witness { (", third place", ", witness site") } else { ("", "") };
         let is_out = topology.one_city.as_ref().is_some_and(|one| one.city_out == of.city);
@@ -142,8 +143,8 @@ pub(crate) fn nodes(topology: &Topology) -> Vec<Record> {
 fn node(node: &NodeRecord, topology: &Topology) -> Record {
     let in_force = topology.in_force.iter().any(|set| set.node_ids.contains(&node.node_id));
     let of_city = topology.one_city.as_ref().is_some_and(|one| one.city_out == node.city);
-    // The nodes of a city that is out of the quorum are still recorded as voters, so show the
-    // city's phase instead.
+    // The topology still lists the nodes of a city outside the quorum as voters. Show instead
+    // whether their city is leaving, out or rejoining.
     let shown = match part(topology) {
         _ if !of_city || node.standing != "voter" => node.standing.as_str(),
         CityPhase::Leaving => "voter, leaving",
@@ -227,8 +228,8 @@ mod tests {
         assert!(!next_step(&back).contains("failover prefer"));
         assert_eq!(standings(&back), ["out, rejoining", "voter"]);
 
-        // If a city's return is cancelled, the city is shown as leaving again, however far the
-        // return had progressed.
+        // If a city's return to the quorum is cancelled, the city is shown as leaving again,
+        // regardless of how far it had rejoined.
         let mut taken_back = leaving.clone();
         taken_back.one_city.as_mut().expect("out").document = "change 9".to_owned();
         let told = one_city(&taken_back);

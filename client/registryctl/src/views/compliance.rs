@@ -1,4 +1,4 @@
-//! Yearly compliance: entries, obligations, events, proposals.
+//! Formats the entries, obligations, events and proposals of the yearly compliance cycle.
 
 use registry_client::hex;
 use registry_client::proto::{
@@ -75,8 +75,8 @@ pub(crate) fn surrender(entry: &Surrender) -> Record {
             "helper_account_id",
         ],
     );
-    // Leave the cell blank unless the province surrendered on the firm's behalf. That is rare, and
-    // a column full of "no" would only widen the list.
+    // Fill this cell only if the province surrendered on the firm's behalf. Such surrenders are
+    // rare, and a column full of "no" would only widen the list.
     let record = match entry.entrusted {
         true => record.with("entrusted", true),
         false => record.with_nothing("entrusted", false),

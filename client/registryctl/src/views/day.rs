@@ -9,8 +9,8 @@ use super::message::columns;
 use super::stamp;
 use crate::output::{Page, Record};
 
-/// The fields that a node leaves at zero if the caller may not see market figures. The node then
-/// also sends an empty `amount_yuan`.
+/// The fields of a settlement day that a node sends as 0 if the caller may not see market figures.
+/// In that case `amount_yuan` is empty too.
 const FIGURES: [&str; 8] = [
     "trade_count",
     "delivered_count",
@@ -64,8 +64,8 @@ const NARROW_DAY: [&str; 8] = [
     "topup_deadline_ms",
 ];
 
-/// Returns a list row. A caller that may not see market figures gets no such columns, rather than
-/// zeros.
+/// Returns a settlement day's list row. If the caller may not see market figures, those columns are
+/// omitted instead of showing zeros.
 pub(crate) fn line(found: &Day) -> Record {
     match found.amount_yuan.is_empty() {
         true => columns(found, &["date", "state", "statements_issued"]),
@@ -73,7 +73,8 @@ pub(crate) fn line(found: &Day) -> Record {
     }
 }
 
-/// Returns the usual result of a `day` command.
+/// Builds the result that most `day` subcommands print: the settlement day, and the response's
+/// metadata.
 pub(crate) fn day_page(reply: &DayReply) -> Page {
     let page = Page::default();
     let page = match &reply.day {

@@ -7,7 +7,8 @@ use serde_json::Value;
 use crate::language::{self, say};
 use crate::output::{Page, Record, moment, title};
 
-/// The values that are printed below an exception's sentence, if they are set.
+/// The keys of the values that are printed below the description of an entry in the exceptions
+/// report. Empty values are omitted.
 const FACTS: [&str; 9] = [
     "operation",
     "maker",
@@ -21,7 +22,7 @@ const FACTS: [&str; 9] = [
 ];
 const SEPARATOR: &str = " · ";
 
-/// The headline and the totals.
+/// Returns the headline and the totals of a day's exceptions report.
 pub(crate) fn summary(date: &str, report: &Report, is_over: bool) -> Page {
     let [value, control, routine] =
         [Level::Value, Level::Control, Level::Routine].map(|level| report.count(level));
@@ -47,7 +48,7 @@ pub(crate) fn summary(date: &str, report: &Report, is_over: bool) -> Page {
 /// description does not fit in a row with all the other columns.
 pub(crate) fn with_lines(page: Page, report: &Report) -> Page {
     if report.lines.is_empty() {
-        // An empty spreadsheet still has its header.
+        // A CSV file needs its header row even if there are no exceptions.
         return page.list("exceptions", &[], |_: &()| record(None));
     }
     let records = report.lines.iter().map(with_paragraph);

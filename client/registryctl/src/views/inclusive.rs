@@ -1,4 +1,4 @@
-//! Platforms, persons' accounts and vouchers.
+//! Formats personal carbon credits (碳普惠): platforms, personal accounts and vouchers.
 
 use registry_client::proto::{InclusiveAccount, Platform, Voucher};
 

@@ -1,4 +1,4 @@
-//! Locks for a clearing house.
+//! Formats locks, which set allowances aside as margin for a clearing house.
 
 use registry_client::proto::Lock;
 

@@ -1,4 +1,5 @@
-//! The price board, auctions, and the totals of trades from before this registry.
+//! Formats the price board, auctions, and the totals of trades that were made before this registry
+//! began.
 
 use registry_client::proto::{Auction, AuctionNotice, DailyPrice, EarlierTotals};
 

@@ -26,8 +26,8 @@ const FLATTENED_TYPES: [&str; 8] = [
     "CarryOverFigures",
     "EarlierTotals",
 ];
-/// The suffixes of numbers that may exceed the integer range of JSON parsers, and are output as
-/// strings.
+/// The key suffixes of quantities that may be too large for the integers of JSON parsers. Such
+/// values are output as strings.
 const LARGE: [&str; 2] = ["_tco2e", "_grams"];
 
 static PROTOS: LazyLock<DescriptorPool> =
@@ -72,8 +72,8 @@ pub(crate) fn alternative(
     Some((field.name().to_owned(), value.as_message().map(fields).unwrap_or_default()))
 }
 
-/// Returns the name of the variant that is set in an encoded message, without decoding its content.
-/// If several are present, the last one counts.
+/// Returns the name of the `oneof` variant that is set in an encoded message, without decoding the
+/// variant's content. If the encoding has several variants, the last one counts.
 pub(crate) fn alternative_named<M: Name>(mut encoded: &[u8]) -> Option<String> {
     let descriptor = PROTOS.get_message_by_name(&M::full_name())?;
     let mut last = None;
@@ -111,7 +111,8 @@ fn fields(message: &DynamicMessage) -> Vec<(String, Value)> {
 }
 
 fn shown(message: &DynamicMessage, field: &FieldDescriptor) -> Value {
-    // An absent message is null, not a message of zeros.
+    // Output null for a nested message that is absent, instead of a message whose fields are all
+    // zero.
     match field.supports_presence() && !message.has_field(field) {
         true => Value::Null,
         false => value(field, &message.get_field(field)),
@@ -150,8 +151,8 @@ fn translated_enum_value(
 /// Returns the name of an enum value without the enum's prefix.
 fn word(field: &FieldDescriptor, number: i32) -> String {
     let Kind::Enum(kind) = field.kind() else { return String::new() };
-    // The default value is named `PREFIX_UNSPECIFIED`, so it gives the prefix that all values
-    // share. It is also shown for a value that only a newer release knows.
+    // An enum's default value is named `PREFIX_UNSPECIFIED`, which gives the prefix of all its
+    // values. The default is also shown in place of a value that only a newer release knows.
     let none = kind.default_value().name().to_owned();
     let value = kind.get_value(number).unwrap_or_else(|| kind.default_value());
     let prefix = none.trim_end_matches("UNSPECIFIED");

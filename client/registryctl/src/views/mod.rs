@@ -35,7 +35,8 @@ use registry_client::proto::Stamp;
 use crate::output::Record;
 use message::columns;
 
-/// Returns the record of a stamp, which gives a response's ledger position and freshness.
+/// Returns a record with a response's metadata (its stamp): the log position that the response
+/// reflects, and how fresh it is.
 pub(crate) fn stamp(stamp: Option<Stamp>) -> Record {
     let stamp = stamp.unwrap_or_default();
     let record =
@@ -55,7 +56,7 @@ pub(crate) fn stamp(stamp: Option<Stamp>) -> Record {
     }
 }
 
-/// Returns the record that holds the start of the next page.
+/// Returns a record with the pagination cursor: the value after which the next page starts.
 pub(crate) fn next(name: &'static str, after: u64) -> Record {
     Record::default().with(name, after)
 }

@@ -12,7 +12,8 @@ use crate::language;
 use crate::output::Record;
 use crate::words::grouped;
 
-/// Returns whether two officers may place this order on a firm's written request.
+/// Returns whether two registry officers may place this kind of order on behalf of a firm that
+/// requested it in writing.
 pub(crate) fn is_open_to_officers(order: &Order) -> bool {
     matches!(order, Order::Surrender(_) | Order::Cancellation(_) | Order::Withdrawal(_))
 }

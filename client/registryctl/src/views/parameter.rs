@@ -1,4 +1,5 @@
-//! Dated parameters: their descriptions and units, their rows, and proposed changes.
+//! Formats the market's parameters, whose values take effect on a given date: their descriptions,
+//! units, list rows and proposed changes.
 
 use registry_client::proto::{Parameter, ParameterChange, ParameterName as Name};
 
@@ -98,7 +99,8 @@ pub(crate) fn measured(name: Name, value: &str) -> String {
     }
 }
 
-/// Returns the instrument or year to which a row applies, or `None` if it applies to all.
+/// Returns the instrument or year to which a parameter's value applies, or `None` if the value has
+/// no such limit.
 pub(crate) fn scope(instrument: &str, year: u32) -> Option<String> {
     match (instrument, year) {
         ("", 0) => None,

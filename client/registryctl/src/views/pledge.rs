@@ -207,8 +207,8 @@ pub(crate) fn freeze(freeze: &Freeze) -> Record {
     let record = columns(freeze, &["freeze_id", "account_id"]).with("what", what);
     let record = match what {
         "tonnes" => record.with("frozen_tco2e", frozen.to_string()),
-        // Only a freeze of a quantity of allowances has this figure. Leave it blank for other
-        // freezes, where a zero would mislead.
+        // The frozen quantity applies only if a court froze a quantity of allowances. Leave it
+        // blank for other kinds of freeze, where a zero would mislead.
         _ => record.with_nothing("frozen_tco2e", frozen.to_string()),
     };
     let given = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
@@ -246,7 +246,7 @@ mod tests {
         assert_eq!(shown(PledgeStatus::Proposed, 5), (7.into(), 5_000.into()));
         assert_eq!(shown(PledgeStatus::Active, 5), (Value::Null, 5_000.into()));
         assert_eq!(shown(PledgeStatus::Released, 0), (Value::Null, Value::Null));
-        // The ratio is hidden when the loan is hidden.
+        // A caller that may not see the loan does not see the loan-to-value ratio either.
         assert_eq!(of_loan(None, PledgeStatus::Active, 5), (Value::Null, Value::Null));
     }
 
@@ -259,7 +259,7 @@ mod tests {
         );
         let shown = PledgeTerms { cure_period_ms: 7, ..Default::default() };
         assert_eq!(terms(&shown).into_json()["cure_period_ms"], 7);
-        // A message that the node did not send.
+        // If the node omitted the whole message, its fields are null.
         let absent = step(&PledgeStep::default()).into_json();
         assert_eq!([&absent["version"], &absent["quantity_tco2e"]], [&Value::Null; 2]);
     }

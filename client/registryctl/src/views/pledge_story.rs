@@ -31,7 +31,7 @@ pub(crate) fn step(found: &Event, maker: Option<&str>) -> Record {
 }
 
 fn unknown() -> String {
-    "something that this version does not know".to_owned()
+    "an event that this release of registryctl does not recognise".to_owned()
 }
 
 fn sentence(what: &What) -> String {
@@ -76,7 +76,7 @@ fn sentence(what: &What) -> String {
             format!("default declared: the bank claims {} yuan", grouped(&of.claim_yuan))
         }
         What::PledgeEnforcing(of) => {
-            format!("the collateral may be sold from now on ({})", of.document)
+            format!("the sale of the collateral was authorised ({})", of.document)
         }
         What::PledgedSold(of) => format!(
             "{} t were sold in trade {} of {}; {} t are left",
@@ -91,7 +91,7 @@ fn sentence(what: &What) -> String {
                  pledge has ended",
                 grouped(&of.amount_yuan)
             ),
-            false => format!("{} yuan went to the bank", grouped(&of.amount_yuan)),
+            false => format!("{} yuan of the sale proceeds were paid to the bank", grouped(&of.amount_yuan)),
         },
         What::ClaimPaid(of) => {
             let (yuan, left) = (grouped(&of.amount_yuan), grouped(&of.left_yuan));
@@ -103,7 +103,7 @@ fn sentence(what: &What) -> String {
             grouped(of.quantity_tco2e),
             of.instrument
         ),
-        What::SubstitutionEnded(_) => "the offer of substitute collateral ended".to_owned(),
+        What::SubstitutionEnded(_) => "the offer of substitute collateral ended without being accepted".to_owned(),
         What::Frozen(of) => format!(
             "frozen by {}: the collateral cannot be released or sold (freeze {}, {})",
             of.court, of.freeze_id, of.document

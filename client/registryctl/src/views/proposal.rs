@@ -12,8 +12,8 @@ use super::{compliance, correction, market, order, parameter, pledge, proposal_w
 use crate::output::Record;
 use crate::words::moment;
 
-/// The number of accounts that are listed for a proposal to import opening balances. The other
-/// accounts are covered only by the total count and the content hash.
+/// The maximum number of accounts that are listed when a proposal to import opening balances is
+/// shown. Further accounts appear only in the total count and in the content hash.
 const ACCOUNTS_SHOWN: usize = 20;
 
 pub(crate) fn line(proposal: &Proposal) -> Record {
@@ -104,10 +104,11 @@ fn approver(command: &Command, maker: &str) -> Option<&'static str> {
     }
 }
 
-/// The minimum number of hash digits that an approval needs.
+/// The number of digits of a proposal's hash that are shown in the suggested `control approve`
+/// command. An approval needs at least this many.
 const SHOWN_DIGITS: usize = 16;
 
-/// The commands whose display name differs from their proto name.
+/// Display names for the kinds of proposal whose proto name would read badly.
 const DISPLAY_NAMES: [(&str, &str); 12] = [
     ("carry_over", "carry-over"),
     ("carry_over_limits", "limits of carry-over"),
@@ -182,7 +183,7 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
             &["province", "account_id", "kind", "instrument", "quantity_tco2e", "document"],
         ),
         Command::AccountChange(change) => {
-            // An empty field means that the value is unchanged.
+            // In a proposed change, an empty field means that the current value is kept.
             let given = |text: String| (!text.is_empty()).then_some(text);
             Record::default()
                 .with("account_id", change.account_id)
@@ -190,7 +191,7 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
                 .with("uscc", given(change.uscc))
                 .with("document", change.document)
         }
-        // Every other command is shown with all of its fields.
+        // For all remaining kinds of proposal, show every field.
         _ => {
             let fields = message::alternative(&decoded, "command").unwrap_or_default().1;
             let with = |record: Record, (name, value)| record.with(name, value);

@@ -167,7 +167,8 @@ pub(crate) fn does(command: &Command) -> String {
     })
 }
 
-/// Describes the command like `does`, and adds the affected holder's current name if it is known.
+/// Describes the command as `does` does, and appends the account holder's current name if it is
+/// known.
 pub(crate) fn does_to(command: &Command, present_name: Option<&str>) -> String {
     let does = does(command);
     match present_name.map(plain) {

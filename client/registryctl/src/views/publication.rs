@@ -14,7 +14,7 @@ use crate::output::{Page, Record};
 
 /// The instrument code of the rows that total all instruments.
 const TOTAL: &str = "TOTAL";
-/// The method of the rows that total all trading methods.
+/// The value in the trading-method column of a row that totals all trading methods.
 const ALL: &str = "ALL";
 
 pub(crate) fn report(reply: &GetDailyReportReply) -> Page {

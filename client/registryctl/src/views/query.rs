@@ -1,4 +1,5 @@
-//! Overviews, statements, histories, holders and candles.
+//! Formats the results of `query`: account overviews, statements, histories, lists of holders and
+//! candlestick prices.
 
 use registry_client::PeriodStatement;
 use registry_client::proto::statement_entry::About;
@@ -107,8 +108,8 @@ pub(crate) struct Visibility {
 }
 
 impl Visibility {
-    /// Returns the parts that a node shows to this role. A non-zero `bank` restricts the view to
-    /// that bank's part.
+    /// Returns the parts of an account that a node shows to this role. If `bank` is not 0, only the
+    /// part of the account that concerns that bank is shown.
     pub(crate) fn of(role: &str, bank: u32) -> Self {
         Self {
             account: bank == 0 && role != "bank",

@@ -39,7 +39,7 @@ fn sentence(record: &TradeRecord, before: Option<TradeStatus>) -> String {
             "voided: the trade was removed from the settlement day".to_owned()
         }
         (TradeStatus::Unspecified, _) => {
-            "changed in a way that this version does not know".to_owned()
+            "changed in a way that this release of registryctl does not recognise".to_owned()
         }
     }
 }
