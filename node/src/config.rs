@@ -115,8 +115,9 @@ pub struct TlsConfig {
     /// the peer key.
     #[serde(default)]
     pub cosigner_key: Option<PathBuf>,
-    /// The private keys that sign log checkpoints in the log's own name. All nodes have the same
-    /// keys. Default: `log.key` in the directory of the peer key.
+    /// The private keys with which a node signs log checkpoints as the public log, rather than as
+    /// an individual node. All nodes have the same keys. Default: `log.key` in the directory of the
+    /// peer key.
     #[serde(default)]
     pub log_key: Option<PathBuf>,
 }

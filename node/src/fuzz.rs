@@ -24,7 +24,7 @@ use crate::storage::{SnapshotStore, decode_entry};
 /// Decodes a client's request as the node does before proposing it.
 ///
 /// # Errors
-/// The rejection that the client would receive.
+/// Returns the rejection that the client would receive.
 pub fn command(command: &LogCommand) -> Result<(Option<Request>, Command), Rejection> {
     crate::operations::decode_command(command)
 }

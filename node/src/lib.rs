@@ -95,8 +95,8 @@ pub fn run(config: Config) -> anyhow::Result<()> {
     }
 }
 
-/// Checks that every port is free, by binding and releasing it. The ports then stay closed while
-/// the storage opens, so that callers move to another node immediately.
+/// Checks that every port is free, by binding and releasing it. The ports stay closed while the
+/// storage opens, so that callers fail fast and try another node.
 fn check_ports_are_free(config: &Config) -> anyhow::Result<()> {
     let ports = [
         ("node.peer_listen", Some(config.node.peer_listen)),

@@ -34,8 +34,8 @@ pub(crate) fn log_id_out(id: &LogId) -> peer::LogId {
     }
 }
 
-/// Exclusive upper bound for terms and log indexes, which no real cluster reaches. Openraft
-/// increments the values that it receives, and an overflow would crash the node.
+/// Exclusive upper bound for terms and log indexes, far above the values of any real cluster.
+/// Openraft increments the values that it receives, and an overflow would crash the node.
 const TERM_AND_INDEX_LIMIT: u64 = 1 << 63;
 
 fn leader_id_in(id: Option<peer::LeaderId>, what: &'static str) -> Result<LeaderId, Malformed> {

@@ -27,23 +27,24 @@ use registry_proto::registry::TradeChunk;
 
 use super::{fields, inclusive, parameter, repo, settlement, wire};
 
-/// How values of a field are compared.
+/// How the values of a request's field are compared, in order to recognise a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Compared {
     /// Compared unchanged.
     Plain,
-    /// Compared as amounts: 1000, 1000.0 and 01000.00 are equal.
+    /// The field is compared as an amount, so 1000, 1000.0 and 01000.00 are equal.
     Yuan,
-    /// Compared as normalised bank payment references.
+    /// The field is a bank's payment reference, which is normalised before it is compared.
     BankReference,
-    /// Compared as numbers. An omitted field equals this default.
+    /// The field is compared as a number. If the field is omitted, it counts as this default value.
     Default(i64),
-    /// Compared as a set: order and duplicates are ignored.
+    /// The field is compared as a set, so order and duplicates are ignored.
     Set,
-    /// Compared as a parameter change. The parameter's name determines how its value is parsed.
+    /// The field is a parameter change. The parameter's name determines how its value is parsed for
+    /// the comparison.
     Parameter,
-    /// Compared field by field as a nested message. Holds the message's index in
-    /// `Messages::fields`.
+    /// The field is a nested message, which is compared field by field. The value is the message's
+    /// index in `Messages::fields`.
     Message(usize),
 }
 
@@ -72,12 +73,13 @@ fn default_of(field: &str) -> Option<i64> {
     }
 }
 
-/// The comparison rules of every message in the protos.
+/// For every message in the protos, the rules by which its fields are compared to recognise a
+/// retry.
 struct Messages {
-    /// For each message, the rules of its fields, indexed by field number.
+    /// For each message, how each of its fields is compared, indexed by field number.
     fields: Vec<Vec<Compared>>,
-    /// The request message that a client sends for each command, as an index into `fields`. Indexed
-    /// by the command's field number.
+    /// For each command, the index in `fields` of the request message that a client sends. The list
+    /// is indexed by the command's field number.
     commands: Vec<Option<usize>>,
     chunk: usize,
 }

@@ -76,7 +76,8 @@ struct RawChunk<'a> {
     date: &'a str,
     chunk_number: u32,
     trade_count: usize,
-    /// The first `TRADES_PER_CHUNK_LIMIT` trades. Further trades are only counted.
+    /// The chunk's trades, up to `TRADES_PER_CHUNK_LIMIT`. Any further trades are counted but not
+    /// stored.
     trades: Vec<TradeFields<'a>>,
 }
 

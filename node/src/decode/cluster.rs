@@ -22,7 +22,7 @@ fn node_id(id: u64, field: &str) -> Result<u64, Rejection> {
     if id == 0 { fields::missing(field) } else { Ok(id) }
 }
 
-/// Validates the form of a city name. The ledger checks that the city exists.
+/// Validates the syntax of a city name. The ledger checks that the city exists.
 fn city(name: &str, field: &str) -> Result<String, Rejection> {
     fields::text(name, field, fields::LINE_BYTES)
 }

@@ -46,8 +46,8 @@ pub(crate) fn reversal(message: &proto::Reversal) -> Decoded {
     Ok(Command::Controls(ControlsCommand::Reverse { event, original, document }))
 }
 
-/// Returns the number of the event to reverse, and the deposit, fee or issuance that this event
-/// contains according to the request.
+/// Decodes a reversal. Returns the number of the event to reverse, and the request's description of
+/// that event (a deposit, a fee or an issuance).
 pub(crate) fn reversed(message: &proto::Reversal) -> Result<(u64, Reversible), Rejection> {
     let event = fields::number(message.event, "event")?;
     let account = fields::account(message.account_id, "account_id")?;

@@ -9,7 +9,7 @@ use registry_proto::registry;
 use super::fields;
 use super::wire::{plain_bytes, plain_number};
 
-/// The date and number of a chunk, decoded without its trades.
+/// The date and number of a chunk of trades, decoded without the trades.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct ChunkHead {
     #[prost(string, tag = "1")]

@@ -67,8 +67,9 @@ fn shown(error: impl Display) -> String {
     error.to_string()
 }
 
-/// Reads the next field as a number. Returns `None` unless the field has the given tag, uses the
-/// fewest possible bytes and is not 0, because encoders omit a 0.
+/// Reads the next field as a number. Returns `None` unless the field has the given tag and a
+/// minimal encoding. A value of 0 also gives `None`, because a canonical encoding omits such a
+/// field.
 #[inline(always)]
 pub(crate) fn plain_number(tag: u8, bytes: &mut &[u8]) -> Option<u64> {
     const VARINT: u8 = 0;

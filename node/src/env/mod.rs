@@ -109,8 +109,8 @@ pub(crate) fn in_place<T>(work: impl FnOnce() -> T) -> T {
     if simulation().is_some() { work() } else { block_in_place(work) }
 }
 
-/// Sleeps briefly at random in a simulation, and does nothing otherwise. Simulated work takes no
-/// time, so other tasks could not interleave with it without this pause.
+/// In a simulation, sometimes sleeps briefly so that other tasks can run. Simulated work takes no
+/// time, so tasks would otherwise never interleave with it. Does nothing in production.
 pub(crate) async fn take_time() {
     let drawn = simulation().and_then(|_| random_bytes().ok());
     if let Some([drawn @ 0..8]) = drawn {

@@ -11,8 +11,8 @@ use crate::decode::{canonical, chunk, cluster, fields, proof, settlement};
 
 type DecodedRequest = Result<(Request, Command), Rejection>;
 
-/// Validates the request id and computes the request's fingerprints. One hashes the message as it
-/// was written, and another hashes its canonical form if that differs.
+/// Validates the request id and hashes the request, so that a retry can be recognised. The message
+/// is hashed as it was sent, and also in its canonical form if that form differs.
 pub(super) fn request(tag: u32, id: &str, message: &impl Message) -> Result<Request, Rejection> {
     let id = fields::request_id(id)?;
     let content = message.encode_to_vec();
@@ -33,7 +33,7 @@ pub(super) fn fingerprint(tag: u32, content: &[u8]) -> [u8; 32] {
     Sha256::new().chain_update(tag.to_be_bytes()).chain_update(content).finalize().into()
 }
 
-/// Decodes a chunk of trades. The fingerprint covers the chunk's own bytes, which can be large and
+/// Decodes a chunk of trades. The request's hash covers the chunk's bytes, which can be large and
 /// are hashed without copying.
 pub(super) fn chunk(tag: u32, message: &SubmitTradesRequest) -> DecodedRequest {
     let id = fields::request_id(&message.request_id)?;
@@ -58,22 +58,22 @@ pub(super) fn single_trade(tag: u32, message: &SettleTradeRequest) -> DecodedReq
     Ok((request, settlement::settle_trade(message)?))
 }
 
-/// Decodes an approval. The fingerprint covers only the client's request, and not the proposal's
+/// Decodes an approval. The request's hash covers only the client's fields, and not the proposal's
 /// content that the node added.
 pub(super) fn approval(tag: u32, message: &Approve) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, control::approve(message)?))
 }
 
-/// Decodes the admission of a node. The fingerprint covers only the client's request, and not the
-/// storage id that the leader added.
+/// Decodes the command that admits a node. The request's hash covers only the client's fields, and
+/// not the storage id that the leader added.
 pub(super) fn newcomer(tag: u32, message: &AdmitNode) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, cluster::add_learner(message)?))
 }
 
-/// Decodes a request to certify an account statement. The fingerprint covers only the client's
-/// request, and not the totals that the leader added.
+/// Decodes a request to certify an account statement. The request's hash covers only the client's
+/// fields, and not the totals that the leader added.
 pub(super) fn statement(tag: u32, message: &CertifyStatement) -> DecodedRequest {
     let asked = message.request.clone().unwrap_or_default();
     Ok((request(tag, &asked.request_id, &asked)?, proof::statement(message)?))

@@ -132,9 +132,9 @@ macro_rules! controlled {
             }
         }
 
-        /// Returns whether operators, and not registry officers, propose and approve the command.
-        /// That is so for changes of voters and of recovery rights, but not for activating a rules
-        /// version.
+        /// Returns whether operators, rather than registry officers, propose and approve the
+        /// command. Operators change the voters and the right to recover, but officers activate a
+        /// rules version.
         pub(super) fn is_of_operators(content: &Content) -> bool {
             $($(if let Content::$name(_) = content {
                 return stringify!($operators) == "operators";
@@ -142,8 +142,8 @@ macro_rules! controlled {
             false
         }
 
-        /// Returns the province, firm or exchange that may propose the command, in addition to
-        /// registry officers.
+        /// Returns the province, firm or exchange that may propose the command. Registry officers
+        /// may propose it too.
         pub(super) fn party(content: &Content) -> Option<Party> {
             match content {
                 $($(Content::$name($message) => party!($whom, $id),)?)+

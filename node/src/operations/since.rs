@@ -24,7 +24,7 @@ use super::table::{CONTROLLED, OPERATIONS, tag};
 struct Later {
     /// The full name of the message or enum, such as `registry.v1.DepositRequest`.
     of: &'static str,
-    /// The numbers of the fields or values.
+    /// The protobuf numbers of the added fields or enum values.
     numbers: &'static [u32],
     /// The rules version that introduced these fields or values.
     since: u32,
@@ -126,8 +126,7 @@ pub(crate) fn check_in_force(
     if in_force < PROOFS && command.signature.is_some() {
         return Err(UnsupportedContent::Later { name: "signature".to_owned(), since: PROOFS });
     }
-    // Most commands cannot contain anything newer than the rules in force, and need not be encoded
-    // and scanned.
+    // Skip encoding and scanning if no field of this command type is newer than the rules in force.
     let newest = command.command.as_ref().map_or(0, |asked| SCHEMA.newest_in(tag(asked)));
     match newest <= in_force {
         true => Ok(()),
@@ -157,8 +156,8 @@ struct Kind {
     /// The fields or values, indexed by number.
     members: Vec<Option<Member>>,
     is_enum: bool,
-    /// The newest rules version that introduced any of the fields or values, including those of
-    /// nested messages.
+    /// The newest rules version that introduced a field or value of this type, or of a message
+    /// nested in it.
     newest: u32,
 }
 
@@ -212,7 +211,8 @@ impl Schema {
         schema
     }
 
-    /// Returns the newest rules version that introduced a command or anything that it can contain.
+    /// Returns the newest rules version that introduced the command `tag`, or any field or value
+    /// that this command can contain.
     fn newest_in(&self, tag: u32) -> u32 {
         let member = self.kinds[self.command].members.get(tag as usize).and_then(Option::as_ref);
         member.map_or(u32::MAX, |member| {
@@ -233,8 +233,8 @@ impl Schema {
         let place = self.kinds.len();
         places.insert(name.to_owned(), place);
         let is_enum = descriptors.enums.contains_key(name);
-        // `u32::MAX` is a placeholder until the fields are known. A message that contains itself
-        // inherits this value, so it is always scanned.
+        // `u32::MAX` is a placeholder for the newest rules version until the fields are known. A
+        // recursive message keeps this value, so it is always scanned.
         let (members, newest) = (Vec::new(), u32::MAX);
         self.kinds.push(Kind { name: name.to_owned(), members, is_enum, newest });
         let mut members = Vec::new();
@@ -308,8 +308,10 @@ impl Schema {
         Ok(())
     }
 
-    /// Looks up a field or value. Fails if it is newer than `in_force`, or if it is unknown and
-    /// `in_force` is `None`.
+    /// Looks up a field or an enum value by its number.
+    ///
+    /// If `in_force` is a rules version, fails for a field or value that is newer than that
+    /// version. If `in_force` is `None`, fails for an unknown field or value.
     fn member(
         &self,
         place: usize,

@@ -11,8 +11,8 @@ use crate::decode::CanonicalTrades;
 use crate::decode::settlement::canonical_settle_trade;
 use crate::decode::wire::{plain_bytes, plain_bytes_with_key, plain_number, plain_text};
 
-/// The field number of `SettleTrade` in `LogCommand`. The next constant is that field's encoded
-/// key.
+/// The field number of `SettleTrade` in `LogCommand`. `SETTLE_TRADE_KEY` is the same field's key in
+/// the protobuf encoding.
 const SETTLE_TRADE: u32 = 33;
 const SETTLE_TRADE_KEY: [u8; 2] = [0x8a, 0x02];
 

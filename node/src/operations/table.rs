@@ -34,7 +34,7 @@ operations! {
     }
     CashService {
         13 OpenBank: cash::open_bank, by &[REGISTRY];
-        // A bank may book its own receipts only under `strict` controls. See `services/cash`.
+        // A bank may book deposits to itself only under `strict` controls. See `services/cash`.
         14 Deposit: cash::deposit, by &[REGISTRY, BANK_OWN], of bank |asked| asked.bank_id;
         70 RequestWithdrawal: cash::withdraw, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id;
@@ -76,8 +76,8 @@ operations! {
         30 FinalizeDay: settlement::finalize_day, by &[REGISTRY], takes long;
         33 SettleTrade: asked::single_trade, by &[EXCHANGE], with request;
     }
-    // Most rows have no `of`, because only the ledger knows the parties of a pledge and can check
-    // the caller.
+    // Most pledge rows name no party (`of`), because only the ledger knows the parties of a pledge
+    // and can check the caller against them.
     PledgeService {
         50 ProposePledge: pledge::propose, by &[FIRM_OWN],
             of account |asked| asked.pledgor_account;
@@ -117,7 +117,7 @@ operations! {
             of account |asked| asked.account_id;
         91 AskHelp: compliance::ask_help, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.account_id, since 7;
-        // Officers may not call this, because a single officer must not be able to give one
+        // Officers may not call `GiveHelp`, because a single officer must not be able to give one
         // holder's allowances to another holder.
         92 GiveHelp: compliance::give_help, by &[FIRM_OWN],
             of account |asked| asked.account_id, since 7;

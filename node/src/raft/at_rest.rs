@@ -45,8 +45,8 @@ pub(super) async fn run(consensus: Consensus, store: LedgerStore) {
     }
 }
 
-/// Decides when to release memory. It remembers how many log bytes had been written at the last
-/// check, and how many at the last release.
+/// Decides when an idle node releases memory, from the number of log bytes written at the last
+/// check and at the last release.
 #[derive(Default)]
 struct IdleTracker {
     at_last_look: u64,

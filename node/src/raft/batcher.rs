@@ -25,8 +25,8 @@ const QUEUE: usize = 16_384;
 /// Maximum total size of the queued commands, which bounds the queue's memory. When the queue is
 /// full, callers must retry.
 const QUEUE_BYTES: usize = 128 << 20;
-/// Maximum number of commands and of bytes in one log entry. A single submission that exceeds a
-/// limit gets an entry of its own.
+/// Maximum number of commands in one log entry. `BATCH_BYTES` limits the entry's size. A single
+/// submission that exceeds either limit gets an entry of its own.
 const BATCH_COMMANDS: usize = 2_048;
 const BATCH_BYTES: usize = 256 << 10;
 /// An entry smaller than this counts as `SMALL_ENTRY_PERMITS` entries towards the limit of
@@ -161,8 +161,8 @@ impl Batch {
         self.waiting.push(next);
     }
 
-    /// Adds queued submissions while they fit. Returns the first one that does not fit, which
-    /// starts the next entry.
+    /// Adds queued submissions to the current log entry while they fit. Returns the first
+    /// submission that does not fit, which starts the next entry.
     fn gather(&mut self, waiting: &mut mpsc::Receiver<Waiting>) -> Option<Waiting> {
         while self.commands < BATCH_COMMANDS && self.bytes < BATCH_BYTES {
             let next = waiting.try_recv().ok()?;
@@ -268,8 +268,8 @@ async fn run(
                 Ok(Err(ClientWriteError::ForwardToLeader(to))) => {
                     callers.refuse(&Unavailable::NotLeader { leader_id: to.leader_id });
                 }
-                // An entry that was appended and then lost here may still be committed by another
-                // node.
+                // The outcome is unknown: even if this node has dropped the entry after appending
+                // it, another node may still commit it.
                 #[cfg(feature = "planted")]
                 Ok(Err(_)) | Err(_)
                     if crate::planted::is(crate::planted::Bug::UnknownSaidNotDone) =>
@@ -293,7 +293,8 @@ mod tests {
         LogCommand { actor: format!("firm/{number}"), signature: None, command: None }
     }
 
-    /// Queues one submission per count. The commands are numbered consecutively across submissions.
+    /// Queues one submission for each element of `counts`, with that many commands. The commands
+    /// are numbered consecutively across submissions.
     fn queued(counts: &[usize]) -> (mpsc::Receiver<Waiting>, Vec<oneshot::Receiver<Outcome>>) {
         let ((queue, waiting), mut numbers) = (mpsc::channel(QUEUE), 0..);
         let ask = |count: &usize| {

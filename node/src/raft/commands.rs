@@ -44,7 +44,8 @@ impl<'a> Commands<'a> {
         Ok(Self::Any(log_id, batch))
     }
 
-    /// Returns whether applying is slow enough that other tasks should be moved off this thread.
+    /// Returns whether applying these commands takes so long that other tasks should be moved off
+    /// this thread.
     pub(crate) fn take_long(&self) -> bool {
         let Self::Any(_, batch) = self else { return false };
         batch.commands.iter().any(|command| command.command.as_ref().is_some_and(takes_long))
@@ -110,9 +111,9 @@ pub(crate) fn apply_commands(
             rules::check(ledger, rules_known, Met::Entry { log_index })?;
             Ok(answer)
         }
-        // The command cannot be decoded. Every release that adds a salt to its entries also checks
-        // commands before proposing them, so a salted entry must come from a newer release. In an
-        // older entry without a salt, the command is simply malformed, and every node rejects it.
+        // The command cannot be decoded. If the entry has a salt, its leader validated the command,
+        // so the command must come from a newer release. Older releases add no salt and do not
+        // validate. In their entries, the command is simply malformed, and every node rejects it.
         Err(rejection) if !batch.salt.is_empty() => {
             let what = format!("a command that this release cannot decode ({rejection})");
             Err(LaterRules::Entry { log_index, what })

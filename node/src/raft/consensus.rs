@@ -83,8 +83,8 @@ pub(crate) struct RaftStatus {
     pub(crate) quorum_age: Option<Duration>,
     /// Time since the last commit that this node knows of.
     pub(crate) commit_age: Option<Duration>,
-    /// Time since the last known commit, or since startup. It is set only if it exceeds the limit
-    /// after which the node counts as stalled.
+    /// Time since the last known commit, or since startup. `None` unless that time is so long that
+    /// the node counts as stalled.
     pub(crate) commits_stall: Option<Duration>,
     /// How long the pending log write has been waiting for the disk.
     pub(crate) log_write_age: Option<Duration>,
@@ -196,8 +196,8 @@ impl Consensus {
     /// Concurrent readers share one quorum round.
     pub(crate) async fn read_barrier(&self) -> Result<(), Unavailable> {
         self.serves()?;
-        // The leader joins its quorum round directly. Going through the queue that followers use as
-        // well would make the reader wait for two round intervals.
+        // The leader waits for its own quorum round directly. If it used the queue for followers as
+        // well, a read could wait for two round intervals.
         let gate = &self.inner.read_gate;
         let log_index = if self.leads() { gate.leader_round().await } else { gate.round().await }?;
         #[cfg(feature = "planted")]

@@ -12,7 +12,8 @@ use super::consensus::Consensus;
 /// Interval between deadline checks, and so the usual maximum delay of an expiry.
 const INTERVAL: Duration = Duration::from_millis(500);
 
-/// Runs until the node stops.
+/// Proposes `ExpireDue` whenever this node is the leader and a deadline has passed. Runs until the
+/// node stops.
 pub(super) async fn run(consensus: Consensus) {
     let own = consensus.inner.config.node.id;
     loop {

@@ -20,14 +20,15 @@ fn is_away(config: &Config, node_id: u64) -> bool {
     config.member(node_id).is_some_and(|member| member.city != config.node.city)
 }
 
-/// Returns whether a planted bug makes this node fake the responses of `target`.
+/// Returns whether this node fakes the responses of `target`, because of a bug that a test has
+/// planted on purpose.
 pub(super) fn are_given(config: &Config, target: u64) -> bool {
     planted::is(Bug::AnsweredBeforeCommit)
         || (planted::is(Bug::AnsweredBeforeOtherCity) && is_away(config, target))
 }
 
-/// Returns whether a planted bug accepts `acknowledged_by` as a quorum. With that bug, one node in
-/// another city is enough.
+/// Returns whether `acknowledged_by` counts as a quorum under a bug that a test has planted on
+/// purpose. With that bug, one node in another city is enough.
 pub(super) fn are_enough(config: &Config, acknowledged_by: &BTreeSet<u64>) -> bool {
     planted::is(Bug::OneVoterConfirms) && acknowledged_by.iter().any(|id| is_away(config, *id))
 }

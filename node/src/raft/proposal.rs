@@ -47,8 +47,8 @@ impl Consensus {
 }
 
 impl Proposal<'_> {
-    /// Creates a proposal that will fail with `why` when it is sent. Adding a malformed command
-    /// still returns that command's own rejection.
+    /// Creates a proposal that fails with `why` when it is sent. A malformed command is still
+    /// rejected as malformed when it is added.
     pub(super) fn refused(why: Unavailable) -> Self {
         Self { leader: Err(why), commands: Commands::default() }
     }

@@ -45,11 +45,12 @@ pub(crate) enum LaterRules {
 /// Where the unsupported rules version was found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Met {
-    /// A log entry activates the version.
+    /// A log entry activates the unsupported rules version.
     Entry { log_index: u64 },
-    /// The stored ledger of this node, or of a read-only copy, uses the version.
+    /// The unsupported rules version is in force in the stored ledger of this node, or of a
+    /// read-only copy.
     Ledger,
-    /// A snapshot that another node sent uses the version.
+    /// The unsupported rules version is in force in a snapshot from another node.
     Snapshot { log_index: u64 },
 }
 
@@ -119,7 +120,7 @@ pub(crate) struct Rules {
     /// The rules version in force. Every entry so far was applied under this version or an earlier
     /// version.
     pub(crate) in_force: u32,
-    /// The newest version that this binary supports.
+    /// The newest rules version that this binary supports.
     pub(crate) known: u32,
 }
 
@@ -212,9 +213,9 @@ mod tests {
         thread.join().expect_err("no ledger");
     }
 
-    /// The approval of the new rules reuses an old request id. The response stored for that id
-    /// expires when the approval's entry is applied, so the approval is executed and must stop the
-    /// node.
+    /// The approval that activates the new rules reuses an old request id. The stored response for
+    /// that id expires just as the approval is applied. The approval is therefore executed, and
+    /// must stop the node.
     #[test]
     fn rules_that_are_not_known_stop_a_node_also_under_a_request_id_used_before() {
         let member = Member { node_id: 11, storage_id: vec![7; 16].into() };

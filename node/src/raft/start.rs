@@ -124,8 +124,8 @@ async fn open_and_start(
     // `Raft::new` applies committed entries, so it also fails if the ledger is corrupt or needs
     // newer rules. Report that cause if there is one.
     let raft = started.map_err(|error| stopped(&applied).unwrap_or_else(|| error.into()))?;
-    // Check this node's record again, because `Raft::new` has applied further entries that may have
-    // changed the topology.
+    // Compare this node with the cluster topology again, because `Raft::new` has applied further
+    // entries that may have changed the topology.
     if let Some(topology) = directory.topology() {
         of_folder(check_own_record(&topology, &config, own))?;
         let begun = directory.epochs().own();

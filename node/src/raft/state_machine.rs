@@ -360,8 +360,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         let staging = self.snapshots.staging("own");
-        // Take the ledger's changes only if the staging folder is available. Otherwise they would
-        // never be written, and would be lost.
+        // Remove the pending changes from the ledger only if the staging folder is available.
+        // Without that folder no write happens, and the changes would be lost.
         let (mark, checkpoint) = match staging {
             Err(error) => (self.mark(&self.applied.view.read().await.ledger), Err(error)),
             Ok(staging) => {

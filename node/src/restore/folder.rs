@@ -68,7 +68,7 @@ pub(crate) enum RestoreError {
     #[error("{path} has {free_bytes} bytes free, but the restore needs {needed_bytes} bytes")]
     NoSpace {
         path: PathBuf,
-        /// The estimated space needed.
+        /// The estimated disk space that the restore needs.
         needed_bytes: u64,
         /// The available space.
         free_bytes: u64,
@@ -87,9 +87,9 @@ pub(crate) enum RestoreError {
         path: PathBuf,
         /// The part of the data whose format differs.
         what: &'static str,
-        /// The format that was found.
+        /// The format version of the data.
         found: u32,
-        /// The format that this release reads.
+        /// The format version that this release reads.
         reads: u32,
     },
     /// The data needs rules that this binary does not support.
@@ -111,9 +111,9 @@ pub(crate) enum RestoreError {
     /// The backup and the archive come from different clusters or different recovery epochs.
     #[error("the archive belongs to {found}, but the backup belongs to {expected}")]
     OtherCluster {
-        /// The backup's cluster and epoch.
+        /// The backup's cluster id and recovery epoch.
         expected: String,
-        /// The archive's cluster and epoch.
+        /// The archive's cluster id and recovery epoch.
         found: String,
     },
     /// The requested entry is before the backup's last entry, and a backup cannot be rolled back.
@@ -134,7 +134,7 @@ pub(crate) enum RestoreError {
     BeyondArchive {
         /// The requested index.
         asked_index: u64,
-        /// The last available index.
+        /// The index of the last log entry that can be restored.
         last_index: u64,
     },
     /// The ledger rejected the restore, for example because the cluster id was used before.
@@ -197,8 +197,9 @@ pub(crate) fn restore(plan: &RestorePlan<'_>) -> Result<Restored, RestoreError> 
     let place = Place::look(plan.data_dir)?;
     let manifest = signed_manifest(plan.backup)?;
     ahead::look(plan, &manifest)?;
-    // The backup's size plus the archive's size is enough. It covers the records that the archive
-    // adds, and the new snapshot, which shares most of its files with the ledger.
+    // A restore needs at most the backup's size plus the archive's size. The archive's size covers
+    // the records that its entries add. The new snapshot needs little space, because it shares most
+    // of its files with the ledger.
     let mut needed_bytes = size_bytes(&manifest);
     if let Some(archive) = plan.archive {
         needed_bytes = needed_bytes.saturating_add(super::archive::size_bytes(archive)?);

@@ -11,8 +11,8 @@ use crate::storage::log::durability_watermark::{Acknowledged, DurabilityWatermar
 use crate::storage::log::store::{FORMAT, open_disk};
 use crate::storage::{StorageError, io_error};
 
-/// Creates an empty log that continues after the entry `purged`. Storing `vote` makes the node
-/// start in a term above every earlier term.
+/// Creates an empty log whose first entry will follow the entry `purged`. Storing `vote` makes the
+/// node start in a term above every earlier term.
 pub(super) fn create_log(folder: &Path, purged: LogId, vote: Vote) -> Result<(), StorageError> {
     std::fs::create_dir_all(folder).map_err(|e| io_error("create", folder, e))?;
     let purged_id = wire::log_id_out(&purged).encode_to_vec();

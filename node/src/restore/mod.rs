@@ -97,7 +97,7 @@ pub enum RestoreRefused {
     Folder(#[from] NotMade),
 }
 
-/// Why the data folder could not be built.
+/// Why a restore could not build the data folder.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub struct NotMade(RestoreError);

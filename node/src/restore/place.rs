@@ -11,10 +11,10 @@ use crate::storage::data_dir::{
 };
 use crate::storage::{StorageError, io_error, sync_folder};
 
-/// Space that stays free on the disk.
+/// Disk space that must remain free after a restore.
 const SPARE_BYTES: u64 = 64 << 20;
 
-/// A data directory that is missing or empty.
+/// The target of a restore: a data directory that is missing or empty.
 #[derive(Debug)]
 pub(super) struct Place {
     data_dir: PathBuf,
@@ -41,7 +41,8 @@ impl Place {
         Ok(Self { data_dir, unfinished })
     }
 
-    /// Removes the leftovers of an interrupted restore, and checks that `content_bytes` fit.
+    /// Removes the leftovers of an interrupted restore, and checks that the disk has space for
+    /// `content_bytes` more bytes.
     pub(super) fn must_have_room(&self, content_bytes: u64) -> Result<(), RestoreError> {
         remove_if_present(&self.unfinished)?;
         let parent = self.staging_parent();
@@ -49,8 +50,8 @@ impl Place {
         must_fit(parent, content_bytes, free_bytes(parent)?)
     }
 
-    /// Calls `fill` with the staging directory, and then moves the result into place. A node
-    /// never starts on the partial result of a refused or interrupted restore.
+    /// Calls `fill` with the staging directory, and then moves the result into place. A node never
+    /// starts on the partial result of a refused or interrupted restore.
     pub(super) fn make<T>(
         &self,
         fill: impl FnOnce(&Path) -> Result<T, RestoreError>,

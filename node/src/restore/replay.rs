@@ -42,7 +42,7 @@ pub(super) struct Replay {
     membership: StoredMembership,
 }
 
-/// A ledger that has been detached from its source cluster.
+/// A restored ledger that has been detached from the cluster that was backed up.
 pub(super) struct Cut {
     pub(super) restoration: Restoration,
     /// The log id after which the restored log begins.

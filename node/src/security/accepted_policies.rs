@@ -45,7 +45,8 @@ impl AcceptedPolicies {
     }
 
     /// # Errors
-    /// If the file does not list the policy. The error gives the policy's hash.
+    /// Fails if the file of accepted policies does not list this signing policy. The error gives
+    /// the policy's hash.
     pub(crate) fn check(&self, policy: &str) -> Result<(), String> {
         let sha256 = hex(&Sha256::digest(policy));
         match self.lists(&sha256) {

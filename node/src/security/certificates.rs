@@ -48,7 +48,7 @@ const CERTIFICATE_LEFT_S: i64 = 30 * DAY_S;
 /// the new CA must be distributed to everyone before the old CA expires.
 const AUTHORITY_LEFT_S: i64 = 90 * DAY_S;
 const DAY_S: i64 = 24 * 3_600;
-/// Changed files are loaded once they have been stable for this long.
+/// Changed certificate files are loaded once they have not changed again for this long.
 const SETTLED_AFTER: Duration = Duration::from_millis(200);
 
 /// The kind of a certificate alarm.
@@ -62,7 +62,7 @@ pub(crate) enum Concern {
     ListAtRisk,
 }
 
-/// A peer's revocation list that no CA of this node signed.
+/// A peer's revocation list that was not signed by any CA that this node trusts.
 #[derive(Clone, Debug)]
 pub(crate) struct UnverifiedList {
     pub(crate) issuer: String,
@@ -76,7 +76,8 @@ pub(crate) struct UnverifiedList {
 pub(crate) struct Certificates {
     /// The state of each port. A read-only copy has no peer port.
     ports: Vec<OfPort>,
-    /// An additional check that must pass before changed files are loaded for the peer port.
+    /// An additional check that must pass before changed certificate files are loaded for the peer
+    /// port.
     condition: OnceLock<Condition>,
 }
 
@@ -103,7 +104,7 @@ struct State {
     /// Hash of the certificate files at the last check. `None` if the files matched the
     /// certificates in use.
     seen: Option<[u8; 32]>,
-    /// Why the changed files were not loaded.
+    /// Why the changed certificate files were not loaded.
     not_taken: Option<String>,
 }
 
@@ -173,7 +174,7 @@ impl Certificates {
         Some(of_port.state.read().in_use.clone())
     }
 
-    /// Checks the files every few seconds, and immediately on SIGHUP. Never returns.
+    /// Checks the certificate files every few seconds, and immediately on SIGHUP. Never returns.
     pub(crate) async fn follow_files(self: Arc<Self>, hangups: Hangups) {
         futures::future::join(self.clone().follow_certificates(hangups), self.follow_lists()).await;
     }
@@ -201,8 +202,8 @@ impl Certificates {
         }
     }
 
-    /// Loads changed files that are valid and stable. Returns whether any file has changed since
-    /// the previous check.
+    /// Reloads certificate files that have changed, if they are valid and were also unchanged since
+    /// the previous check. Returns whether any file has changed since the previous check.
     pub(super) fn look(&self) -> bool {
         let condition = self.condition.get();
         let is_changing = self.ports.iter().fold(false, |is, of_port| of_port.look(condition) | is);
@@ -382,8 +383,8 @@ impl OfPort {
         false
     }
 
-    /// Validates changed files, and returns their contents if they can replace the certificates in
-    /// use.
+    /// Validates changed certificate files, and returns their contents if they can replace the
+    /// certificates in use.
     fn check(
         &self,
         pems: &Pems,
@@ -578,8 +579,8 @@ impl InUse {
     /// certificate must name `node_id`.
     ///
     /// # Errors
-    /// If no CA is trusted. Building the server name cannot fail, because every node id yields a
-    /// valid DNS name.
+    /// Fails if no CA is trusted. Building the server name cannot fail, because every node id
+    /// yields a valid DNS name.
     pub(crate) fn dialling(
         &self,
         node_id: u64,

@@ -9,10 +9,10 @@ use std::net::IpAddr;
 
 use tokio::task::{AbortHandle, JoinSet};
 
-/// Runs handshakes concurrently and yields their results.
+/// Runs TLS handshakes concurrently and yields their results.
 pub(super) struct Handshakes<T> {
     tasks: JoinSet<T>,
-    /// The running handshakes, oldest first.
+    /// The TLS handshakes in progress, oldest first.
     running: Vec<(Option<IpAddr>, AbortHandle)>,
 }
 

@@ -324,7 +324,8 @@ impl Caller {
         }
     }
 
-    /// Checks that a caller with `Scope::Own` is the party that the proposal concerns.
+    /// If the caller may act only for itself (`Scope::Own`), checks that it is the party that the
+    /// proposal concerns.
     pub(crate) fn require_party(&self, party: Option<Party>) -> Result<(), AccessError> {
         match (self.scope == Scope::Own && !self.is_party(party), party, self.principal.role) {
             (false, ..) => Ok(()),
@@ -335,7 +336,8 @@ impl Caller {
         }
     }
 
-    /// Checks that a caller with `Scope::Own` is the holder of this account.
+    /// If the caller may act only for itself (`Scope::Own`), checks that it is the holder of this
+    /// account.
     pub(crate) fn require_account(&self, account_id: u64) -> Result<(), AccessError> {
         match self.scope {
             Scope::Own if !self.is(Role::Firm, account_id) => {
@@ -354,8 +356,8 @@ impl Caller {
         }
     }
 
-    /// Returns the caller of an RPC about an account at a bank. For a bank, `bank_id` must be its
-    /// own id. For a firm, `account_id` must be its own account. An id of 0 means no filter.
+    /// Returns the caller of an RPC that filters by bank and account, where 0 means no filter. A
+    /// bank must pass its own id as `bank_id`. A firm must pass its own account as `account_id`.
     pub(crate) fn of_account_at_bank(
         extensions: &Extensions,
         account_id: u64,
@@ -379,8 +381,9 @@ impl Caller {
         }
     }
 
-    /// Returns the caller of an RPC about an account in a province. For a province, `province` must
-    /// be its own code. For a firm, `account_id` must be its own account. 0 means no filter.
+    /// Returns the caller of an RPC that filters by province and account, where 0 means no filter.
+    /// A province must pass its own code as `province`. A firm must pass its own account as
+    /// `account_id`.
     pub(crate) fn of_account_in_province(
         extensions: &Extensions,
         account_id: u64,
@@ -403,8 +406,8 @@ impl Caller {
         }
     }
 
-    /// Returns the caller of an RPC about a platform's vouchers at a bank. A bank must pass its own
-    /// id, and a platform its own name. An id of 0 or an empty name means no filter.
+    /// Returns the caller of an RPC that filters vouchers by platform and bank. A bank must pass
+    /// its own id, and a platform its own name. An id of 0 or an empty name means no filter.
     pub(crate) fn of_platform_at_bank(
         extensions: &Extensions,
         platform: &str,

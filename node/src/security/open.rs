@@ -41,8 +41,8 @@ impl OpenConnections {
         self.0.lock().push((Arc::downgrade(&connection.switch), chain));
     }
 
-    /// Closes the connections whose chain satisfies `is_over`, and forgets those that are already
-    /// closed.
+    /// Closes the connections whose certificate chain satisfies `is_over`, and forgets the
+    /// connections that are already closed.
     pub(super) fn end_where(&self, is_over: impl Fn(&Chain) -> bool) {
         self.0.lock().retain(|(switch, chain)| {
             let Some(switch) = switch.upgrade() else { return false };

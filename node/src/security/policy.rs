@@ -25,11 +25,12 @@ impl Port {
 /// The extent of a role's access to an RPC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// Everything the RPC offers.
+    /// The role may access everything that the RPC offers.
     All,
-    /// Only the caller's own account, bank or province.
+    /// The role may access only the data of the caller's own account, bank or province.
     Own,
-    /// Only ids and names. Amounts are omitted, except that a bank sees its own amounts.
+    /// The role sees only ids and names. Amounts are omitted, except that a bank sees its own
+    /// amounts.
     Names,
 }
 
@@ -40,7 +41,7 @@ pub(crate) struct Rule {
     pub(crate) rpc: &'static str,
     /// The port that serves the RPC.
     pub(crate) port: Port,
-    /// Every role that may call it.
+    /// Every role that may call the RPC, with the extent of its access.
     pub(crate) allowed: &'static [(Role, Scope)],
 }
 

@@ -33,10 +33,11 @@ pub(crate) fn newest(tls: &TlsConfig, kind: KeyKind) -> String {
     keys.first().map(|key| key.public().to_string()).unwrap_or_default()
 }
 
-/// Finds the first of the `named` public keys whose secret key this node has. Returns both keys.
+/// Finds the first of the `named` public keys for which this node has the secret key. Returns both
+/// keys.
 ///
 /// # Errors
-/// If the key file cannot be read, or has the secret key for none of the `named` keys.
+/// Fails if the key file cannot be read, or has no secret key for any of the `named` public keys.
 pub(crate) fn among<'a>(
     tls: &TlsConfig,
     kind: KeyKind,

@@ -57,9 +57,9 @@ pub(crate) enum TlsError {
     #[error("the certificate {path} must be issued to node/{node_id}: {problem}")]
     WrongIdentity {
         path: PathBuf,
-        /// `node.id` of the configuration.
+        /// The value of `node.id` in the configuration.
         node_id: u64,
-        /// The name that was found, or why there is no name.
+        /// The name that the certificate was issued to, or why the certificate has no name.
         problem: String,
     },
     /// The peer CA did not issue this node's peer certificate.

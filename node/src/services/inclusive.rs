@@ -14,8 +14,8 @@ use crate::security::Caller;
 use crate::services::rpc::gateway::{Gateway, page_size, page_size_of};
 use crate::services::rpc::writes::writes;
 
-/// Maximum number of accounts on one page. The next constant is the default. Both are high because
-/// each account's entry is small.
+/// Maximum number of personal accounts on one page. This limit and the default, `USUAL_ACCOUNTS`,
+/// are high because each account needs few bytes.
 const MOST_ACCOUNTS: u32 = 8_192;
 const USUAL_ACCOUNTS: u32 = 1_000;
 

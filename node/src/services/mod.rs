@@ -110,8 +110,8 @@ const INSTITUTION_WINDOWS: (u32, u32) = (2 << 20, 8 << 20);
 /// They are small because a window bounds the bytes that a caller can make the node buffer. At a
 /// round-trip time of 30 ms, one stream still carries 8 MB a second.
 const PARTICIPANT_WINDOWS: (u32, u32) = (256 << 10, 512 << 10);
-/// Bytes by which a proposal request may exceed the message size limit, because its content alone
-/// may reach that limit.
+/// Bytes by which a request that submits a proposal may exceed the message size limit. The proposed
+/// command alone may be as large as that limit.
 const PROPOSAL_FRAME_BYTES: usize = 1 << 10;
 /// A dead connection is detected after this interval plus `KEEPALIVE_TIMEOUT`.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);

@@ -18,7 +18,7 @@ use super::{StorageError, io_error, sync_folder};
 pub(crate) const BACKUP_MANIFEST: &str = "backup.manifest";
 const STAGING: &str = "staging";
 
-/// The folder of a node's retained checkpoints.
+/// The folder of the RocksDB checkpoints that a node retains for backups.
 #[derive(Clone, Debug)]
 pub(crate) struct BackupStore {
     folder: PathBuf,
@@ -79,7 +79,7 @@ impl BackupStore {
         sync_folder(&self.folder)
     }
 
-    /// Returns every retained checkpoint with its manifest. Checkpoints whose manifest is
+    /// Returns every retained RocksDB checkpoint with its manifest. Checkpoints whose manifest is
     /// unreadable are removed.
     pub(crate) fn kept(&self) -> Result<Vec<(String, SignedDocument)>, StorageError> {
         let listing = match fs::read_dir(&self.folder) {

@@ -125,7 +125,7 @@ pub(crate) enum StorageError {
         needed_bytes: u64,
         /// The free space of the file system.
         free_bytes: u64,
-        /// The space that a snapshot must leave free.
+        /// The disk space that must remain free after the snapshot is received.
         kept_bytes: u64,
     },
     /// The sender has restarted the transfer on another connection. This node is unchanged.
@@ -141,7 +141,7 @@ pub(crate) enum StorageError {
         what: String,
         /// The format that the files have.
         found: String,
-        /// The newest format that this release writes and reads.
+        /// The newest storage format that this release writes and reads.
         reads: u32,
     },
     /// The log is missing entries that this node had acknowledged to other nodes.
@@ -153,7 +153,7 @@ pub(crate) enum StorageError {
     LogTailLost {
         /// The last position in the log.
         found: String,
-        /// The position that this node had acknowledged.
+        /// The log position that this node had acknowledged.
         acknowledged: String,
     },
 }

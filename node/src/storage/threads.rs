@@ -132,7 +132,8 @@ mod of_tests {
         let test = std::thread::spawn(move || {
             let closing = async move {
                 let _ended = open.await;
-                // Delay, so that the test fails if its thread does not wait.
+                // Close slowly, so that the test fails unless the spawning thread waits for this
+                // storage thread.
                 std::thread::sleep(std::time::Duration::from_millis(50));
                 closed.send(()).expect("somebody waits");
             };

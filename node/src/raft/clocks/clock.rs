@@ -35,7 +35,8 @@ use crate::raft::membership::hello::{self, HelloError};
 use crate::raft::membership::peer_health::Answer;
 use crate::raft::progress::durability::{self, NonVotingReason};
 
-/// Interval for checking whether this node is the leader, and for retrying the first comparison.
+/// Interval for checking whether this node is the leader, and for retrying the first clock
+/// comparison.
 const TICK: Duration = Duration::from_millis(100);
 /// Interval between clock comparisons on the leader.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -63,7 +64,7 @@ pub(crate) fn now_ms() -> i64 {
 /// The result of the latest conclusive clock comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ClockState {
-    /// The clock has not been compared yet.
+    /// This node's clock has not been compared with the other voters' clocks yet.
     Nothing,
     /// A majority of the voters agreed with this clock at monotonic time `at`, when the wall clock
     /// read `wall_ms`.
@@ -140,8 +141,9 @@ impl ComparedClock {
         apart.is_some_and(|apart| apart.ahead_ms > self.limit_ms)
     }
 
-    /// Returns whether the clock of `node_id` is good enough to lead. It must be neither ahead of
-    /// this node's clock nor behind a majority, or that node would transfer leadership again.
+    /// Returns whether the clock of `node_id` is accurate enough for a leader. It must be neither
+    /// ahead of this node's clock nor behind a majority, because that node would otherwise give up
+    /// leadership again.
     pub(in crate::raft) fn may_lead(&self, node_id: u64, own: u64) -> bool {
         let offsets = self.offsets.lock();
         let Some(apart) = offsets.of(node_id) else { return true };
@@ -157,12 +159,12 @@ impl ComparedClock {
         *self.known.borrow() != ClockState::Nothing
     }
 
-    /// Updates the clock's state. `ahead_ms` holds how far this clock is ahead of each voter that
-    /// has responded so far.
+    /// Decides whether this node's clock is correct. `ahead_ms` holds how far this clock is ahead
+    /// of each voter that has responded so far.
     ///
     /// A decision needs a majority of `voters`. If no more responses will come (`are_all`), a
-    /// majority of the voters that responded is enough. Without such a majority, the state is
-    /// unchanged.
+    /// majority of the voters that responded is enough. Without such a majority, the previous
+    /// decision stays.
     fn compared(
         &self,
         asked: ComparisonStart,
@@ -170,7 +172,7 @@ impl ComparedClock {
         voters: usize,
         are_all: bool,
     ) {
-        // This node agrees with itself.
+        // Count this node too: its clock agrees with itself.
         ahead_ms.push(0);
         if ahead_ms.len() * 2 <= voters {
             return;
@@ -181,13 +183,13 @@ impl ComparedClock {
         let (agree, most) = (count - far, if are_all { count } else { voters });
         let ComparisonStart { wall_ms, at } = asked;
         // If this clock has jumped or was never compared, a majority of all voters must agree with
-        // it. The voters that did not respond may have the correct time. Meanwhile, a node whose
-        // clock shows an earlier time can lead and issue timestamps.
+        // it, not just of those that responded. The silent voters may have the correct time. Until
+        // then, a node whose clock shows an earlier time can lead and issue timestamps.
         let is_doubtful = self.stamp_at(wall_ms, at).is_none();
         let next = if agree * 2 > if is_doubtful { voters } else { most } {
             ClockState::Agreed { wall_ms, at }
         } else if far * 2 > most || (far > 0 && are_all && is_doubtful) {
-            // Report the smallest of the offsets that exceed the limit.
+            // Report the smallest of the clock offsets that exceed the limit.
             ClockState::Ahead { by_ms: ahead_ms[agree] }
         } else {
             return;
@@ -226,8 +228,9 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     let (mut was_behind, mut tried_at) = (None, None::<Instant>);
     loop {
         let leads = consensus.leads();
-        // Compare without delay during the startup check. That check needs this node's watermark
-        // (the last entry that it acknowledged), which the hello responses carry.
+        // Compare clocks without delay while the startup check for lost entries runs. The same
+        // hello responses tell this node which entry it last acknowledged, and the check needs
+        // that.
         let is_urgent =
             !clock.was_compared() || durability.no_part() == Some(NonVotingReason::Asking);
         let interval = match (!is_urgent, leads) {
@@ -241,8 +244,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             was_behind = log_lag_change(clock, was_behind);
         }
         if leads && clock.ahead_ms().is_some() {
-            // Transfer to a node whose clock shows an earlier time. The nearest nodes may share
-            // this node's wrong time source.
+            // Transfer leadership only to a node whose clock is behind this node's clock. Nearby
+            // nodes may use the same wrong time source as this node.
             consensus.step_down(|id| clock.is_ahead_of(id)).await;
         } else if leads
             && was_behind.is_some()
@@ -292,7 +295,8 @@ async fn compare(consensus: &Consensus) {
     };
     let (voter_sets, durability) = (durability::voter_sets(consensus), &consensus.inner.durability);
     let (mut heard, mut knowing) = (BTreeSet::new(), BTreeSet::new());
-    // A sole voter needs no responses.
+    // Evaluate once before any peer responds, because a cluster with a single voter gets no
+    // responses.
     judge(&of_voters, false);
     durability.answered(&heard, &knowing, &voter_sets);
     while let Some(found) = answering.next().await {
@@ -308,8 +312,8 @@ async fn compare(consensus: &Consensus) {
         }
         if voters.contains(&answer.node_id) {
             of_voters.push(apart.ahead_ms);
-            // Decide after each response, so that an unresponsive node causes no delay. This node
-            // may become leader soon.
+            // Evaluate the clock after each response, so that an unresponsive node does not delay
+            // the result. This node may need the result soon, if it becomes leader.
             judge(&of_voters, false);
         }
         answers.push(answer);
@@ -433,12 +437,12 @@ mod tests {
     #[test]
     fn a_clock_that_jumps_with_half_of_the_others_is_ahead() {
         let now = Instant::now();
-        // Cases: a city's time source jumps; one of three voters jumps while another is
-        // unreachable.
+        // In the first case, the time source of a whole city jumps. In the last case, the clock of
+        // one of three voters jumps while another voter is unreachable.
         let rows = [
             (vec![60_000, 60_000, 60_000, 0, 0], VOTERS),
-            // A node with the correct time is unreachable, so a majority of the responders is
-            // wrong.
+            // One node with the correct time is unreachable, so a majority of the responding nodes
+            // have the wrong time.
             (vec![60_000, 60_000, 0, 0], VOTERS),
             (vec![60_000], 3),
         ];

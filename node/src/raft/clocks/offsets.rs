@@ -20,15 +20,15 @@ pub(in crate::raft) struct ClockOffset {
 }
 
 impl ClockOffset {
-    /// Computes the offset, given that the other clock read `other_ms` at some point between
-    /// `asked_ms` and `asked_ms + took_ms`.
+    /// Computes the offset between two clocks. The peer's clock showed `other_ms` while this node's
+    /// clock was between `asked_ms` and `asked_ms + took_ms`.
     pub(in crate::raft) fn found(asked_ms: i64, took_ms: i64, other_ms: i64) -> Self {
         let ahead_ms = asked_ms.saturating_sub(other_ms);
         let behind_ms = other_ms.saturating_sub(asked_ms).saturating_sub(took_ms);
         Self { ahead_ms, behind_ms }
     }
 
-    /// Estimates how far the other clock is ahead of this one.
+    /// Estimates how far the peer's clock is ahead of this node's clock.
     fn other_ms(self) -> i64 {
         self.behind_ms.saturating_sub(self.ahead_ms) / 2
     }
@@ -47,12 +47,13 @@ impl Offsets {
         self.of_nodes.insert(node_id, apart);
     }
 
-    /// Sets the current voters.
+    /// Sets the voters with whose clocks this node's clock is compared.
     pub(in crate::raft) fn vote(&mut self, voters: &BTreeSet<u64>) {
         self.voters.clone_from(voters);
     }
 
-    /// Discards the stale offsets of nodes that did not respond in the latest round.
+    /// Discards the clock offsets of nodes that did not respond in the latest comparison, because
+    /// those offsets are stale.
     pub(in crate::raft) fn keep(&mut self, answered: impl Fn(u64) -> bool) {
         self.of_nodes.retain(|id, _| answered(*id));
     }
@@ -65,8 +66,8 @@ impl Offsets {
         count * 2 > self.voters.len()
     }
 
-    /// Returns a lower bound on how far this clock is behind a majority of the voters, if that
-    /// exceeds the limit.
+    /// Returns a lower bound on how far this clock is behind a majority of the voters, or `None`
+    /// unless that bound exceeds `limit_ms`.
     pub(in crate::raft) fn behind_ms(&self, limit_ms: i64) -> Option<i64> {
         let found = self.voters.iter().filter_map(|id| self.of(*id));
         let mut behind: Vec<i64> =
@@ -89,8 +90,8 @@ impl Offsets {
         self.are_most(node_id, own, |later_ms| later_ms > limit_ms)
     }
 
-    /// Returns whether `fits` is true for a majority of the voters. `fits` receives how many ms a
-    /// voter's clock is ahead of the clock of `node_id`.
+    /// Returns whether `fits` is true for a majority of the voters. `fits` receives the number of
+    /// ms by which a voter's clock is ahead of the clock of `node_id`.
     fn are_most(&self, node_id: u64, own: u64, fits: impl Fn(i64) -> bool) -> bool {
         let later = |id: &u64| match *id == own {
             true => Some(0),
@@ -109,8 +110,8 @@ mod tests {
     const LIMIT_MS: i64 = 10_000;
     const OWN: u64 = 11;
 
-    /// Builds the offsets that node 11 has measured. Each value says how far another voter's clock
-    /// is ahead of node 11's clock, and `None` means unknown.
+    /// Builds the clock offsets that node 11 has measured. Each value says how far another voter's
+    /// clock is ahead of node 11's clock, and `None` means unknown.
     fn offsets(later_ms: &[Option<i64>]) -> Offsets {
         let mut offsets = Offsets::default();
         let others = (12..).zip(later_ms);
@@ -138,7 +139,8 @@ mod tests {
             (&[FAR; 5], true),
             (&[FAR, FAR, FAR, FAR, None], true),
             (&[SAME, FAR, FAR, FAR, FAR], true),
-            // The two cities disagree, so neither can be judged wrong.
+            // The clocks of the two cities disagree, and neither city has a majority, so neither
+            // counts as wrong.
             (&[SAME, SAME, FAR, FAR, FAR], false),
             (&[SAME, None, FAR, FAR, FAR], false),
             (&[FAR, FAR], true),

@@ -92,8 +92,8 @@ impl Consensus {
         from_index: u64,
         limit_bytes: usize,
     ) -> Result<LogPage, ExportError> {
-        // Read the applied index before `own_from`, because `install_snapshot` updates them in the
-        // opposite order.
+        // Read the applied index before `own_from` (the first index after an installed snapshot),
+        // because `install_snapshot` updates the two in the opposite order.
         let applied_index = *self.inner.applied.index.borrow();
         let own_from = self.inner.applied.own_from.load(Ordering::Acquire);
         let log = self.inner.log.clone();

@@ -19,13 +19,13 @@ use crate::raft::clocks::clock::now_ms;
 /// File in the data folder that stores the times of the latest backup and archive, as an encoded
 /// [`CopiesMade`]. Nothing else depends on this file.
 const FILE: &str = "copies";
-/// Minimum interval between writes of the archive time to disk. That time changes constantly, so
-/// not every change is written.
+/// Minimum interval between writes to disk of the time at which the log archive was last up to
+/// date. That time changes constantly, so not every change is written.
 const WRITE_EVERY: Duration = Duration::from_secs(60);
-/// A continuous archive is overdue after this time, which allows for a restart of the archiving
-/// service.
+/// A continuous log archive is overdue if it has not been up to date for this long. The time allows
+/// for a restart of the archiving service.
 const MISSED_AFTER_MS: i64 = 120_000;
-/// A daily archive is overdue after this time.
+/// A daily log archive is overdue if it has not been up to date for this long.
 const DAILY_MISSED_AFTER_MS: i64 = 26 * 3_600_000;
 
 /// The times of the latest backup and archive. Cheap to clone.
@@ -43,8 +43,8 @@ struct State {
 }
 
 impl Copies {
-    /// Loads the times that an earlier run stored. An unreadable file is ignored, because the other
-    /// nodes know the times too.
+    /// Loads the times of the latest backup and log archive, as stored before the restart. An
+    /// unreadable file is ignored, because the other nodes know these times too.
     pub(in crate::raft) fn open(data_dir: &Path) -> Self {
         let file = data_dir.join(FILE);
         let made = fs::read(&file).ok().and_then(|bytes| CopiesMade::decode(&bytes[..]).ok());
@@ -72,8 +72,9 @@ impl Copies {
         self.told(&archive);
     }
 
-    /// Merges backup and archive times from this node or a peer, keeping the later values. A new
-    /// backup time is persisted immediately, and a new archive time periodically.
+    /// Merges the times of the latest backup and archive, from this node or a peer, and keeps the
+    /// later values. A new backup time is persisted immediately, and a new archive time
+    /// periodically.
     pub(in crate::raft) fn told(&self, of: &CopiesMade) {
         {
             let mut state = self.state.lock();

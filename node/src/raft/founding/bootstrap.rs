@@ -49,7 +49,8 @@ pub(in crate::raft) struct Promise {
 }
 
 impl Promise {
-    /// Gives the promise to `caller`, unless another node holds it. Returns the current holder.
+    /// Promises to join the bootstrap that `caller` runs, unless an unexpired promise was given to
+    /// another node. Returns the node that now has the promise.
     pub(in crate::raft) fn keep(&self, caller: u64) -> u64 {
         let mut held = self.held.lock();
         match *held {
@@ -61,7 +62,8 @@ impl Promise {
         }
     }
 
-    /// Returns the node that holds an unexpired promise.
+    /// Returns the node whose bootstrap this node has promised to join, unless the promise has
+    /// expired.
     pub(in crate::raft) fn holder(&self) -> Option<u64> {
         let held = *self.held.lock();
         held.filter(|(_, until)| *until > Instant::now()).map(|(holder, _)| holder)
@@ -89,7 +91,7 @@ pub(crate) enum BootstrapError {
     Promised {
         node: String,
         holder: u64,
-        /// Maximum time until the promise expires.
+        /// Maximum time until the node's promise to join the other bootstrap expires, in seconds.
         wait_s: u64,
     },
     /// A member cannot join the bootstrap.
@@ -265,8 +267,8 @@ impl Consensus {
         }
     }
 
-    /// Gets the promise of every member, including this node, in node id order. Returns each
-    /// member's storage id.
+    /// Gets every member, including this node, to promise to join this bootstrap. Asks in node id
+    /// order, and returns each member's storage id.
     pub(in crate::raft) async fn gather_promises(
         &self,
         has_members: bool,

@@ -41,7 +41,7 @@ pub(crate) enum AdmissionError {
     )]
     Behind {
         node_id: u64,
-        /// The learner's replication progress.
+        /// A description of how far the learner lags.
         why: String,
     },
     /// The node's configuration or data folder does not allow it to join.

@@ -233,8 +233,10 @@ impl Directory {
         if is_news { Ok(()) } else { self.check(node_id, metadata) }
     }
 
-    /// Like `check`, but for a hello request. While this node has no topology, every caller passes.
-    /// Otherwise the peers could not discover that this node has lost its data.
+    /// Validates the caller of a hello request, like `check`.
+    ///
+    /// While this node has no cluster topology, every caller passes, so that the peers can discover
+    /// that this node has lost its data.
     pub(in crate::raft) fn check_asking(
         &self,
         node_id: u64,

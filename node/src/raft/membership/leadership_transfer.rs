@@ -19,7 +19,7 @@ use crate::raft::membership::hello;
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 /// Timeout for one candidate's election, which takes several round trips.
 const ELECTED_TIMEOUT: Duration = Duration::from_secs(1);
-/// Number of transfer attempts, cycling through the candidates.
+/// Maximum number of attempts to transfer leadership. The attempts cycle through the candidates.
 const ATTEMPTS: usize = 6;
 /// How long to suspend heartbeats to force an election. It exceeds the leader lease plus one
 /// election.
@@ -140,7 +140,8 @@ impl Consensus {
             if may_lead(to) { Ok(transferred) } else { Err(TransferError::NotElected) }
         };
         loop {
-            // Try the chosen nodes first, and then any other voter that has caught up.
+            // Try the nodes that satisfy `may_lead` first, and then any other voter that has caught
+            // up.
             let chosen = self.caught_up(&may_lead);
             let others = self.caught_up(|id| !chosen.contains(&id));
             for to in chosen.iter().chain(&others).cycle().take(ATTEMPTS) {

@@ -1,5 +1,5 @@
-//! Checks that this node matches its record in the ledger. A node stops if its data folder is
-//! incomplete or belongs to another node.
+//! Checks that this node matches the member that the ledger lists under its id. A node stops if its
+//! data folder is incomplete or belongs to another node.
 
 use registry_ledger::{Standing, Topology};
 
@@ -44,11 +44,12 @@ pub(in crate::raft) fn check_own_record(
     Ok(())
 }
 
-/// Checks this node's recovery epoch against the ledger's epoch. The node's epoch may be newer only
-/// if the node survived that recovery, or if its ledger does not list it as a member.
+/// Checks this node's recovery epoch against the epoch in its ledger. The node's epoch may be newer
+/// in two cases:
 ///
-/// A node that joined after a recovery therefore passes while it catches up, because the log
-/// records the recovery before it records that node.
+/// - The node is a survivor of that recovery.
+/// - The ledger does not list the node as a member yet. The node then joined after the recovery,
+///   and is still catching up.
 pub(in crate::raft) fn check_own_epoch(
     topology: &Topology,
     config: &Config,

@@ -14,11 +14,11 @@ const RTT_SAMPLES: usize = 4;
 /// A member counts as repeatedly unreachable after this many failed hello requests in a row. A
 /// leader sends two requests per second.
 const UNREACHABLE_ROUNDS: u32 = 10;
-/// A member counts as unreachable for a long time once at least two hello requests have failed, the
-/// first at least this long ago. A follower sends a request every five seconds.
+/// How long a member must fail to respond to count as unreachable for a long time. At least two
+/// hello requests must have failed too. A follower sends a hello request every five seconds.
 const LONG_UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// One peer's response to a hello request.
+/// One peer's response to a hello request, which queries its identity and status.
 pub(in crate::raft) struct Answer {
     pub(in crate::raft) node_id: u64,
     pub(in crate::raft) storage_id: Bytes,
@@ -40,12 +40,13 @@ pub(in crate::raft) struct PeerHealth {
 
 #[derive(Default)]
 struct PeerStates {
-    /// Voters whose storage id differs from the recorded one.
+    /// Voters that came back with a different data folder, so that their storage id differs from
+    /// the recorded id.
     forgetful: BTreeSet<u64>,
     /// Members whose latest response said that they have lost acknowledged entries and are
     /// therefore fenced.
     fenced: BTreeSet<u64>,
-    /// Members that did not respond in the latest round.
+    /// Members that did not respond to the latest hello request.
     unreachable: BTreeMap<u64, Unreachable>,
     took: BTreeMap<u64, VecDeque<Duration>>,
     /// Newest rules version that all peers support. `None` while any peer is unreachable.
@@ -56,7 +57,7 @@ struct PeerStates {
 
 #[derive(Clone, Copy)]
 struct Unreachable {
-    /// Number of consecutive failures.
+    /// Number of consecutive requests to the peer that failed.
     times: u32,
     since: Instant,
 }
@@ -96,8 +97,9 @@ impl PeerHealth {
                 known.stopped.remove(node_id);
             }
             let recorded = recorded.members.get(node_id);
-            // A node stays in `forgetful`, even while it is unreachable, until it responds with the
-            // recorded storage id.
+            // `forgetful` lists the nodes that came back with a different data folder. A node
+            // leaves this list only when it responds with its original storage id, not when it
+            // becomes unreachable.
             match recorded.is_none_or(|member| storage_id[..] == member.storage_id[..]) {
                 true => known.forgetful.remove(node_id),
                 false => known.forgetful.insert(*node_id),
@@ -126,20 +128,21 @@ impl PeerHealth {
         self.known.lock().fenced.iter().copied().collect()
     }
 
-    /// Returns the members that did not respond in the latest round.
+    /// Returns the members that did not respond to the latest hello request.
     pub(in crate::raft) fn unreachable(&self) -> Vec<u64> {
         self.known.lock().unreachable.keys().copied().collect()
     }
 
-    /// Returns the members that failed `UNREACHABLE_ROUNDS` rounds in a row.
+    /// Returns the members that did not respond in `UNREACHABLE_ROUNDS` consecutive rounds of hello
+    /// requests.
     pub(in crate::raft) fn repeatedly_unreachable(&self) -> Vec<u64> {
         let known = self.known.lock();
         let repeatedly = known.unreachable.iter().filter(|(_, it)| it.times >= UNREACHABLE_ROUNDS);
         repeatedly.map(|(id, _)| *id).collect()
     }
 
-    /// Returns the members that have been unreachable for `LONG_UNREACHABLE_TIMEOUT`, regardless of the polling
-    /// interval.
+    /// Returns the members that have been unreachable for `LONG_UNREACHABLE_TIMEOUT`, however often
+    /// they were polled.
     pub(in crate::raft) fn long_unreachable(&self) -> Vec<u64> {
         let known = self.known.lock();
         let is_long =
@@ -153,7 +156,8 @@ impl PeerHealth {
         self.known.lock().stopped.insert(node_id, Instant::now());
     }
 
-    /// Records that a member has restarted, so any later unreachability counts as a failure.
+    /// Records that a member has restarted after a clean stop. From then on, it counts as failed if
+    /// it is unreachable.
     pub(in crate::raft) fn has_started(&self, node_id: u64) {
         self.known.lock().stopped.remove(&node_id);
     }
@@ -281,8 +285,8 @@ mod tests {
         health.stops(22);
         assert_eq!(health.stopped(), [22]);
         tokio::time::advance(second).await;
-        // The node still counts as stopped if it responds late to a request from before its
-        // announcement.
+        // A node that has announced its stop still counts as stopped if it responds late to an
+        // earlier request.
         let asked_at = Instant::now();
         tokio::time::advance(second).await;
         health.stops(22);

@@ -14,9 +14,11 @@ const INTERVAL: Duration = Duration::from_millis(50);
 const STABILITY_DELAY: Duration = Duration::from_secs(5);
 /// Delay after a failed transfer to the preferred city.
 const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_secs(10);
-/// Minimum and maximum backoff after a transfer whose target had caught up but was not elected.
-/// Each attempt delays writes, and the cause, such as a broken link between other nodes, may last
-/// for hours.
+/// Minimum and maximum backoff after a leadership transfer whose target had caught up but was not
+/// elected.
+///
+/// Each attempt delays writes, and the cause may last for hours, for example a broken link between
+/// other nodes.
 const NOT_ELECTED: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
 
 /// Why another node should lead.
@@ -36,7 +38,7 @@ fn wish(topology: &Topology, own_city: &str) -> Option<TransferReason> {
     preferred.is_some_and(|city| city != own_city).then_some(TransferReason::Preferred)
 }
 
-/// Checks the leader's placement until the node stops.
+/// Moves leadership off the witness site, and into the preferred city. Runs until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let own = consensus.inner.config.node.id;
     let own_city = consensus.inner.config.node.city.clone();
@@ -59,7 +61,7 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         let city_of = |id: u64| topology.members.get(&id).map(|member| member.city.as_str());
         let preferred = topology.preferred_city.as_deref();
         let may_lead = |id: u64| {
-            // A node with a wrong clock would transfer leadership again.
+            // Skip a node with a wrong clock, because it would give up leadership again.
             consensus.inner.clock.may_lead(id, own)
                 && city_of(id).is_some_and(|city| match wish {
                     TransferReason::Elsewhere => !topology.is_witness(city),

@@ -27,16 +27,17 @@ const STABILITY_DELAY: Duration = Duration::from_secs(2);
 /// changes.
 const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The next reconciliation step.
+/// The next step that brings the Raft membership closer to the desired membership.
 #[derive(Debug, PartialEq, Eq)]
 enum Step {
     /// The membership is as desired.
     Nothing,
     /// The new voters have not caught up yet.
     Wait,
-    /// The voters are as desired, and this must still be confirmed in the ledger.
+    /// The desired voters are in place, but the ledger has not recorded that yet.
     Confirm(VoterSets),
-    /// This node is leaving the voters, so one of these nodes must become leader.
+    /// This leader is about to lose its vote, so it must transfer leadership to one of the given
+    /// nodes.
     TransferLeadership(BTreeSet<u64>),
     /// Append one membership entry to the log.
     Append { voters: VoterSets, nodes: BTreeSet<u64> },
@@ -50,14 +51,15 @@ struct MembershipView {
     nodes: BTreeSet<u64>,
     /// The nodes that have caught up, including this node.
     caught_up: BTreeSet<u64>,
-    /// Whether the wait for replacement nodes has timed out.
+    /// Whether the leader has given up waiting for replacement nodes to catch up.
     is_patience_over: bool,
 }
 
 impl MembershipView {
-    /// Returns whether every new voter has caught up, or the wait for them has timed out. Nodes of
-    /// a city that rejoins the quorum are not checked here, because only a majority of them must
-    /// have caught up.
+    /// Returns whether every new voter has caught up, or the wait for them has timed out.
+    ///
+    /// The nodes of a city that rejoins the quorum are not checked here, because only a majority of
+    /// those nodes must have caught up.
     fn has_newcomers(&self, topology: &Topology, next: &VoterSets) -> bool {
         let returning = topology.one_city.as_ref().filter(|one| one.returning);
         let returns = |id: &u64| {
@@ -280,7 +282,7 @@ mod tests {
         // Shanghai was not voting yet, so there is nothing to change.
         let not_begun = seen(21, &[two], ALL, two);
         assert_eq!(next_step(&topology, &not_begun), Step::Confirm(wuhan.clone()));
-        // Shanghai is already voting, and may even have the leader.
+        // Shanghai is already voting, and the leader may even be in Shanghai.
         let out = Step::Append { voters: wuhan.clone(), nodes: ids(ALL) };
         assert_eq!(next_step(&topology, &seen(21, BOTH, ALL, ALL)), out);
         assert_eq!(next_step(&topology, &seen(21, BOTH, ALL, two)), out, "dead since");
@@ -288,14 +290,14 @@ mod tests {
             next_step(&topology, &seen(11, BOTH, ALL, ALL)),
             Step::TransferLeadership(ids(two))
         );
-        // After that step, only Wuhan votes, as in `not_begun`. Once the ledger confirms this, no
-        // step remains.
+        // Once Shanghai is removed again, only Wuhan votes, as in `not_begun`. After the ledger has
+        // recorded these voters, there is nothing left to do.
         topology.in_force = wuhan;
         assert_eq!(next_step(&topology, &not_begun), Step::Nothing);
     }
 
-    /// With one voter set across all sites, the change passes through a joint consensus of the old
-    /// and new sets.
+    /// In the witnessed layout, all sites share one voter set. A membership change therefore passes
+    /// through a joint consensus of the old and the new set.
     #[test]
     fn a_return_is_taken_back_halfway_between_two_sets() {
         let members = |ids: &[u64]| {
@@ -368,7 +370,8 @@ mod tests {
         let promoted = next_step(&topology, &seen(11, BOTH, &with_new, &with_new));
         let voters: VoterSets = to.iter().map(|set| ids(set)).collect();
         assert_eq!(promoted, Step::Append { voters: voters.clone(), nodes: ids(&with_new) });
-        // A dead replacement does not take over the vote until the wait times out.
+        // If the replacement node is down, it becomes a voter only after the wait for it has timed
+        // out.
         let mut without_new = seen(11, BOTH, &with_new, ALL);
         assert_eq!(next_step(&topology, &without_new), Step::Wait);
         without_new.is_patience_over = true;

@@ -43,8 +43,8 @@ impl Consensus {
     /// membership. If neither is true, this starts asking the other members in the background.
     pub(in crate::raft) fn is_confirmed_member(&self, node_id: u64) -> bool {
         let (config, strangers) = (&self.inner.config, &self.inner.strangers);
-        // Also accept a node that this node's configuration lists, in case all the members that
-        // could confirm it are gone.
+        // Also accept a node that is listed in this node's configuration, because every member that
+        // could confirm the node's membership may be gone.
         let is_known =
             self.directory().topology().is_none_or(|of| of.members.contains_key(&node_id))
                 || config.member(node_id).is_some()

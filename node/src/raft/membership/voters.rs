@@ -36,8 +36,7 @@ pub(in crate::raft) fn layout_sets(config: &Config) -> VoterSets {
     }
 }
 
-/// Returns whether the voter sets `sets` are the desired membership, or a valid intermediate step
-/// of a change towards that membership.
+/// Returns whether `sets` are the desired voter sets, or a valid intermediate step towards them.
 pub(in crate::raft) fn is_as_layout(
     config: &Config,
     topology: Option<&Topology>,

@@ -14,11 +14,11 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tonic::Status;
 
-/// A request stream that ends when its [`Ends`] guard is dropped, even if the stream is not being
-/// polled.
+/// A request stream that ends when the matching [`Ends`] guard is dropped, even if the stream is
+/// not being polled.
 pub(in crate::raft) struct Requests<S>(Arc<Mutex<Open<S>>>);
 
-/// A guard whose destructor drops the stream inside the matching [`Requests`].
+/// A guard that ends the matching [`Requests`] stream when it is dropped.
 pub(in crate::raft) struct Ends<S>(Arc<Mutex<Open<S>>>);
 
 struct Open<S> {

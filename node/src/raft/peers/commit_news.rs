@@ -9,12 +9,12 @@ use std::time::Duration;
 use futures::{Stream, StreamExt as _, stream};
 use tokio::time::{Instant, timeout_at};
 
-/// How long a commit notification is held back, in case a newer message makes it redundant. This
-/// does not delay reads on the follower, which wait longer than this for their quorum round.
+/// How long the leader delays a commit notification, in case a newer message makes it redundant.
+/// Reads on the follower are not slowed down, because their quorum round takes longer than this.
 const LINGER: Duration = Duration::from_millis(2);
 
-/// Drops each empty message of an append stream that is soon followed by another message. This is
-/// safe because openraft matches responses by the entries that they acknowledge.
+/// Drops a message without entries from an append stream if another message follows soon. This is
+/// safe, because openraft matches responses by the entries that they acknowledge.
 pub(in crate::raft) fn with_next_entries<T>(
     messages: impl Stream<Item = T> + Unpin,
     is_empty: fn(&T) -> bool,
@@ -37,8 +37,9 @@ mod tests {
 
     use super::*;
 
-    /// Passes messages with the given arrival times (in ms) through the filter, and returns the
-    /// messages that are sent, with their times. A message such as "2" stands for an entry.
+    /// Feeds messages to `with_next_entries` at the given times (in ms), and returns the messages
+    /// that come out, with their times. "2" stands for log entry 2, and "commit 2" for its commit
+    /// notification.
     async fn sent(come: &[(u64, &'static str)]) -> Vec<(u64, &'static str)> {
         let began = Instant::now();
         let messages = stream::iter(come).then(|(ms, message)| async move {

@@ -23,8 +23,8 @@ const HEADER: &str = "incarnation-bin";
 /// Metadata key that marks a rejection because another process uses the caller's node id.
 const REFUSED: &str = "runs-twice";
 const BYTES: usize = 16;
-/// Number of incarnations remembered per node. In practice no node restarts this often while an
-/// older process is still calling.
+/// Number of incarnations (process starts) remembered per node. In practice no node restarts this
+/// often while an older process is still calling.
 const REMEMBERED: usize = 64;
 
 /// The error for a node whose id is in use by a newer process.
@@ -38,7 +38,8 @@ const REMEMBERED: usize = 64;
 )]
 pub struct RunsTwice(pub(in crate::raft) u64);
 
-/// Generates this process's incarnation id as a metadata value.
+/// Generates this process's incarnation id, a random id for each start of the node, as a metadata
+/// value.
 pub(in crate::raft) fn own() -> anyhow::Result<BinaryMetadataValue> {
     Ok(MetadataValue::from_bytes(&registry_core::ids::random_bytes::<BYTES>()?))
 }
@@ -57,8 +58,8 @@ pub(in crate::raft) fn is_refused(refusal: &Status) -> bool {
 #[derive(Clone, Debug)]
 pub(in crate::raft) struct Caller {
     node_id: u64,
-    /// The caller's incarnation, or `None` if the caller runs an older release that does not send
-    /// it.
+    /// The caller's incarnation (one start of its process), or `None` if the caller runs an older
+    /// release that does not send it.
     incarnation: Option<Incarnation>,
 }
 
@@ -77,7 +78,7 @@ impl Caller {
     }
 }
 
-/// The incarnations seen for each node, newest last.
+/// The incarnations (process starts) seen for each node, newest last.
 #[derive(Default)]
 pub(in crate::raft) struct Incarnations(Mutex<BTreeMap<u64, VecDeque<Incarnation>>>);
 

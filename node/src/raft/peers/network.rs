@@ -69,8 +69,8 @@ const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// which takes many seconds on a slow link.
 const SNAPSHOT_KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Backoff after a failed replication attempt. When the node is reachable again, the first two
-/// messages to it are still delayed by this interval.
+/// Backoff after a failed attempt to replicate to a node. Once the node is reachable again, the
+/// backoff still delays the first two messages to it.
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Additional backoff after a failed snapshot transfer.
@@ -115,12 +115,12 @@ impl Interceptor for CallerHeaders {
 
 pub(in crate::raft) type PeerClient = RaftServiceClient<InterceptedService<Channel, CallerHeaders>>;
 
-/// Cached clients by node id. Each client is stored with its address and with the renewal count of
-/// the TLS certificates that it uses.
+/// Cached peer clients by node id. Each is stored with its address, and with the number of TLS
+/// certificate changes at the time it was created.
 ///
-/// A client is created on first use. It is replaced when the address changes or the certificates
-/// are renewed, because the peer keeps checking the certificate of an open connection. Calls in
-/// flight on the old connection continue.
+/// A client is created on first use. It is replaced when the address changes. It is also replaced
+/// when the certificates are renewed, because the peer keeps checking the certificate of an open
+/// connection. Calls in flight on the old connection continue.
 type Clients = Arc<Mutex<BTreeMap<u64, (String, u64, PeerClient)>>>;
 
 /// Channels to the other members.
@@ -137,7 +137,7 @@ pub(crate) struct Peers {
     /// The local time that each follower reported most recently. The leader echoes it back, so that
     /// the follower can measure on its own clock how old the leader's message is.
     own_times: Arc<Mutex<BTreeMap<u64, u64>>>,
-    /// Nodes whose latest call failed or was rejected.
+    /// Nodes to which the latest call failed, or that rejected that call.
     unreachable: Arc<Mutex<BTreeSet<u64>>>,
     pace: SnapshotRateLimiter,
     #[cfg(feature = "planted")]
@@ -277,7 +277,8 @@ impl Peers {
     /// Encodes an append request. It adds the members' watermarks (their last acknowledged
     /// entries), and the data from which the follower computes how stale its state is.
     ///
-    /// The request may have been queued, so its `leader_commit` can be older than that data.
+    /// The request may have waited in a queue, so its `leader_commit` can be older than the commit
+    /// index in the added data.
     fn append_out(
         &self,
         target: u64,
@@ -289,8 +290,8 @@ impl Peers {
         if is_first {
             message.watermarks = self.durability.told();
         }
-        // Read the follower's reported time before the leader's state. The follower assumes that
-        // this state is at least as recent as the time that is echoed with it.
+        // Read the follower's reported time before this leader's state. The follower gets both
+        // back, and assumes that the state is no older than that time.
         let echoed_time = self.own_times.lock().get(&target).copied().unwrap_or_default();
         let Some(known) = self.freshness.refresh_as_leader() else { return message };
         peer::AppendRequest {
@@ -344,8 +345,10 @@ impl Peers {
         Some(self.certificates.of(Port::Peer)?.revoked.clone())
     }
 
-    /// Like `takes_part`, but also fails if this leader cannot commit and cannot deliver its
-    /// snapshot to `target`. The leader then sends `target` no heartbeats, which triggers an
+    /// Fails if this node must not send to `target`.
+    ///
+    /// Besides the cases of `takes_part`, that happens when commits have stalled and this leader
+    /// cannot deliver its snapshot to `target`. Without heartbeats, `target` then starts an
     /// election.
     fn speaks_to(&self, target: u64, vote: &Vote) -> Result<(), Unreachable<TypeConfig>> {
         if self.stuck.is_stuck(target, vote.leader_id)

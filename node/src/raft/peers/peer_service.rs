@@ -204,7 +204,8 @@ impl PeerService {
         freshness.heard_of_commit(message.echoed_time, commit_age);
     }
 
-    /// Builds an append response, adding this node's local time and the log id that it holds.
+    /// Builds the response to an append request. It includes this node's local time, and the last
+    /// committed entry that is durable on this node.
     fn append_reply(&self, result: &StreamAppendResult<TypeConfig>) -> peer::AppendReply {
         let own_time = self.consensus.freshness().own_time();
         let held = self.consensus.inner.durability.own_held();
@@ -367,8 +368,8 @@ impl RaftService for PeerService {
         request: Request<peer::HelloRequest>,
     ) -> Result<Response<peer::HelloReply>, Status> {
         // Respond even if this node may not vote, because a recovery uses this call to check
-        // whether a node is alive. A promise to join a bootstrap is binding, so only a known member
-        // may request that promise.
+        // whether a node is alive. However, only a known member may ask this node to promise to
+        // join a bootstrap, because that promise is binding.
         let is_binding = request.get_ref().promise_bootstrap;
         let check = if is_binding { Directory::check } else { Directory::check_asking };
         let caller = self.admit_of_epoch(&request, check)?;

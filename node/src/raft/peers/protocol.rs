@@ -12,7 +12,7 @@ use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 const SUPPORTED_VERSIONS: RangeInclusive<u32> = 1..=1;
 /// `SUPPORTED_VERSIONS` formatted as a header value.
 const SUPPORTED_VERSIONS_HEADER: &str = "1-1";
-/// Metadata key for the supported versions, on every call.
+/// Metadata key for the peer protocol versions that the caller supports. Every call carries it.
 pub(in crate::raft) const HEADER: &str = "peer-protocol";
 
 /// The error for a caller with no protocol version in common with this node.
@@ -29,12 +29,12 @@ pub(in crate::raft) struct Incompatible {
     theirs: String,
 }
 
-/// Returns the header value that lists this release's versions.
+/// Returns the header value that lists the peer protocol versions of this release.
 pub(in crate::raft) fn spoken() -> MetadataValue<Ascii> {
     MetadataValue::from_static(SUPPORTED_VERSIONS_HEADER)
 }
 
-/// Rejects a caller with no version in common.
+/// Rejects a caller that supports none of this node's protocol versions.
 pub(in crate::raft) fn check(node_id: u64, metadata: &MetadataMap) -> Result<(), Incompatible> {
     check_against(SUPPORTED_VERSIONS, node_id, metadata)
 }

@@ -30,8 +30,8 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(2);
 /// Time that a member has to confirm a new revocation list, before an alarm is raised.
 ///
 /// The member needs up to 2 s to fetch the list, and this node needs up to 2 s more to see that it
-/// has done so. This node also needs up to 1 s to read a changed file, and up to 2 s to start its
-/// next round. The alarm is therefore raised at most 8 s after the file changed.
+/// has done so. Before the timeout starts, this node needs up to 1 s to read a changed file and up
+/// to 2 s to query the members. The alarm is therefore raised at most 8 s after the file changed.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of revocation lists per port in one response. A response with more lists is
 /// ignored, because each list costs a signature check.
@@ -48,7 +48,7 @@ pub(in crate::raft) struct ListExchange {
 
 #[derive(Default)]
 struct MemberLists {
-    /// The lists in the member's last response, and their digest.
+    /// The revocation lists in the member's last response, and their digest.
     lists: OfferedLists,
     sha256: Bytes,
     /// Whether the member runs an older release that does not exchange revocation lists.

@@ -41,22 +41,23 @@ struct Leading {
     /// Greatest index known to be committed.
     index: u64,
     looked_at: Instant,
-    /// The index that each member must reach next.
+    /// For each member, the commit index that it must reach next.
     goals: BTreeMap<u64, Goal>,
 }
 
-/// A commit index that a member must reach, and the time when it was set.
+/// A commit index that a member must reach, and the time at which this goal was set.
 #[derive(Clone, Copy)]
 struct Goal {
     index: u64,
     since: Instant,
-    /// The time since which the member has reached every goal late. `None` if it reached its last
-    /// goal in time.
+    /// The time at which the member began to miss its deadlines for reaching commit indexes. `None`
+    /// if the member met its last deadline.
     late_since: Option<Instant>,
 }
 
 impl Goal {
-    /// Returns the time since which the member has been lagging, if this goal is overdue.
+    /// Returns the time at which the member began to lag. Returns `None` if the member still has
+    /// time to reach this commit index.
     fn late(&self) -> Option<Instant> {
         let is_late = self.since.elapsed() > LAGS_AFTER;
         is_late.then(|| self.late_since.unwrap_or(self.since))
@@ -67,13 +68,14 @@ impl Goal {
 type Matched = (u64, u64);
 
 impl Commits {
-    /// Updates the index that each member must reach next. If the commit index has advanced in this
-    /// term since the previous call, returns the earliest time at which that commit can have
-    /// happened.
+    /// Updates the commit index that each member must reach next.
+    ///
+    /// If the commit index has advanced in this term since the previous call, returns the earliest
+    /// time at which that commit can have happened.
     fn look(&self, term: u64, own: Option<u64>, matched: &[Matched]) -> Option<Instant> {
         let (now, mut leading) = (Instant::now(), self.0.lock());
         // Until this leader has committed an entry of its own term, the commit index comes from the
-        // previous leader. Treat it as 0.
+        // previous leader, so use 0 instead.
         let index = own.unwrap_or(0);
         let before = leading.take().filter(|before| before.term == term);
         let (known, looked_at, mut goals) = match before {
@@ -131,7 +133,8 @@ impl Consensus {
         }
     }
 
-    /// See [`Commits::lagging`]. Empty unless this node is the leader.
+    /// Returns the lagging members, as [`Commits::lagging`] does. Empty unless this node is the
+    /// leader.
     pub(in crate::raft) fn lagging(
         &self,
         metrics: &RaftMetrics<TypeConfig>,
@@ -150,8 +153,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         if metrics.state != ServerState::Leader {
             continue;
         }
-        // Skip the no-op while an entry is in flight, because that entry's commit also proves that
-        // the quorum can write.
+        // Skip the no-op while another entry is in flight, because committing that entry proves
+        // equally well that a quorum can write.
         let own = own_committed(&metrics);
         let is_idle = own.is_some() && own == metrics.last_log_index;
         let age = consensus.freshness().commit_age();
@@ -216,7 +219,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_member_that_gets_on_and_stays_behind_lags_all_the_time() {
         let commits = Commits::default();
-        // The member stays twenty entries behind, at one entry per second.
+        // One entry is committed per second, and the member always stays twenty entries behind.
         let has = |second: u64| second.saturating_sub(20);
         for second in 1..100 {
             later(1).await;

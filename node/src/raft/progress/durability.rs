@@ -147,7 +147,8 @@ impl Durability {
         self.state.lock().lacking.iter().copied().collect()
     }
 
-    /// Returns the log id that this node reports to the leader as held.
+    /// Returns the last committed entry that is durable on this node, which the node reports to the
+    /// leader.
     pub(in crate::raft) fn own_held(&self) -> Option<peer::LogId> {
         self.log.held().as_ref().map(wire::log_id_out)
     }
@@ -201,9 +202,10 @@ impl Durability {
 
     /// Records the peers' responses to the startup check for lost entries.
     ///
-    /// `by` are the peers that have responded. The check ends when they form a majority of every
-    /// set in `voter_sets`. `known` are the peers that also knew which entries this node had
-    /// acknowledged. The node counts as confirmed when those peers form such a majority.
+    /// - `by` lists the peers that have responded. The check ends when they form a majority of
+    ///   every set in `voter_sets`.
+    /// - `known` lists the peers that also knew which entries this node had acknowledged. When they
+    ///   form such a majority, this node's log counts as confirmed to be complete.
     pub(in crate::raft) fn answered(
         &self,
         by: &BTreeSet<u64>,
@@ -212,8 +214,8 @@ impl Durability {
     ) {
         let are_most = |answered: &BTreeSet<u64>| {
             let here = |id: &&u64| **id == self.own || answered.contains(id);
-            // Right after startup, openraft has not published the voters yet, so no set of
-            // responses is enough.
+            // Right after startup, `voter_sets` is empty because openraft has not published the
+            // voters yet. That must not count as a majority.
             !voter_sets.is_empty()
                 && voter_sets.iter().all(|set| set.iter().filter(here).count() * 2 > set.len())
         };
@@ -226,9 +228,9 @@ impl Durability {
 
     /// Checks the log id that a follower reports to this leader.
     ///
-    /// The follower may hold an entry that this leader wrote but no longer has. That means that the
-    /// leader's machine was rolled back together with its memory. The leader is then fenced,
-    /// because it would reuse that log id for different content.
+    /// If the follower has an entry that this leader wrote but no longer has, the leader's machine
+    /// was restored from a VM snapshot that included its memory. The leader is then fenced, because
+    /// it would reuse that log id for different content.
     pub(in crate::raft) fn check_follower_log(&self, leader: LeaderId, held: Option<peer::LogId>) {
         let held = held.and_then(|held| wire::log_id_in(held).ok());
         if let Some(held) = held.filter(|held| held.leader_id == leader)
@@ -354,8 +356,10 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
     }
 }
 
-/// Returns the voter sets whose majorities must respond to the startup check for lost entries.
-/// Right after a recovery, the only set is the survivors, because the log may still list the old
+/// Returns the voter sets for the startup check for lost entries, which needs responses from a
+/// majority of each set.
+///
+/// Right after a recovery, the survivors are the only set, because the log may still list the old
 /// voters.
 pub(in crate::raft) fn voter_sets(consensus: &Consensus) -> Vec<BTreeSet<u64>> {
     let metrics = consensus.raft().metrics();

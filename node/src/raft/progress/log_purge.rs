@@ -76,9 +76,9 @@ pub(in crate::raft) async fn run(consensus: Consensus, settings: RaftConfig) {
 
 /// Ends the append streams of members that block a purge.
 ///
-/// A repeatedly unreachable member is not reported as slow, because it may be down. Its stream is
-/// still ended, because its link may just be saturated. A member that missed a single response does
-/// not count as unreachable, because slow members often miss a response.
+/// A repeatedly unreachable member may be down, so it is not reported as slow. Its stream is ended
+/// anyway, because its link may just be saturated. One missed response does not make a member
+/// unreachable, because slow members often miss a response.
 fn let_go(consensus: &Consensus, members: impl Iterator<Item = u64>) {
     let unreachable = consensus.inner.peer_health.repeatedly_unreachable();
     let slow = consensus.inner.peers.slow_members();
@@ -141,8 +141,8 @@ impl LogState {
         self.members.iter().filter(reads).map(|member| member.id)
     }
 
-    /// Returns the members that now need a snapshot, although the log still had the entries that
-    /// they needed in the earlier state `before`.
+    /// Returns the members that now need a snapshot, but could still have caught up from the log in
+    /// the earlier state `before`.
     fn left_behind_since(&self, before: &Self) -> impl Iterator<Item = u64> {
         let is_left = |then: &&Member| {
             let now = self.members.iter().find(|now| now.id == then.id);

@@ -19,8 +19,8 @@ use crate::operations::decode_command;
 use crate::raft::consensus::Consensus;
 
 impl Consensus {
-    /// Returns one sentence for each reason why the other city may have continued without this
-    /// node's knowledge.
+    /// Checks whether the other city may have continued to commit without this node knowing.
+    /// Returns one sentence for each indication that it has.
     pub(crate) fn uncertain(&self) -> Vec<String> {
         // Read the applied index before the topology. An entry that is applied in between is then
         // seen twice instead of being missed.
@@ -52,15 +52,16 @@ fn out_of_quorum(topology: &Topology, city: &str) -> Option<String> {
     ))
 }
 
-/// The recovering city, with the topology that this node has applied.
+/// The city that is to continue alone after a recovery, and the cluster topology that this node has
+/// applied.
 struct RecoveringCity<'a> {
     city: &'a str,
     topology: Option<&'a Topology>,
 }
 
 impl RecoveringCity<'_> {
-    /// Returns whether the voter sets `sets` make every commit depend on a majority of this city's
-    /// voters. Either the city's current voters or its desired voters count.
+    /// Returns whether, with the voter sets `sets`, every commit needs a majority of this city's
+    /// voters. This may be a majority of either its current voters or its desired voters.
     fn is_needed_by(&self, sets: &[BTreeSet<u64>]) -> bool {
         let Some(topology) = self.topology else { return false };
         let is_own = |id: &u64| topology.members.get(id).is_some_and(|it| it.city == self.city);

@@ -21,8 +21,8 @@ use crate::raft::consensus::Consensus;
 /// After sending a snapshot, the leader pauses for this many times the duration of the transfer. A
 /// member therefore spends at most a fifth of its time receiving snapshots.
 const PAUSES: u32 = 4;
-/// A member is reported as too slow if it falls behind the retained log twice within this period.
-/// The report stays active for another such period.
+/// A member is reported as too slow if, twice within this period, it needs entries that were
+/// already purged. The report stays active for the same period.
 const AGAIN_WITHIN: Duration = Duration::from_secs(3_600);
 
 #[derive(Clone, Default)]
@@ -107,7 +107,8 @@ impl SlowMembers {
 }
 
 impl Consensus {
-    /// See [`SlowMembers::too_slow`]. Empty unless this node is the leader.
+    /// Returns the members that repeatedly fell behind, as [`SlowMembers::too_slow`] does. Empty
+    /// unless this node is the leader.
     pub(in crate::raft) fn too_slow(&self, metrics: &RaftMetrics<TypeConfig>) -> Vec<u64> {
         if metrics.state != ServerState::Leader {
             return Vec::new();

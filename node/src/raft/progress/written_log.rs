@@ -3,14 +3,14 @@
 
 use std::collections::VecDeque;
 
-/// A sample is taken each time the log grows by `greatest_bytes / PARTS` bytes. A larger value
-/// makes the estimate more precise.
+/// The log's size is sampled each time the log grows by `greatest_bytes / PARTS` bytes. More parts
+/// make the size estimate more precise.
 const PARTS: u64 = 64;
 
 pub(in crate::raft) struct WrittenLog {
-    /// Minimum number of bytes between two samples.
+    /// Minimum number of bytes by which the log must grow between two samples.
     step_bytes: u64,
-    /// The samples, oldest first.
+    /// Samples of the log's growth, oldest first.
     marks: VecDeque<Mark>,
     written_bytes: u64,
 }

@@ -19,11 +19,11 @@ use crate::raft::consensus::{Consensus, Unavailable};
 use crate::security::signing_keys;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// Minimum average interval between signing rounds, because each round costs every node an fsync.
-/// `BURST` allows a few rounds back to back.
+/// Minimum average interval between rounds of signing log checkpoints, because each round costs
+/// every node an fsync. `BURST` allows a few rounds back to back.
 const ROUND_INTERVAL: Duration = Duration::from_millis(100);
 const BURST: Duration = Duration::from_millis(400);
-/// Timeout for one node's signature.
+/// How long the leader waits for one node to sign a log checkpoint.
 const ROUND: Duration = APPLIED_WITHIN.saturating_add(Duration::from_millis(500));
 /// How long the leader keeps retrying a log checkpoint that has too few signatures, unless a client
 /// waits for a newer checkpoint. If it always moved on to the newest checkpoint, lagging nodes
@@ -35,13 +35,16 @@ const SIGNATURE_REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a proof request waits for enough signatures. After that it gets the signatures
 /// collected so far.
 const PROOF_WAIT_TIMEOUT: Duration = Duration::from_secs(3);
-/// Time without enough signatures after which an alarm is raised.
+/// How long log checkpoints may go without enough signatures before an alarm is raised.
 const STALLS_AFTER: Duration = Duration::from_secs(15);
 /// Interval between handover attempts. In a handover, the keys of the previous signing policy sign
 /// a checkpoint that contains the new policy.
 const HANDOVER_RETRY: Duration = Duration::from_secs(10);
-/// After this many failed handovers to a policy that is no longer in force, the leader retries only
-/// hourly. The keys that would have to sign may be permanently lost.
+/// Number of failed handovers after which the leader retries only hourly, if the new signing policy
+/// has itself been replaced since.
+///
+/// In a handover, the previous policy's keys sign a checkpoint that contains the new policy. Those
+/// keys may be permanently lost.
 const QUICK_HANDOVERS: u32 = 30;
 const SLOW_HANDOVER_RETRY: Duration = Duration::from_secs(3_600);
 
@@ -58,7 +61,7 @@ pub(crate) struct Collected {
 #[derive(Default)]
 pub(in crate::raft) struct Checkpoints {
     latest: watch::Sender<Option<Arc<Collected>>>,
-    /// The largest tree size that any client has waited for.
+    /// The largest number of events for which a client has requested a log checkpoint.
     wanted: Mutex<u64>,
     waiting: Notify,
     lacking_since: Mutex<Option<Instant>>,
@@ -72,7 +75,7 @@ impl Collected {
 
 impl Consensus {
     /// Returns a log checkpoint that covers at least `size` applied events. It is signed under the
-    /// policy of `policy_event`, or under a later policy.
+    /// signing policy that the event `policy_event` introduced, or under a later policy.
     ///
     /// If the signatures do not arrive in time, the checkpoint is returned with too few signatures.
     pub(crate) async fn checkpoint(
@@ -107,7 +110,8 @@ impl Consensus {
         checkpoints.latest.borrow().as_ref()?.lacking.clone()
     }
 
-    /// Builds an unsigned checkpoint of this node's current tree, for the policy of `policy_event`.
+    /// Builds an unsigned checkpoint of this node's current Merkle tree. It is to be signed under
+    /// the signing policy that the event `policy_event` introduced.
     async fn begin(&self, policy_event: u64) -> Option<(Policy, Collected)> {
         let ledger = &self.ledger().read().await.ledger;
         let (policy, tree) = (signing_under(ledger, policy_event)?, ledger.journal());
@@ -119,8 +123,8 @@ impl Consensus {
         Some((policy, Collected { signed, lacking: None, policy_event, begun: Instant::now() }))
     }
 
-    /// Requests a signature from every member, and waits until the policy is satisfied or all have
-    /// responded.
+    /// Requests a signature from every member, and waits until the signatures satisfy the signing
+    /// policy or all members have responded.
     async fn collect(&self, policy: &Policy, mut it: Collected) -> Collected {
         let text = it.signed.checkpoint.to_string();
         let mut answers = self.ask_all(it.policy_event, &it.signed.checkpoint);
@@ -189,8 +193,8 @@ impl Consensus {
 
     /// Runs [`Consensus::cosign`] in a task that continues if the caller is cancelled.
     ///
-    /// The first signature is slow, because it reads all events. Signing must also not be
-    /// interrupted between reading and writing the last signed checkpoint.
+    /// The first signing after a start is slow, because it reads all events. Signing must also not
+    /// be interrupted between reading the last signed checkpoint and storing the new checkpoint.
     pub(in crate::raft) async fn cosign_detached(
         &self,
         policy_event: u64,
@@ -202,7 +206,8 @@ impl Consensus {
         signing.await.map_err(|why| why.to_string())?.map_err(|why| why.to_string())
     }
 
-    /// Runs one signing round, if one is due.
+    /// Collects the members' signatures for a log checkpoint, unless the latest checkpoint is still
+    /// current and has enough signatures.
     async fn sign_what_is_due(&self, policy_event: u64) {
         let checkpoints = &self.inner.checkpoints;
         let Some((policy, mut next)) = self.begin(policy_event).await else { return };

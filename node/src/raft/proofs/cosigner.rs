@@ -18,14 +18,14 @@ use crate::raft::consensus::Consensus;
 use crate::security::accepted_policies::AcceptedPolicies;
 use crate::security::signing_keys;
 
-/// How long a node that is asked to sign a checkpoint waits until it has applied the events that
-/// the checkpoint covers.
+/// Maximum time that a node waits to apply the events of a log checkpoint that it was asked to
+/// sign.
 pub(super) const APPLIED_WITHIN: Duration = Duration::from_secs(1);
-/// How long the alarm about conflicting event histories stays active. It must not disappear just
-/// because an honest node has become the leader.
+/// How long the alarm about conflicting event histories stays active. The alarm must outlast the
+/// election of an honest leader.
 const CONFLICT_ALARM_TIMEOUT: Duration = Duration::from_secs(24 * 3_600);
 
-/// Why a node refuses to sign.
+/// Why a node refuses to sign a log checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(in crate::raft) enum NotSigned {
     #[error("the node has not yet applied all events that the log checkpoint covers")]
@@ -53,16 +53,16 @@ pub(in crate::raft) enum NotSigned {
 
 #[derive(Default)]
 pub(in crate::raft) struct Cosigner {
-    /// Ensures that only one checkpoint is signed at a time.
+    /// Ensures that only one log checkpoint is signed at a time.
     turn: tokio::sync::Mutex<()>,
-    /// The error of the last signing attempt under the policy in force. The next successful attempt
-    /// clears it.
+    /// The error of the last attempt to sign a log checkpoint under the signing policy in force.
+    /// The next successful attempt clears it.
     unable: Mutex<Option<NotSigned>>,
     conflict: Mutex<Option<(Instant, NotSigned)>>,
 }
 
-/// Checks that the checkpoint `asked` covers a prefix of this node's events, and that it extends
-/// `last`, the checkpoint that this node signed last.
+/// Checks that the checkpoint `asked` matches the first events of this node's journal, and is
+/// consistent with `last`, the previous checkpoint that this node signed.
 fn judge<T: Tiles<Error: ToString>>(
     (tree, root): (&TiledTree<'_, T>, Hash),
     last: Option<&Checkpoint>,
@@ -91,8 +91,10 @@ fn judge<T: Tiles<Error: ToString>>(
     }
 }
 
-/// Returns the signing policy that `policy_event` introduced, if it may still be used. It must
-/// either be in force, or still have to sign the handover to the next policy.
+/// Returns the signing policy that the event `policy_event` introduced, if it may still be used.
+///
+/// It may be used while it is in force, and afterwards until its keys have signed a checkpoint that
+/// contains the next policy (the handover).
 pub(super) fn signing_under(ledger: &Ledger, policy_event: u64) -> Option<Policy> {
     let before = ledger.awaited_handovers().map(|(_, before)| before);
     let mut signing = ledger.signing_policy().into_iter().chain(before);
@@ -100,7 +102,8 @@ pub(super) fn signing_under(ledger: &Ledger, policy_event: u64) -> Option<Policy
 }
 
 impl Consensus {
-    /// Signs a checkpoint under the policy that event `policy_event` introduced.
+    /// Signs a log checkpoint under the signing policy that the event with the number
+    /// `policy_event` introduced.
     pub(in crate::raft) async fn cosign(
         &self,
         policy_event: u64,
@@ -113,8 +116,8 @@ impl Consensus {
             Err(NotSigned::Behind | NotSigned::Shrunk(_) | NotSigned::NotInForce) => {}
             Ok(_)
             | Err(NotSigned::NoKey(_) | NotSigned::NotAccepted(_) | NotSigned::Storage(_)) => {
-                // Report only failures under the policy in force. An earlier policy's keys may be
-                // permanently lost, which an operator cannot fix.
+                // Report only failures under the signing policy in force. An earlier policy's keys
+                // may be permanently lost, which an operator cannot fix.
                 if in_force == Some(policy_event) {
                     *cosigner.unable.lock() = signed.as_ref().err().cloned();
                 }
@@ -135,10 +138,11 @@ impl Consensus {
         let storage = |why: &dyn ToString| NotSigned::Storage(why.to_string());
         let mut applied = self.journal().last();
         let reached = async { applied.wait_for(|last| *last >= asked.size).await.map(drop) };
-        // A timeout is detected below, as `NotSigned::Behind`.
+        // Ignore a timeout here. The check below then fails with `NotSigned::Behind`.
         let _ = tokio::time::timeout(APPLIED_WITHIN, reached).await;
-        // A recovery may end the current log name (origin), and only the ledger's record of the
-        // recovery shows whether it did. Sign nothing until that record is applied.
+        // A recovery may change the name (origin) under which checkpoints are signed. Only the
+        // ledger's record of the recovery shows whether it did, so sign nothing until that record
+        // is applied.
         if self.serves().is_err() || !self.directory().is_epoch_recorded() {
             return Err(NotSigned::NotInForce);
         }
@@ -192,7 +196,8 @@ impl Consensus {
         has_policy.then(|| AcceptedPolicies::missing_file(&self.inner.config.tls)).flatten()
     }
 
-    /// Describes the conflicting histories that this node recently detected, if any.
+    /// Describes the two conflicting versions of the journal that this node recently detected, if
+    /// any.
     pub(crate) fn conflict_of_histories(&self) -> Option<String> {
         let conflict = self.inner.cosigner.conflict.lock();
         let lately = conflict.as_ref().filter(|(at, _)| at.elapsed() < CONFLICT_ALARM_TIMEOUT);

@@ -19,11 +19,11 @@ use crate::raft::state_machine::Applied;
 const TIME_BITS: u32 = 40;
 
 /// Tracks when this node was last known to be up to date, and when a quorum last existed. Each
-/// message from the leader carries the data for both times.
+/// message from the leader updates both times.
 ///
-/// The nodes' clocks differ, so a message's send time would not show its age. The leader instead
-/// echoes the local time that this node last reported to it. The message cannot be older than that
-/// time.
+/// The nodes' clocks differ, so a message's send time would not show its age. Instead, each
+/// follower reports its own local time, and the leader sends that value back in its later messages.
+/// The follower then knows that such a message was sent after that time.
 pub(crate) struct Freshness {
     own: OnceLock<(Raft, Arc<Applied>)>,
     acks: Mutex<HeartbeatAcks>,
@@ -43,8 +43,8 @@ impl Default for Freshness {
     }
 }
 
-/// A commit point: every entry that had been committed by time `at` has an index of at most
-/// `log_index`.
+/// A commit index with the time at which it was current: every entry that was committed by time
+/// `at` has an index of at most `log_index`.
 #[derive(Clone, Copy)]
 struct Mark {
     at: Instant,
@@ -55,10 +55,10 @@ struct Mark {
 struct FreshnessState {
     /// When a quorum last acknowledged the leader.
     quorum_at: Option<Instant>,
-    /// The latest time at which this node's current state was up to date: it has applied every
-    /// entry that was committed by then.
+    /// The latest time at which this node is known to have been up to date. The node has applied
+    /// every entry that was committed by then.
     current_at: Option<Instant>,
-    /// The commit point that this node is catching up to. Waiting only for `latest` would not work,
+    /// The commit index that this node is catching up to. It cannot simply wait for `latest`,
     /// because under load `latest` keeps advancing and might never be reached.
     awaited: Option<Mark>,
     latest: Option<Mark>,
@@ -70,7 +70,7 @@ struct FreshnessState {
 pub(in crate::raft) struct LeaderFreshness {
     /// When a majority of each voter set last acknowledged the leader.
     pub(in crate::raft) quorum_at: Instant,
-    /// Upper bound on the index of every entry that was committed at `quorum_at`.
+    /// Every entry that was committed by the time `quorum_at` has at most this index.
     pub(in crate::raft) committed_index: Option<u64>,
 }
 
@@ -80,8 +80,8 @@ pub(crate) fn whole_ms(age: Duration) -> u64 {
 }
 
 impl FreshnessState {
-    /// Records a newer commit point, if given. Then advances `current_at` to the time of the newest
-    /// commit point that this node has applied.
+    /// Records `committed`, a commit index with the time at which it was current. Then sets
+    /// `current_at` to the time of the newest recorded commit index that this node has applied.
     fn learn(&mut self, committed: Option<Mark>, applied_index: u64) {
         if let Some(mark) = committed
             && self.latest.is_none_or(|latest| latest.at < mark.at)
@@ -133,28 +133,30 @@ impl Freshness {
         // acknowledgement.
         let own = match voter_sets.iter().flatten().all(|id| *id == metrics.id) {
             true => now,
-            // If the thread pauses after `now` was read, the computed time is too early. That only
-            // overstates the staleness, which is safe.
+            // If the thread is paused after `now` was read, the computed time of the last quorum is
+            // too early. That only overstates the staleness, which is safe.
             false => now.checked_sub(metrics.last_quorum_acked?.into_inner().elapsed())?,
         };
         self.acks.lock().quorum_at(metrics.vote.leader_id, own, voter_sets)
     }
 
-    /// Returns this node's local time, for the leader to echo. Never 0.
+    /// Returns this node's local time, which the leader sends back in its later messages. Never 0.
     pub(in crate::raft) fn own_time(&self) -> u64 {
         let ms = u64::try_from(self.zero.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.process | ms.min((1 << TIME_BITS) - 1)
     }
 
-    /// Converts a local time that the leader echoed back to an instant. Returns `None` if the time
-    /// came from another process, such as an earlier run of this node.
+    /// Converts a local time that the leader sent back to this node into an `Instant`. Returns
+    /// `None` if the time came from another process, such as an earlier run of this node.
     fn said_at(&self, own_time: u64) -> Option<Instant> {
         let ms = own_time.checked_sub(self.process).filter(|ms| ms >> TIME_BITS == 0)?;
         self.zero.checked_add(Duration::from_millis(ms))
     }
 
-    /// Processes a leader's message that echoes this node's local time. `quorum_age` is the time
-    /// since the leader's last quorum, and `committed_index` is its commit index if known.
+    /// Processes a leader's message, which returns a local time that this node had reported.
+    ///
+    /// `quorum_age` is the time since the leader's last quorum, and `committed_index` is the
+    /// leader's commit index if known.
     pub(in crate::raft) fn heard(
         &self,
         echoed_time: u64,

@@ -46,8 +46,8 @@ pub(in crate::raft) struct HeartbeatAcks {
 }
 
 impl HeartbeatAcks {
-    /// Records an acknowledgement. It proves that the node had not voted in a later term when the
-    /// message was sent.
+    /// Records that a node acknowledged a message from the leader. This proves that the node had
+    /// not voted in a later term when the message was sent.
     pub(in crate::raft) fn took(&mut self, node_id: u64, (leader, sent_at): Sent) {
         if self.leader < Some(leader) {
             *self = Self { leader: Some(leader), sent_at: BTreeMap::new() };
@@ -75,7 +75,8 @@ impl HeartbeatAcks {
             latest.sort_unstable_by(|one, other| other.cmp(one));
             latest.get(set.len() / 2).copied()
         };
-        // `None` sorts first, so the result is `None` unless every set has a majority.
+        // `None` sorts first, so the result is `None` unless a majority of every voter set has
+        // acknowledged.
         voter_sets.iter().map(quorum_of).min().flatten()
     }
 }

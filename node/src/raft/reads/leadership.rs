@@ -24,17 +24,17 @@ use crate::raft::Raft;
 use crate::raft::consensus::Unavailable;
 use crate::raft::peers::network::Peers;
 
-/// Maximum number of outstanding requests per voter. An unreachable voter is skipped once it
-/// reaches the limit.
+/// Maximum number of unanswered requests to one voter. A voter that has reached the limit is sent
+/// no further request.
 const MAX_REQUESTS_PER_VOTER: usize = 64;
 
-/// The leadership claim that a round confirms.
+/// This node's claim to be the leader, which a quorum round asks the voters to confirm.
 struct Claim {
     vote: Vote,
-    /// The commit index at the start of the round. `None` until this leader has committed an entry
-    /// of its own term.
+    /// The commit index at the start of the quorum round. `None` until this leader has committed an
+    /// entry of its own term.
     committed: Option<u64>,
-    /// The voter sets. A majority of each must acknowledge the vote.
+    /// The voter sets. A majority of each set must confirm this node as the leader.
     voter_sets: Vec<BTreeSet<u64>>,
 }
 
@@ -89,8 +89,8 @@ impl Leadership {
         }
     }
 
-    /// Runs one round and returns the read index, which is the commit index at the start of the
-    /// round.
+    /// Runs one quorum round and returns the read index, which is the commit index at the start of
+    /// the round.
     pub(in crate::raft) async fn confirm(&self, timeout: Duration) -> Result<u64, Unavailable> {
         let claimed = tokio::time::timeout(timeout, self.claim()).await;
         let (claim, committed) = claimed.map_err(|_| Unavailable::NoQuorum)??;
@@ -140,7 +140,8 @@ impl Leadership {
                     && peers.is_known(voter, reply.metadata())
                     && reply.into_inner().confirmed
                 {
-                    // The round may have ended without this response.
+                    // Ignore the error: the quorum round may already have ended without this
+                    // response.
                     let _ = acknowledged_by.send(voter);
                 }
             });
@@ -161,8 +162,8 @@ impl Leadership {
             if let Some(committed) = claim.committed {
                 return Ok((claim, committed));
             }
-            // Wait for a relevant change before querying again. Every query makes openraft publish
-            // its metrics, so querying after any change would be a busy loop.
+            // Wait for a relevant change of openraft's metrics before querying it again. Every
+            // query itself changes the metrics, so querying after any change would be a busy loop.
             loop {
                 metrics.changed().await.map_err(|_| Unavailable::Stopped)?;
                 let now = metrics.borrow_watched();
@@ -177,8 +178,8 @@ impl Leadership {
     }
 }
 
-/// Returns whether this node acknowledges a leader's vote. It queries the Raft core, because the
-/// published metrics may predate a vote that the core has granted.
+/// Returns whether this node still accepts the leader that `asked` names. It queries the Raft core,
+/// because the published metrics may not yet show that the node has voted for a newer candidate.
 pub(in crate::raft) async fn acknowledges(raft: &Raft, asked: &Vote) -> Result<bool, Unavailable> {
     let own = raft.with_raft_state(|state| *state.vote_ref()).await;
     Ok(own.map_err(|_| Unavailable::Stopped)?.leader_id == asked.leader_id)

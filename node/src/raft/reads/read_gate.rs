@@ -21,16 +21,16 @@ use crate::raft::consensus::Unavailable;
 use crate::raft::peers::network::Peers;
 use crate::raft::reads::leadership::Leadership;
 
-/// A round fails if it has no quorum within this time.
+/// A quorum round for reads fails if a quorum has not responded within this time.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(3);
-/// Minimum interval between the starts of overlapping rounds. It is a quarter of the round trip
-/// between the cities, and keeps the load on the voters low.
+/// Minimum interval between the starts of two quorum rounds for reads, which limits the load on the
+/// voters. The interval is a quarter of the round-trip time between the cities.
 const ROUND_INTERVAL: Duration = Duration::from_millis(3);
 const QUEUE: usize = 16_384;
 
 type Reader = oneshot::Sender<Result<u64, Unavailable>>;
 
-/// A handle to the tasks that run the quorum rounds.
+/// A handle to the tasks that confirm the leader with a quorum, for linearizable reads.
 pub(in crate::raft) struct ReadGate {
     readers: mpsc::Sender<Reader>,
     leader_readers: mpsc::Sender<Reader>,
@@ -41,7 +41,7 @@ pub(in crate::raft) struct ReadGate {
 #[derive(Default)]
 pub(in crate::raft) struct Rounds {
     pub(in crate::raft) count: AtomicU64,
-    /// Total duration of all rounds.
+    /// Total duration of all quorum rounds, in microseconds.
     pub(in crate::raft) total_us: AtomicU64,
 }
 
@@ -71,7 +71,7 @@ impl ReadGate {
         Self { readers, leader_readers, rounds }
     }
 
-    /// Returns the read index, which this node must have applied before it serves the read.
+    /// Returns the read index: the log index that this node must apply before it serves the read.
     pub(in crate::raft) async fn round(&self) -> Result<u64, Unavailable> {
         ask(&self.readers).await
     }
@@ -165,7 +165,7 @@ mod tests {
 
     type Finish = oneshot::Sender<Result<u64, Unavailable>>;
 
-    /// Fake rounds that the test completes explicitly.
+    /// Fake quorum rounds that the test completes explicitly.
     struct Rounds {
         begun: mpsc::UnboundedReceiver<Finish>,
     }

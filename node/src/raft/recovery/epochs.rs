@@ -46,18 +46,18 @@ use crate::storage::{LogEnd, StorageError};
 /// reused for another kind of document.
 const PURPOSE: &str = "recovery-epoch";
 const PROOF_TIMEOUT: Duration = Duration::from_secs(2);
-/// Minimum interval between requests for an epoch proof.
+/// Minimum interval between requests for proof of a peer's recovery epoch.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
-/// Maximum number of nodes queued for a proof request.
+/// Maximum number of peers that wait to be asked for proof of their recovery epoch.
 const QUEUE: usize = 16;
 
-/// Why an epoch statement is rejected.
+/// Why the signed statement that begins a recovery epoch is rejected.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub(in crate::raft) enum InvalidEpochProof {
-    /// The statement has no valid node signature.
+    /// The statement that begins the recovery epoch has no valid node signature.
     #[error("{0}")]
     NotSigned(String),
-    /// The statement is inconsistent, or belongs to another cluster.
+    /// The statement that begins the recovery epoch is inconsistent, or belongs to another cluster.
     #[error("{0}")]
     Contradiction(&'static str),
 }
@@ -79,7 +79,7 @@ struct State {
 }
 
 impl Epochs {
-    /// Loads the epoch state from the data folder.
+    /// Loads the recovery epoch state from the data folder.
     pub(in crate::raft) fn open(config: &Arc<Config>) -> anyhow::Result<Self> {
         let data = &config.node.data_dir;
         let own = epoch::read(data)?;
@@ -112,8 +112,8 @@ impl Epochs {
         Ok(Self::new(config.clone(), own, later))
     }
 
-    /// Creates the state for a read-only copy, which has no peers. `number` is the epoch in its
-    /// ledger.
+    /// Creates the recovery epoch state of a read-only copy, which has no peers. `number` is the
+    /// recovery epoch in the copy's ledger.
     pub(in crate::raft) fn of_copy(config: &Arc<Config>, number: u64) -> Self {
         let id = EpochId { number, ..EpochId::default() };
         let own =
@@ -131,24 +131,24 @@ impl Epochs {
         Self { config, state: state.into(), told, to_ask: Some(to_ask).into() }
     }
 
-    /// Returns the id of this node's epoch.
+    /// Returns the id of this node's recovery epoch.
     pub(in crate::raft) fn own_id(&self) -> EpochId {
         self.state.read().own.as_ref().map_or_else(EpochId::default, |begun| begun.id)
     }
 
-    /// Returns the statement that began this node's epoch, or `None` in epoch 0.
+    /// Returns the signed statement that began this node's recovery epoch, or `None` in epoch 0.
     pub(in crate::raft) fn own(&self) -> Option<Arc<RecoveryEpochRecord>> {
         self.state.read().own.clone()
     }
 
-    /// Returns the statement that began a recovery epoch later than this node's epoch, if this node
-    /// has received such a statement.
+    /// Returns the signed statement that began a recovery epoch newer than this node's epoch, if
+    /// this node has received such a statement.
     pub(in crate::raft) fn later(&self) -> Option<Arc<RecoveryEpochRecord>> {
         self.state.read().later.clone()
     }
 
-    /// Returns the proof of the latest epoch that this node knows of. `recorded` is true if the
-    /// local ledger has recorded this node's epoch.
+    /// Returns the proof of the latest recovery epoch that this node knows of. `recorded` is true
+    /// if the local ledger has recorded this node's epoch.
     pub(in crate::raft) fn proof(
         &self,
         recorded: bool,
@@ -164,19 +164,20 @@ impl Epochs {
         }
     }
 
-    /// Checks that this node's epoch statement still verifies against the current peer CA file, as
-    /// it must at the next start.
+    /// Checks that the signed statement of this node's recovery epoch can be verified with the
+    /// current peer CA file. The next start requires that.
     ///
-    /// If the statement no longer verifies because the CA was replaced, a survivor signs it again
-    /// with its renewed TLS certificate. Any other node requests the new statement from the
-    /// survivors.
+    /// If verification fails because the CA was replaced, a survivor of the recovery signs the
+    /// statement again with its renewed TLS certificate. Any other node requests the new statement
+    /// from the survivors.
     pub(in crate::raft) fn check_proof(&self) -> Result<(), String> {
         let (config, Some(own)) = (&self.config, self.own()) else { return Ok(()) };
         let Err(why) = check(own.document.clone(), config) else { return Ok(()) };
         let needed = |why: String| format!("the proof of recovery epoch {}: {why}", own.id.number);
         if !own.names(config.node.id) {
             for survivor in &own.plan.survivors {
-                // If the queue is full, the next call of this function requests the proof again.
+                // If the queue is full, the next call of this function requests the proof of the
+                // recovery epoch again.
                 let _ = self.told.try_send(survivor.node_id);
             }
             return Err(needed(format!(
@@ -190,8 +191,8 @@ impl Epochs {
         self.replace_own(anew).map_err(|error| needed(error.to_string()))
     }
 
-    /// Replaces this node's epoch statement with a statement for the same epoch that is signed with
-    /// a valid TLS certificate.
+    /// Replaces the statement of this node's recovery epoch with a newly signed statement for the
+    /// same epoch.
     fn replace_own(&self, anew: RecoveryEpochRecord) -> Result<(), StorageError> {
         let mut state = self.state.write();
         epoch::write(&self.config.node.data_dir, &anew)?;
@@ -200,8 +201,8 @@ impl Epochs {
         Ok(())
     }
 
-    /// Returns whether a peer's epoch `its` equals this node's. If it may be a later epoch, queues
-    /// a request for the peer's proof.
+    /// Returns whether a peer is in the same recovery epoch as this node. `its` is the peer's
+    /// epoch. If that epoch may be newer, this also queues a request to the peer for proof of it.
     pub(in crate::raft) fn met(&self, node_id: u64, its: &str) -> bool {
         let (own, its) = (self.own_id(), its.parse::<EpochId>());
         let Ok(its) = its else { return false };
@@ -213,7 +214,7 @@ impl Epochs {
             && its != own
             && self.later().is_none_or(|later| later.id.number < its.number);
         if is_news {
-            // If the queue is full, the proof is requested after the peer's next message.
+            // If the queue is full, the peer's next message triggers the request for proof again.
             let _ = self.told.try_send(node_id);
         }
         its == own
@@ -284,7 +285,7 @@ impl Epochs {
     }
 }
 
-/// Signs this node's statement that it begins the plan's epoch.
+/// Signs the statement with which this node declares that it begins the plan's recovery epoch.
 pub(in crate::raft) fn state(
     config: &Config,
     plan: Vec<u8>,
@@ -297,7 +298,8 @@ pub(in crate::raft) fn state(
     sign(&config.tls, PURPOSE, statement.encode_to_vec())
 }
 
-/// Returns whether the cluster kept running in the old epoch after the recovery plan was made.
+/// Returns whether the cluster kept committing in the old recovery epoch after the recovery plan
+/// was made.
 ///
 /// If so, a majority of the surviving city is still in the old epoch, and too few nodes remain to
 /// execute the plan. This does not apply to a plan that the ledger has recorded, because that plan
@@ -309,18 +311,19 @@ fn old_epoch_continued(plan: &RecoveryPlan, own: u64, log: &LogEnd) -> bool {
     }
 }
 
-/// Returns whether the epoch `begun` supersedes the epoch `than`.
+/// Returns whether the recovery epoch `begun` supersedes the epoch `than`.
 ///
-/// If their numbers are equal, the plan that the ledger recorded wins. The other plan can never be
-/// recorded, because two plans that accept no loss share a survivor, and a survivor executes only
-/// one plan.
+/// If their numbers are equal, the epoch whose plan the ledger recorded wins. The other plan can
+/// never be recorded: two plans that accept no loss always share a survivor, and a survivor
+/// executes only one plan.
 fn is_later(begun: &RecoveryEpochRecord, than: Option<&RecoveryEpochRecord>) -> bool {
     let than = than.map_or_else(EpochId::default, |than| than.id);
     begun.id.number > than.number
         || (begun.id.number == than.number && begun.id != than && begun.recorded)
 }
 
-/// Validates the epoch statement in this node's data folder.
+/// Validates the signed statement that began this node's recovery epoch, as found in the data
+/// folder.
 fn check_own(begun: &RecoveryEpochRecord, config: &Config) -> anyhow::Result<()> {
     let data = config.node.data_dir.display();
     anyhow::ensure!(
@@ -348,8 +351,8 @@ fn check_own(begun: &RecoveryEpochRecord, config: &Config) -> anyhow::Result<()>
     })
 }
 
-/// Verifies an epoch statement. The signer must be a survivor of the plan, and two different people
-/// must have approved the plan.
+/// Verifies the statement that begins a recovery epoch. The signer must be a survivor in the
+/// recovery plan, and two different people must have approved the plan.
 fn check(
     document: SignedDocument,
     config: &Config,
@@ -381,7 +384,8 @@ fn check(
     }
 }
 
-/// Requests proofs from peers that claim a later epoch, until the node stops.
+/// Requests proof from each peer that claims to be in a newer recovery epoch. Runs until the node
+/// stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
     let epochs = consensus.directory().epochs();
     let Some(mut to_ask) = epochs.to_ask.lock().take() else { return };
@@ -401,8 +405,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
         told = refused;
         step_down_if_superseded(&consensus);
         tokio::time::sleep(RETRY_AFTER).await;
-        // Drop the proof requests that were queued in the meantime. A peer in a later epoch will be
-        // queued again at its next call.
+        // Drop the requests for proof of a recovery epoch that were queued in the meantime. If a
+        // peer is in a later epoch, its next call queues a new request.
         while to_ask.try_recv().is_ok() {}
     }
 }

@@ -43,7 +43,7 @@ pub(crate) enum RecoveryError {
          already executed, or was made for a different epoch; check `registryctl cluster status`"
     )]
     Epoch {
-        /// The epoch that the plan begins.
+        /// The recovery epoch that the plan begins.
         plan: u64,
         /// This node's epoch.
         own: u64,
@@ -107,7 +107,7 @@ pub(crate) enum RecoveryError {
          cities are up, so that nodes in both cities sign it"
     )]
     NotSealed(String),
-    /// The plan does not name this node, or has a different log position for it.
+    /// The recovery plan does not list this node, or lists it with a different log position.
     #[error(
         "this node's log ends at term {last_term}, index {last_index}, which does not match the \
          plan: the state has changed since the plan was made; make a new plan"
@@ -141,9 +141,9 @@ pub(crate) enum RecoveryError {
     TooFew {
         /// The number of survivors in the voter set.
         survivors: usize,
-        /// The size of the voter set.
+        /// The number of voters in the voter set.
         voters: usize,
-        /// The number of survivors needed to rule out a loss.
+        /// The number of survivors that guarantees that no acknowledged write is lost.
         needed: usize,
     },
     /// Some survivors' disks were restored from older copies.
@@ -156,10 +156,10 @@ pub(crate) enum RecoveryError {
         names: String,
         /// The number of survivors with a complete log.
         whole: usize,
-        /// The number of survivors needed to rule out a loss.
+        /// The number of survivors that guarantees that no acknowledged write is lost.
         needed: usize,
     },
-    /// This node cannot sign the epoch statement.
+    /// This node cannot sign the statement that begins the new recovery epoch.
     #[error(
         "this node cannot sign the statement that begins the new recovery epoch: {0}; correct \
          the node's peer key"

@@ -41,14 +41,15 @@ use crate::storage::recovery::epoch::{EpochId, RecoveryEpochRecord};
 
 /// A node that does not respond within this time counts as down.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// Maximum number of plans whose approvals are remembered.
+/// Maximum number of recovery plans whose approvals this node remembers.
 const PLANS: usize = 16;
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// A node's response to a hello request.
 enum ProbeResult {
     Hello(Box<HelloReply>),
-    /// The node is in an earlier epoch, so it is unaware of this node's recovery.
+    /// The node is in an earlier recovery epoch, so it does not know of the recovery that began
+    /// this node's epoch.
     OfEarlierEpoch,
     /// The node rejected the request for another reason.
     Refused,
@@ -64,7 +65,7 @@ struct Approvals {
 #[derive(Default)]
 pub(in crate::raft) struct Recovering {
     approvals: Approvals,
-    /// The requested action that needs the storage to be closed.
+    /// The recovery or wipe that was requested, if any. It runs once the storage is closed.
     asked: watch::Sender<Option<Closed>>,
 }
 
@@ -96,14 +97,14 @@ impl Consensus {
         self.directory().epochs().own().filter(|begun| begun.names(own))
     }
 
-    /// Returns the later epoch that other nodes have begun, if any.
+    /// Returns the newer recovery epoch that other nodes have begun, if any.
     pub(crate) fn later(&self) -> Option<Arc<RecoveryEpochRecord>> {
         self.directory().epochs().later()
     }
 
-    /// Returns the names of the nodes in `city` that respond, even with a rejection. A node does
-    /// not count if it is in an earlier recovery epoch, or knows that a later epoch has superseded
-    /// it.
+    /// Returns the names of the nodes in `city` that respond, even if only with a rejection. Nodes
+    /// that are in an earlier recovery epoch, or know that a recovery has excluded them, are left
+    /// out.
     pub(crate) async fn answering_in(&self, city: &str) -> Vec<String> {
         let members = self.directory().present().into_iter().filter(|member| member.city == city);
         let asked = members.map(async |member| match self.probe_member(&member).await? {
@@ -155,8 +156,8 @@ impl Consensus {
         let (plan, sha256) = decode_plan(bytes)?;
         self.check_plan(&plan)?;
         let by_plan = &self.inner.recovering.approvals.by_plan;
-        // Skip the rehearsal for a repeated approval. The first operator's command repeats its
-        // approval while it waits for the second operator.
+        // Skip the dry run of the recovery if this operator has already approved the plan. The
+        // first operator's command repeats its approval while it waits for the second operator.
         let is_repeated = by_plan.lock().get(&sha256).is_some_and(|people| people.contains(&actor));
         if !is_repeated {
             self.check_no_obstacles().await?;

@@ -12,15 +12,15 @@ use crate::storage::LogCounters;
 
 /// The log counts as idle this long after the last entry.
 const QUIET_AFTER: Duration = Duration::from_millis(500);
-/// Size of the burst that may be sent after a pause, expressed as the time that it would take at
-/// the configured rate.
+/// How much snapshot data may be sent in a burst after a pause. It is expressed as the time that
+/// sending this data takes at the configured rate.
 const BURST: Duration = Duration::from_millis(50);
 
 /// The rate limiter that all of a node's snapshot transfers share.
 #[derive(Clone)]
 pub(in crate::raft) struct SnapshotRateLimiter {
     log: Arc<LogCounters>,
-    /// The rate while entries are being appended. `None` means no limit.
+    /// The maximum transfer rate while log entries are being appended. `None` means no limit.
     bytes_per_s: Option<u64>,
     state: Arc<Mutex<State>>,
 }
@@ -28,7 +28,8 @@ pub(in crate::raft) struct SnapshotRateLimiter {
 struct State {
     appended_entries: u64,
     busy_until: Instant,
-    /// The time by which all admitted bytes would have been sent at the configured rate.
+    /// The time at which all snapshot bytes admitted so far will have been sent, at the configured
+    /// rate.
     free_at: Instant,
 }
 
@@ -63,7 +64,8 @@ impl SnapshotRateLimiter {
         }
     }
 
-    /// Returns when the bytes may be sent. `None` means immediately.
+    /// Returns the time at which the rate limit allows `bytes` more bytes to be sent. `None` means
+    /// immediately.
     fn admitted_at(&self, bytes: usize, now: Instant) -> Option<Instant> {
         let bytes_per_s = self.bytes_per_s?;
         let mut state = self.state.lock();

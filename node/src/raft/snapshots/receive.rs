@@ -12,7 +12,7 @@ use tonic::{Status, Streaming};
 use crate::env::{blocking, spawn_busy};
 use crate::storage::{ArrivingSnapshot, MANIFEST, SnapshotFolder, SnapshotStore, StorageError};
 
-/// Maximum number of received parts that wait to be written.
+/// Maximum number of received snapshot parts that wait to be written.
 const QUEUE_PARTS: usize = 8;
 /// Size limit of a manifest, which needs about 100 bytes per file.
 const MAX_MANIFEST_BYTES: usize = 8 << 20;

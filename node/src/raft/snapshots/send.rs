@@ -26,9 +26,10 @@ use crate::raft::Snapshot;
 use crate::raft::snapshots::pace::SnapshotRateLimiter;
 use crate::storage::{MANIFEST, SnapshotFolder, StorageError};
 
-/// Size of one part. It keeps both the overhead per part and the buffered data small.
+/// Size of the parts in which a snapshot is sent. This size keeps both the overhead per part and
+/// the amount of buffered data small.
 const PART_BYTES: usize = 256 << 10;
-/// Maximum number of parts that wait to be sent.
+/// Maximum number of snapshot parts that wait to be sent.
 const QUEUE_PARTS: usize = 8;
 
 /// Offers a snapshot and sends the data that the receiver is missing. Calls `holds` with the number

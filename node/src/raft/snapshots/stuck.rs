@@ -18,8 +18,10 @@ use tonic::Status;
 use crate::consensus_types::LeaderId;
 
 /// How long after a connection failure a snapshot transfer counts as stuck, unless the next attempt
-/// shows progress. A transfer that progresses should continue, because a new leader would have to
-/// start over.
+/// shows progress.
+///
+/// A stuck transfer can trigger an election. A transfer that progresses must not, because a new
+/// leader would have to start over.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The state of the snapshot transfer to each follower.
@@ -30,7 +32,7 @@ struct Transfer {
     leader: LeaderId,
     /// Bytes of the snapshot that the follower already had when the snapshot was last offered.
     held_bytes: u64,
-    /// Time of the first link failure since the transfer last made progress.
+    /// Time of the first connection failure since the snapshot transfer last made progress.
     failed_at: Option<Instant>,
 }
 
@@ -54,9 +56,9 @@ impl StuckSnapshots {
         });
     }
 
-    /// Records the end of a transfer attempt. Only a transport error can make the transfer count as
-    /// stuck, because a follower that rejects a snapshot would also reject another leader's
-    /// snapshot.
+    /// Records the end of an attempt to send a snapshot. Only a transport error can make the
+    /// transfer count as stuck, because a follower that rejects a snapshot would also reject
+    /// another leader's snapshot.
     pub(in crate::raft) fn ended(&self, id: u64, leader: LeaderId, failure: Option<&Status>) {
         if failure.is_some_and(|status| status.source().is_some()) {
             self.with(id, leader, |transfer| {

@@ -31,8 +31,8 @@ pub(in crate::raft) async fn run(consensus: Consensus, snapshot_log_bytes: u64) 
     }
 }
 
-/// The log index that the next snapshot must reach, which may not be applied yet. Openraft ignores
-/// a trigger while it builds a snapshot, so the index is stored and the trigger is repeated.
+/// The log index that the next snapshot must cover, which may not be applied yet. It is stored so
+/// that the trigger can be repeated, because openraft ignores a trigger while it builds a snapshot.
 struct SnapshotTarget {
     every_bytes: u64,
     since_bytes: u64,
@@ -40,9 +40,10 @@ struct SnapshotTarget {
 }
 
 impl SnapshotTarget {
-    /// Returns the log index that the next snapshot must reach, if a snapshot is due. The index
-    /// stays fixed until a snapshot covers it, because applying would never catch up with the
-    /// moving end of a busy log.
+    /// Returns the log index that the next snapshot must cover, if a snapshot is due.
+    ///
+    /// The index stays fixed until a snapshot covers it. Under load the log keeps growing, so a
+    /// target that followed the log's end would never be reached.
     fn look(&mut self, appended_bytes: u64, last_index: u64, newest: Option<u64>) -> Option<u64> {
         if newest >= self.up_to && appended_bytes - self.since_bytes >= self.every_bytes {
             (self.since_bytes, self.up_to) = (appended_bytes, Some(last_index));
@@ -59,11 +60,12 @@ fn newest_and_purged(consensus: &Consensus) -> (Option<u64>, Option<u64>) {
     (index(&metrics.snapshot), index(&metrics.purged))
 }
 
-/// Returns the last purged log index if the newest snapshot ends before it. A new snapshot must
-/// then close the gap.
+/// Returns the last purged log index if the newest snapshot ends before that index. A new snapshot
+/// is then needed.
 ///
-/// A power failure can leave the ledger ahead of the log. The log then continues after the ledger's
-/// last entry. A follower that received the older snapshot could not get the entries in between.
+/// Such a gap arises if a power failure leaves the ledger ahead of the log, because the log then
+/// resumes after the ledger's last entry. A follower that received the old snapshot could not get
+/// the entries in the gap.
 fn gap(newest: Option<u64>, purged: Option<u64>) -> Option<u64> {
     purged.filter(|_| purged > newest)
 }

@@ -18,32 +18,33 @@ use super::read_optional;
 use super::stored::StoredList;
 use crate::security::tls::TlsError;
 
-/// The lists that are in force on one port.
+/// The revocation lists that are in force on one port.
 pub(in crate::security) struct AcceptedLists {
     authorities: Vec<CertificateDer<'static>>,
     entries: Vec<Entry>,
     file: ListFile,
     revoked: Arc<Revoked>,
-    /// Counts the changes of `entries`, so that the store knows when it is out of date.
+    /// Counts the changes of `entries`, so that the store can detect when the lists on disk are out
+    /// of date.
     generation: u64,
 }
 
 struct Entry {
     list: Arc<RevocationList>,
-    /// The public key of the trusted CA that signed the list, if any did.
+    /// The public key of the trusted CA that signed the revocation list, if any did.
     signer: Option<Vec<u8>>,
-    /// Whether the list has been in this node's own list file. `retire_replaced_lists` resets this
-    /// flag.
+    /// Whether this revocation list has been in this node's own list file. `retire_replaced_lists`
+    /// resets this flag.
     was_in_file: bool,
 }
 
-/// The list file as it was last read.
+/// The revocation list file as it was last read.
 struct ListFile {
     path: PathBuf,
     bytes: Option<Vec<u8>>,
-    /// The lists in the file. Empty if the file is missing or unusable.
+    /// The revocation lists in the file. Empty if the file is missing or unusable.
     lists: Vec<Arc<RevocationList>>,
-    /// Why the file is unusable.
+    /// Why the revocation list file is unusable, if it is.
     fault: Option<String>,
 }
 
@@ -54,12 +55,12 @@ impl Entry {
 }
 
 impl AcceptedLists {
-    /// Accepts the lists that an earlier run stored, and the lists in the file at `path`.
+    /// Loads the revocation lists that were stored before the restart, and the lists in the file at
+    /// `path`.
     ///
     /// # Errors
-    /// If the file is unusable and no list is stored, or the stored lists are unusable and the file
-    /// has no list. The node would otherwise start without revocations that it is known to have
-    /// had.
+    /// Fails if the list file or the stored lists are unusable, and the other source has no list
+    /// either. Starting anyway could make the node accept certificates that were revoked.
     pub(in crate::security) fn load(
         path: PathBuf,
         authorities: &[CertificateDer<'static>],
@@ -90,11 +91,11 @@ impl AcceptedLists {
         }
     }
 
-    /// Accepts the lists from the list file. `read` is the result of reading that file.
+    /// Accepts the revocation lists in the list file. `read` is the result of reading that file.
     ///
     /// # Errors
-    /// If the file is unreadable, or its new content is not a revocation list. The lists accepted
-    /// earlier stay in force.
+    /// Fails if the file is unreadable, or if its new content is not a revocation list. The lists
+    /// accepted earlier stay in force.
     pub(in crate::security) fn accept_file(
         &mut self,
         read: Result<Option<Vec<u8>>, TlsError>,
@@ -122,8 +123,10 @@ impl AcceptedLists {
         parsed
     }
 
-    /// Accepts the CA-signed lists of a peer. Returns the first list that cannot be verified and
-    /// revokes a certificate that this port still accepts.
+    /// Accepts a peer's revocation lists if a trusted CA signed them.
+    ///
+    /// If a list cannot be verified but revokes a certificate that this port still accepts, returns
+    /// the first such list.
     pub(in crate::security) fn accept_from_peer(
         &mut self,
         lists: &[Arc<RevocationList>],
@@ -142,7 +145,7 @@ impl AcceptedLists {
         unverified.into_iter().find(|list| !list.is_covered_by(&in_force)).cloned()
     }
 
-    /// Verifies every list again after the CA file has changed.
+    /// Verifies every revocation list again after the CA file has changed.
     pub(in crate::security) fn trust(&mut self, authorities: &[CertificateDer<'static>]) {
         self.authorities = authorities.to_vec();
         let before = self.to_stored();
@@ -159,11 +162,11 @@ impl AcceptedLists {
         self.retire_replaced_lists();
     }
 
-    /// Retires each unverified list that the operator has replaced with a verified list or with
-    /// another CA's list.
+    /// Retires each unverified revocation list that the operator has replaced in the list file,
+    /// either with a verified list or with another CA's list.
     ///
-    /// A retired list stays in force, but is not offered to peers. They could never verify it, and
-    /// would raise an alarm that nobody can clear.
+    /// A retired list stays in force, but is not offered to peers. The peers could never verify it,
+    /// and would raise an alarm that nobody can clear.
     fn retire_replaced_lists(&mut self) {
         let in_file = &self.file.lists;
         let unverified: Vec<_> =
@@ -197,12 +200,13 @@ impl AcceptedLists {
         self.entries.iter().map(|entry| entry.list.clone()).collect()
     }
 
-    /// Returns the lists that other nodes need too, which are all except the retired lists.
+    /// Returns the revocation lists to share with other nodes: all accepted lists except those that
+    /// were retired.
     fn current(&self) -> impl Iterator<Item = &Entry> {
         self.entries.iter().filter(|entry| entry.signer.is_some() || entry.was_in_file)
     }
 
-    /// The lists that peers may fetch.
+    /// Returns the revocation lists that peers may fetch.
     pub(in crate::security) fn offered(&self) -> Vec<Arc<RevocationList>> {
         self.current().map(|entry| entry.list.clone()).collect()
     }
@@ -220,17 +224,17 @@ impl AcceptedLists {
         self.entries.iter().map(stored).collect()
     }
 
-    /// Why the list file is unusable.
+    /// Returns why the revocation list file is unusable, if it is.
     pub(in crate::security) fn file_fault(&self) -> Option<&str> {
         self.file.fault.as_deref()
     }
 
-    /// Returns the path of the list file if revocations that it once contained are now missing from
-    /// it.
+    /// Returns the path of the revocation list file if the file no longer contains a revocation
+    /// that it once contained.
     pub(in crate::security) fn regressed_file(&self) -> Option<&Path> {
         let is_lost = |entry: &Entry| {
-            // Ignore lists in the file that claim to supersede this entry. If their signature were
-            // valid, they would have replaced it already.
+            // Ignore any list in the file that claims to be newer than this accepted list. With a
+            // valid signature, it would already have replaced the accepted list.
             let genuine = self.file.lists.iter().filter(|list| !list.supersedes(&entry.list));
             entry.was_in_file && !entry.list.is_covered_by(&genuine.cloned().collect::<Vec<_>>())
         };

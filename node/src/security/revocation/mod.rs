@@ -37,14 +37,15 @@ impl OfferedLists {
         self.client.is_empty() && self.peer.is_empty()
     }
 
-    /// Returns whether `other` already revokes every certificate that these lists revoke.
+    /// Returns whether `other` already revokes every certificate that these revocation lists
+    /// revoke.
     pub(crate) fn is_covered_by(&self, other: &Self) -> bool {
         let is_covered = |port| self.of(port).iter().all(|list| list.is_covered_by(other.of(port)));
         is_covered(Port::Client) && is_covered(Port::Peer)
     }
 }
 
-/// The path of the list file that belongs to a CA file.
+/// Returns the path of the revocation list file that belongs to a CA file.
 pub(super) fn list_file(authority: &Path) -> PathBuf {
     authority.with_extension("crl")
 }

@@ -18,13 +18,13 @@ use crate::security::tls::TlsError;
 const CHECKSUM_PREFIX: &str = "#sha256=";
 const FROM_FILE_PREFIX: &str = "#from_file=";
 
-/// An accepted list as it is stored.
+/// An accepted revocation list as it is stored in the data folder.
 pub(in crate::security) struct StoredList {
     pub(super) list: Arc<RevocationList>,
     pub(super) was_in_file: bool,
 }
 
-/// Writes the accepted lists of one port to the data folder.
+/// Writes the accepted revocation lists of one port to the data folder.
 pub(in crate::security) struct ListStore {
     path: PathBuf,
     /// The value of `AcceptedLists::generation` that was last written to disk. The lock is held
@@ -38,7 +38,8 @@ fn stored_file(data_dir: &Path, port: Port) -> PathBuf {
     data_dir.join(format!("revoked-{}.crl", port.as_str()))
 }
 
-/// Reads the lists that are stored in a data folder. A folder without the file has no lists.
+/// Reads the revocation lists that are stored in a data folder. If their file does not exist, there
+/// are no lists.
 ///
 /// # Errors
 /// If the file is unreadable or corrupt.
@@ -89,8 +90,8 @@ impl ListStore {
         Self { path: stored_file(data_dir, port), written: Mutex::new(0), fault: Mutex::new(None) }
     }
 
-    /// Writes the lists if they have changed. Returns immediately if another write is in progress,
-    /// because the caller retries periodically.
+    /// Writes the revocation lists to disk if they have changed. Returns immediately if another
+    /// write is in progress, because the caller retries periodically.
     pub(in crate::security) fn persist(&self, lists: &Mutex<AcceptedLists>) {
         let Some(mut written) = self.written.try_lock() else { return };
         let (generation, stored) = {
@@ -123,7 +124,7 @@ impl ListStore {
         self.path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
     }
 
-    /// Returns the error of the last write, if that write failed.
+    /// Returns the error of the last attempt to store the revocation lists, if that attempt failed.
     pub(in crate::security) fn fault(&self) -> Option<String> {
         self.fault.lock().clone()
     }

@@ -75,8 +75,8 @@ pub(super) fn of_commits(
 ) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     let stands = raft.quorum_age.is_some_and(|age| age < QUORUM_FRESHNESS_TIMEOUT);
-    // An isolated node cannot know whether the other nodes commit. It reports only the missing
-    // quorum, below.
+    // A node that reaches no other voter cannot know whether the cluster still commits. It raises
+    // only the alarm for a missing quorum, below.
     let is_isolated = !stands && is_isolated(own, &raft.voter_sets, &raft.long_unreachable);
     if raft.commits_stall.is_some() && !is_isolated {
         let text = "nothing has been committed in the last few seconds: the cluster is not accepting \

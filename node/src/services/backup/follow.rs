@@ -20,10 +20,11 @@ const MESSAGE_BYTES: usize = 1 << 20;
 const DURABILITY_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How often a node without a quorum checks whether it has regained one.
 const QUORUM_POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// How long a node without a quorum stays silent before it ends the stream.
+/// How long a node without a quorum sends nothing before it ends the archiving stream.
 ///
-/// This is longer than the ten seconds after which a client leaves a silent node. A client retries
-/// indefinitely after silence, but gives up after a few streams that end.
+/// A client switches to another node after ten seconds of silence, so it normally leaves before
+/// this timeout. That is intended: a client retries indefinitely after silence, but gives up after
+/// a few streams have been ended by the node.
 const NO_QUORUM_SILENCE_TIMEOUT: Duration = Duration::from_secs(13);
 
 struct Following {
@@ -31,12 +32,12 @@ struct Following {
     consensus: Consensus,
     applied: watch::Receiver<u64>,
     next_index: u64,
-    /// The heartbeat timer. The first message is sent immediately, to tell the caller which cluster
-    /// it follows.
+    /// The heartbeat timer. The first message is sent immediately, so that the archiver learns
+    /// which cluster the log belongs to.
     pulse: HeartbeatTimer,
     comes_daily: bool,
-    /// The next log index that the archive must reach to count as up to date, and the time at which
-    /// that index was the last applied.
+    /// The log index that the archive must reach next, and the time at which that index was this
+    /// node's last applied index. Reaching the index makes the archive up to date as of that time.
     goal: Option<(u64, i64)>,
 }
 
@@ -82,7 +83,7 @@ impl Following {
             if is_quiet && !self.more(applied_log_index).await? {
                 continue;
             }
-            // Even a node without a quorum sends the first message, so that its log entries can
+            // Send the first message even without a quorum, so that this node's log entries can
             // still be archived.
             let (stamp, _) = self.gateway.applied_here().await;
             let first_index = self.next_index;
@@ -99,8 +100,8 @@ impl Following {
         }
     }
 
-    /// Records that the archive is up to date once the caller has passed the `goal` index. A caller
-    /// that requests more entries is assumed to have stored all earlier entries.
+    /// Records the archive as up to date once the archiver has received the log index in `goal`. An
+    /// archiver that requests more entries is assumed to have stored all earlier entries.
     fn note(&mut self, applied_log_index: u64) {
         let (index, at_ms) = *self.goal.get_or_insert_with(|| (applied_log_index, now_ms()));
         if self.next_index > index {

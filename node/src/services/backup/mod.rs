@@ -105,7 +105,7 @@ impl BackupService for Backups {
     }
 }
 
-/// Releases checkpoints that are no longer being fetched. Never returns.
+/// Releases the RocksDB checkpoints of backups that are no longer being fetched. Never returns.
 pub(super) async fn release_idle(pins: Option<Pins>) {
     match pins {
         Some(pins) => pins.release_idle().await,

@@ -25,10 +25,11 @@ use crate::storage::{BackupStore, SNAPSHOT_FORMAT, StorageError};
 
 /// Format version of the backup manifest.
 const FORMAT: u32 = 1;
-/// The purpose string in a manifest's signature.
+/// The label that is signed together with a backup's manifest, so that the signature cannot be
+/// reused for another kind of document.
 const PURPOSE: &str = "backup-manifest";
-/// A checkpoint is released after this time without a request, because it keeps obsolete RocksDB
-/// tables on disk.
+/// A backup's RocksDB checkpoint is released after this time without a request, because it keeps
+/// obsolete table files on disk.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const CHUNK_BYTES: usize = 256 << 10;
@@ -65,7 +66,8 @@ impl RetainedCheckpoint {
 }
 
 impl Pins {
-    /// Adopts the checkpoint that a previous run retained, and restarts its idle timer.
+    /// Adopts the RocksDB checkpoint that was retained for a backup before the restart, and
+    /// restarts its idle timer.
     pub(in crate::services) fn open(backups: BackupStore) -> Result<Self, StorageError> {
         let mut kept = None;
         for (id, document) in backups.kept()? {
@@ -179,7 +181,7 @@ impl Pins {
         }
     }
 
-    /// Releases the checkpoint, and returns whether any of its files was fetched.
+    /// Releases the backup's RocksDB checkpoint, and returns whether any of its files was fetched.
     pub(super) async fn end(&self, id: &str) -> Result<bool, Status> {
         let mut kept = self.kept.lock().await;
         let Some(ended) = kept.take_if(|kept| kept.id == id) else { return Ok(false) };
@@ -188,7 +190,8 @@ impl Pins {
         Ok(ended.was_fetched)
     }
 
-    /// Releases the checkpoint whenever it has been idle for too long. Never returns.
+    /// Releases the backup's RocksDB checkpoint whenever it has been idle for too long. Never
+    /// returns.
     pub(in crate::services) async fn release_idle(self) {
         loop {
             tokio::time::sleep(IDLE_CHECK_INTERVAL).await;

@@ -21,8 +21,8 @@ use crate::services::rpc::status;
 const LINES_PER_MESSAGE: usize = 16_384;
 /// Trades scanned per acquisition of the ledger's lock, which takes a few milliseconds.
 const TRADES_PER_SCAN: usize = 1 << 16;
-/// How many times to try scanning a day in batches. After that, the day is scanned under a single
-/// lock, which blocks writes.
+/// Maximum number of attempts to scan a day's trades in batches. After that, the ledger stays
+/// locked for the whole scan, which blocks writes.
 const TRIES: usize = 5;
 
 type Reply<T> = Result<Response<T>, Status>;
@@ -164,7 +164,7 @@ fn messages_of(lines: usize) -> usize {
     lines.div_ceil(LINES_PER_MESSAGE).max(1)
 }
 
-/// Builds the message with the given zero-based number.
+/// Builds one message of a stream of payment instructions. Messages are numbered from 0.
 fn part(
     stamp: &Stamp,
     found: &PaymentInstructions,

@@ -19,9 +19,9 @@ use crate::services::rpc::writes::writes;
 pub(super) struct Cash(pub(super) Gateway);
 
 impl Cash {
-    /// Denies a bank the right to book incoming money, unless `strict` controls are in force.
+    /// Refuses a bank's request to book incoming money, unless `strict` controls are in force.
     ///
-    /// Under `basic` controls only officers book receipts, so that no bank can create money.
+    /// Under `basic` controls only officers book incoming money, so that no bank can create money.
     async fn require_may_book(&self, caller: Caller) -> Result<(), Status> {
         if caller.principal.role != Role::Bank {
             return Ok(());
@@ -120,7 +120,8 @@ impl CashService for Cash {
     }
 }
 
-/// Clears a bank's figures if the caller may see names only. A bank still sees its own figures.
+/// Removes a bank's amounts if the caller may see only ids and names. A bank still sees its own
+/// amounts.
 fn show_to(caller: &Caller, bank: &mut Bank) {
     let own = caller.principal.role == Role::Bank
         && caller.principal.id() == Some(u64::from(bank.bank_id));
@@ -168,7 +169,7 @@ mod tests {
         assert_eq!(shown(&own, 103).proceeds_yuan, "");
         assert_eq!(shown(&own, 103).name, "a bank");
         assert_eq!(shown(&caller(Role::Registry, "officer-1", Scope::All), 103), bank(103));
-        // A firm whose account number equals the bank's id is not the bank.
+        // A firm must not be treated as the bank, even if its account number equals the bank's id.
         let firm = shown(&caller(Role::Firm, "102", Scope::Names), 102);
         assert_eq!((firm.deposited_yuan.as_str(), firm.interbank_yuan.as_str()), ("", ""));
     }

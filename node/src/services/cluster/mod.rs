@@ -46,8 +46,8 @@ impl ClusterService for Cluster {
         let _caller = Caller::of(request.extensions())?;
         let Gateway { config, certificates, replica, quotas, .. } = &self.0;
         let directory = replica.directory();
-        // Read these three values before the alarms, so that the response never shows one of these
-        // conditions without its alarm.
+        // Read the next three values before the alarms. Otherwise the response could show a
+        // condition, such as being superseded, without the alarm for it.
         let superseded_by_epoch = directory.superseded_by().unwrap_or(0);
         let unfinished_epoch = directory.unfinished().map_or(0, |begun| begun.id.number);
         let lacks_log_index = replica.lacks().unwrap_or(0);
@@ -78,7 +78,8 @@ impl ClusterService for Cluster {
             leader_id: raft.leader_id.unwrap_or(0),
             leader_client_address: leader.map_or_else(String::new, |leader| leader.client_address),
             last_log_index: raft.last_log_index,
-            // Taken from the ledger view rather than from Raft, so that it matches the digest.
+            // Use the ledger's applied index rather than Raft's, so that the index matches the
+            // state digest.
             applied_log_index: view.log_index,
             snapshot_log_index: raft.snapshot_log_index,
             state_digest: encode::digest(view.digest.0),
@@ -108,7 +109,8 @@ impl ClusterService for Cluster {
             lacks_log_index,
             strict_controls: view.ledger.is_strict_on(today(&view.ledger)),
             alarm_list: alarms.iter().map(Alarm::encoded).collect(),
-            // Never send 0, because clients read 0 as an older node that does not have this field.
+            // Never send 0, because clients take 0 to mean that the node runs an older release
+            // without this field.
             commit_age_ms: raft.commit_age.map_or(-1, |age| milliseconds(Some(age)).max(1)),
         }))
     }

@@ -99,8 +99,8 @@ async fn standing(
     LiveHistory::of(gateway, basis).read(read).await
 }
 
-/// Rejects an order of carry-over limits if the holdings that it states for the cut-off date differ
-/// from the journal.
+/// Rejects an order that sets carry-over limits, if its holdings for the cut-off date differ from
+/// those in the journal.
 ///
 /// Past events never change, so every node gives the same result at any time. The caller must have
 /// just made a linearizable read, so that this node's journal is up to date.

@@ -31,9 +31,10 @@ impl OffsetService for Offsets {
         mut request: Request<proto::AnswerInstructionRequest>,
     ) -> Result<Response<proto::OffsetInstructionReply>, Status> {
         let _caller = Caller::of(request.extensions())?;
-        // The issue time tells apart two instructions with the same number. A number can be reused
-        // only after a recovery, which restarts this node. The node can therefore check the issue
-        // time here and omit it from the log.
+        // A recovery can cause an instruction number to be reused, and the issue time distinguishes
+        // such instructions. A recovery also restarts this node, so the result of this check cannot
+        // become outdated before the command is applied. The issue time is therefore left out of
+        // the log.
         let issued_at_ms = std::mem::take(&mut request.get_mut().issued_at_ms);
         if issued_at_ms != 0 {
             let number = request.get_ref().instruction_id;

@@ -28,7 +28,7 @@ use crate::services::rpc::writes::Reply as _;
 use crate::services::settlement::auction;
 use crate::services::{holder, inclusive, lock, repo};
 
-/// Maximum number of proposals on one page. The next constant is the default.
+/// Maximum number of proposals on one page. The default is `USUAL_PER_PAGE`.
 const MOST_PER_PAGE: u32 = 100;
 const USUAL_PER_PAGE: u32 = 20;
 /// Maximum bytes of proposal content on one page, unless a single proposal is larger.
@@ -139,8 +139,9 @@ impl ControlService for Control {
         let (_, matter) = self
             .0
             .read(Consistency::Linearizable.into(), |ledger| {
-                // Reject an unknown proposal here. It might be created before this request is
-                // applied, and the caller's right to decline it would then be unchecked.
+                // Reject the request here if the proposal does not exist. Otherwise the proposal
+                // might be created before this request is applied, and be declined without a check
+                // of the caller's right to do so.
                 if !ledger.was_proposed(id) {
                     let message = format!("proposal {} does not exist", id.0);
                     return Err(Rejection::new(Reason::UnknownProposal, "proposal_id", message));

@@ -55,8 +55,8 @@ events! {
             let proposed = pledges::proposed(&pledge, *instrument, *quantity, terms, *expires_at);
             What::PledgeProposed(proposed)
         };
-        // `parties` is omitted, because one party must not learn which other accounts have held
-        // trades.
+        // `parties` is omitted, because a party must not learn which other accounts have trades
+        // that are on hold.
         Ledger::TopupsShortened { date, deadline, document, parties: _ } => {
             let (date, document) = (date.on_wire(), document.clone());
             What::TopupsShortened(proto::TopupsShortened { date, deadline_ms: deadline.0, document })

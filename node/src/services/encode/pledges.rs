@@ -8,8 +8,8 @@ use registry_ledger::{
 use registry_proto::registry as proto;
 use registry_proto::registry::freeze_target::Target;
 
-/// The legal notice in every pledge response. It warns that no law says that registering a pledge
-/// of allowances here creates a property right.
+/// The legal notice in a pledge response. It warns that no law guarantees that a pledge of
+/// allowances creates a property right by being registered here.
 pub(in crate::services) const NOTICE: i32 = proto::PledgeNotice::PriorityNotAssured as i32;
 
 pub(in crate::services) fn pledge(pledge: &Pledge) -> proto::Pledge {
@@ -226,7 +226,7 @@ pub(in crate::services) fn offered(
     }
 }
 
-/// Returns the word for the kind of asset that a court froze.
+/// Returns the name of the kind of asset that a court froze.
 pub(in crate::services) fn target_kind(target: &FreezeTarget) -> &'static str {
     match target {
         FreezeTarget::Account { .. } => "ACCOUNT",

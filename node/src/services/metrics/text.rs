@@ -10,8 +10,8 @@ use crate::services::alarms::{self, Alarm, Code};
 use crate::services::quota::{Quotas, Resource};
 use crate::services::rpc::requests::{BOUNDS, Requests};
 
-/// A writer for the Prometheus text format. It has only 17 lines, whereas `prometheus-client` 0.26
-/// would add three crates.
+/// A writer for the Prometheus text format. It is written by hand because it needs only 17 lines,
+/// whereas `prometheus-client` 0.26 would add three crates.
 struct Text(String);
 
 impl Text {

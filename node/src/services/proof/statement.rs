@@ -23,7 +23,8 @@ use crate::services::rpc::reading::Basis;
 const ENTRIES_LIMIT: u64 = 100_000;
 const ENTRIES_PER_PAGE: usize = 10_000;
 
-/// The asset that a total refers to: an instrument, or money at a bank.
+/// The asset for which a statement computes a total: allowances of one instrument, or money at one
+/// bank.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Of {
     Goods(InstrumentCode),

@@ -19,8 +19,8 @@ use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
 use crate::services::rpc::status;
 
-/// Most reads here use this node's local state. If something is missing there, the read is repeated
-/// as a linearizable read.
+/// The consistency of most reads in this module: they use this node's local state. If an item is
+/// missing there, the read is repeated as a linearizable read.
 const OWN_STATE: i32 = proto::Consistency::StaleOk as i32;
 
 fn sees_every_event(caller: &Caller) -> bool {
@@ -66,9 +66,9 @@ pub(super) async fn proof(
     let read =
         move |it: &LiveHistory| Ok((it.journal().event(number)?.bytes, it.event(number)?.salt));
     let (event, salt) = history(gateway).read_without_permit(read).await?;
-    // A caller may prove its right to an event by presenting the event's bytes, but only for a
-    // salted event, whose bytes cannot be guessed. Hashes are compared, because the timing of a
-    // byte comparison would leak the content.
+    // A caller that presents an event's bytes may get a proof of that event. This applies only to a
+    // salted event, whose bytes cannot be guessed. Compare hashes, because the timing of a byte
+    // comparison would leak the content.
     let is_shown = salt.is_some() && leaf_hash(&asked.canonical) == leaf_hash(&event);
     if !(is_shown || handover.is_some() || (sees_every_event(caller) && asked.canonical.is_empty()))
     {

@@ -13,10 +13,10 @@ use registry_proto::registry::freeze_target::Target;
 use crate::operations::account_named;
 use crate::services::encode;
 
-/// Maximum open proposals that one overview scans.
+/// Maximum number of open proposals that are scanned for one account overview.
 const PROPOSALS: usize = 1_000;
-/// Maximum bytes of proposal content that one overview scans. Only imports of opening balances are
-/// larger, and they concern no existing account.
+/// Maximum bytes of proposal content that are scanned for one account overview. The only larger
+/// proposals are imports of opening balances, which concern no existing account.
 const BYTES: usize = 1 << 20;
 
 /// Returns the open proposals about the account, and whether the scan stopped at a limit.

@@ -19,7 +19,7 @@ pub(super) struct Cursor {
     pub(super) period: [u8; 8],
     pub(super) after_event: u64,
     pub(super) through_event: u64,
-    /// The position of the last entry returned.
+    /// The position of the last statement entry on the previous page.
     pub(super) place: EntryPlace,
 }
 
@@ -129,7 +129,7 @@ mod tests {
             Cursor::of(&request, AccountId(account), bank).map_err(|refused| refused.reason)
         };
         assert_eq!(with(asked.clone(), 17, None), Ok(given));
-        // The period need not be repeated.
+        // A request with a cursor need not repeat the statement's period.
         assert_eq!(with(Default::default(), 17, None), Ok(given));
         let mismatch = Err(Reason::CursorMismatch);
         assert_eq!(with(asked.clone(), 18, None), mismatch);

@@ -55,7 +55,7 @@ pub(in crate::services) struct EventSelection {
     about: Option<Subject>,
     /// If set, only the postings of this account or bank are shown.
     only_own: Option<Own>,
-    /// If set, no postings are shown, and pledges to other banks are hidden.
+    /// If set to a bank, events are shown without postings, and pledges to other banks are hidden.
     only_pledged_to: Option<BankId>,
 }
 
@@ -107,7 +107,7 @@ impl EventSelection {
     }
 }
 
-/// The postings that a caller with `Scope::Own` may see.
+/// The postings that a firm or bank may see in an event.
 #[derive(Clone, Copy)]
 enum Own {
     /// A firm sees the postings of its own account.
@@ -229,7 +229,8 @@ pub(in crate::services) fn watch(
     replies.boxed()
 }
 
-/// Builds the selection for a filter. A firm or bank must filter by its own account or bank id.
+/// Determines which events the caller may see for the filter `about`. A firm must filter by its own
+/// account, and a bank by its own id.
 fn wanted<T>(request: &Request<T>, about: Option<Subject>) -> Result<EventSelection, Status> {
     let caller = match about {
         Some(Subject::Account(id)) => Caller::of_account(request.extensions(), id.0.into())?,
@@ -335,8 +336,8 @@ fn found(
         }
         subject => journal.history(subject, after, limit.events)?,
     };
-    // The list has every matching event up to `last` if it is shorter than the limit, or if it
-    // extends past `last`.
+    // The list is complete up to the event `last` if it is shorter than the limit, or if it extends
+    // past `last`.
     let all = numbers.len() < limit.events || numbers.last().is_some_and(|number| *number > last);
     let (mut events, mut bytes, mut through) = (Vec::new(), 0, after);
     for number in numbers.into_iter().filter(|number| *number <= last) {
@@ -369,7 +370,7 @@ fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, Co
     if let Own::Bank(bank) = own {
         hide_other_parties(&mut event, bank);
     }
-    // The canonical bytes are omitted, because they would reveal the other parties' postings.
+    // Omit the event's canonical bytes too, because they would reveal the other parties' postings.
     event.postings.retain(|posting| match (own, posting) {
         (Own::Account(own), Posting::Goods { account, .. } | Posting::Cash { account, .. }) => {
             *account == own
@@ -383,8 +384,8 @@ fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, Co
     Ok(events::event(&event, Vec::new()))
 }
 
-/// Hides a repo's parties that have no cash posting at this bank. A bank must not learn its
-/// customer's counterparty.
+/// Hides each party of a repo that has no cash posting at this bank, because a bank must not learn
+/// its customer's counterparty.
 fn hide_other_parties(event: &mut Event, own: BankId) {
     let paid_there = |party: AccountId| {
         event.postings.iter().any(|posting| {
@@ -400,7 +401,7 @@ fn hide_other_parties(event: &mut Event, own: BankId) {
                 *party = AccountId(0);
             }
         }
-        // The actor could be either party.
+        // Hide the actor too, because the actor could be the seller or the buyer.
         event.actor.clear();
     }
 }
@@ -410,7 +411,7 @@ struct Watch {
     gateway: Gateway,
     wanted: EventSelection,
     after: u64,
-    /// Whether the journal is known to reach `after`.
+    /// Whether the event with the number `after` is known to exist.
     is_position_valid: bool,
     last: watch::Receiver<u64>,
     pulse: HeartbeatTimer,
@@ -450,9 +451,9 @@ impl Watch {
         Ok(reply)
     }
 
-    /// Returns whether the journal is known to reach the stream's position.
+    /// Returns whether the event after which this stream starts is known to exist.
     ///
-    /// A lagging follower cannot tell from its own state, so the position is rejected only after a
+    /// A lagging follower may not have that event yet, so the position is rejected only after a
     /// linearizable read. Without a quorum the result is false, and the check is repeated before
     /// the next message.
     async fn validate_position(&self) -> Result<bool, Status> {
@@ -467,8 +468,8 @@ impl Watch {
     async fn events(&mut self, last: u64) -> Result<WatchEventsReply, Status> {
         let (gateway, wanted, after) = (&self.gateway, self.wanted, self.after);
         gateway.must_serve()?;
-        // The response promises that no matching event up to `through_event` was omitted. Scan up
-        // to the last event that the stamp covers, or until the message is full.
+        // The response promises to include every matching event up to `through_event`. Scan up to
+        // the last event that this node has applied, or until the message is full.
         let (stamp, applied) = gateway.applied_here().await;
         let last = last.max(applied);
         let look = |basis| page(LiveHistory::of(gateway, basis), wanted, after, last, FEED_MESSAGE);
@@ -491,7 +492,7 @@ mod tests {
     use crate::services::rpc::feed::HEARTBEAT_INTERVAL;
     use crate::services::rpc::reading_tests::{Served, reason};
 
-    /// Uses a read-only copy, because a copy never has a quorum.
+    /// The test uses a read-only copy, because a copy never has a quorum.
     #[tokio::test]
     async fn a_feed_that_is_cut_off_says_how_old_it_is_and_ends() {
         let copy = Served::new().await;
@@ -514,8 +515,8 @@ mod tests {
         }
     }
 
-    /// A read-only copy stands in for any node without a quorum. Such a node cannot know whether
-    /// other nodes have more events.
+    /// A node without a quorum cannot know whether other nodes have more events. The test uses a
+    /// read-only copy as such a node.
     #[tokio::test]
     async fn a_node_without_a_quorum_never_says_that_a_position_is_beyond_the_end() {
         let copy = Served::new().await;

@@ -292,7 +292,8 @@ impl Queries {
         })
     }
 
-    /// Returns the current end of the journal, and the validated account and bank.
+    /// Validates the requested account and bank, and returns them together with the position of the
+    /// journal's last event.
     async fn present(
         &self,
         basis: Basis,
@@ -327,7 +328,7 @@ fn asked(ledger: &Ledger, account: u64, bank: u32) -> Result<AccountQuery, Rejec
     Err(Rejection::new(Reason::UnknownAccount, "account_id", text))
 }
 
-/// Decodes a requested point in history.
+/// Decodes the point in history that a query is about: an event, a log index or a day.
 fn moment(given: Option<&proto::Moment>, field: &str) -> Result<history::Moment, Rejection> {
     let inside = |name: &str| format!("{field}.{name}");
     match given.and_then(|given| given.at.as_ref()) {

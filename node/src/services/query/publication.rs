@@ -117,8 +117,8 @@ impl PublicationService for Publications {
     }
 }
 
-/// Returns today's date if the caller may see only the totals as of the last publication cut-off.
-/// Returns `None` if it may see current totals.
+/// Returns today's date if the caller may see only the market totals as of the last publication
+/// cut-off. Returns `None` if the caller may see current totals.
 pub(in crate::services) fn cut_off_day(ledger: &Ledger, caller: &Caller) -> Option<Date> {
     Some(today(ledger)).filter(|today| !caller.sees_live_totals() && ledger.is_strict_on(*today))
 }

@@ -44,7 +44,7 @@ pub(super) fn page(
     })
 }
 
-/// Resolves the period to event numbers, which all later pages reuse.
+/// Converts the statement's period to a range of event numbers, which all later pages reuse.
 fn begin(
     source: &LiveHistory,
     request: &GetPeriodStatementRequest,
@@ -54,7 +54,8 @@ fn begin(
     let given = |field: &str, given: Option<_>| given.map(|at| moment(Some(at), field)).transpose();
     let from = given("from", request.from.as_ref())?.unwrap_or(Moment::Event(0));
     let to = given("to", request.to.as_ref())?.unwrap_or(Moment::Event(end.event));
-    // Reject a period that ends before it starts, before looking up either end in the journal.
+    // Reject a period that ends before it starts, without first looking up its start and end in the
+    // journal.
     let both = request.from.is_some() && request.to.is_some();
     let reversed = match (from, to) {
         (Moment::Event(from), Moment::Event(to))

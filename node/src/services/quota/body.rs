@@ -13,7 +13,8 @@ use tonic::codegen::http::HeaderMap;
 use super::{Identity, LimitReached, Permit, Quotas, Resource};
 use crate::services::rpc::status;
 
-/// The first message of a call is exempt from the byte limit if it is no larger than this.
+/// A message of at most this size is exempt from the byte limit if it is the first message of its
+/// call.
 ///
 /// The response to a write is always this small, so the limit never hides that a write was applied.
 /// The limit on open calls bounds the total size of these messages.
@@ -76,7 +77,8 @@ pub(super) struct Framing {
 }
 
 impl Framing {
-    /// Consumes `data`, and returns whether a new message starts in it.
+    /// Consumes the next bytes of the stream, and returns whether a new gRPC message starts in
+    /// them.
     pub(super) fn advance(&mut self, mut data: &[u8]) -> bool {
         let mut has_new_message = false;
         while !data.is_empty() {

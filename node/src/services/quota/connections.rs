@@ -21,10 +21,10 @@ use crate::security::accept::Secured;
 use crate::security::{Certificates, Port, Principal};
 use crate::services::rpc::status;
 
-/// How long a refused connection stays open, so that its first calls get an explanation.
+/// How long a refused connection stays open, so that its first calls get an error with the reason.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
-/// Maximum number of refused connections that are kept open for an explanation. Any further refused
-/// connection is closed immediately.
+/// Maximum number of refused connections that stay open briefly, so that the caller can be told the
+/// reason. Any further refused connection is closed immediately.
 const MAX_EXPLAINED_REFUSALS: usize = 32;
 
 type Admissions = UnboundedReceiver<io::Result<Secured>>;

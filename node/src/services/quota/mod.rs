@@ -23,12 +23,12 @@ use crate::config::LimitsConfig;
 use crate::env::open_files;
 use crate::security::{Principal, Role};
 
-/// The exchange, officers, auditors and operators each get this multiple of a participant's
-/// limits.
+/// The limits of the exchange, officers, auditors and operators are this many times the limits of a
+/// participant.
 const INSTITUTION_FACTOR: u64 = 8;
-/// How long the alarm stays active after the last refusal.
+/// How long the alarm stays active after a caller was last refused at a limit.
 const ALARM_DURATION: Duration = Duration::from_secs(60);
-/// Minimum time between two log lines about refusals.
+/// Minimum time between two log lines about callers that were refused at a limit.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A resource that callers use on this node.
@@ -57,7 +57,8 @@ impl Resource {
 /// An amount of each [`Resource`].
 type Amounts = [u64; Resource::ALL.len()];
 
-/// The class of a caller, which determines how much of the node's total resources it may use.
+/// The class of a caller, which determines how much of the node's total resources the caller may
+/// use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Class {
     Participant,
@@ -65,7 +66,8 @@ enum Class {
     Operator,
 }
 
-/// A caller as the limits count it. All representatives of a firm share one identity.
+/// The identity against which a caller's resource use is counted. All representatives of a firm
+/// share one identity.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Identity {
     name: Arc<str>,
@@ -164,7 +166,8 @@ impl Quotas {
         self.state.lock().total[resource as usize]
     }
 
-    /// Returns the latest refusal, if it is recent enough for an alarm.
+    /// Returns the limit that most recently caused a refusal, if that was recent enough for an
+    /// alarm.
     pub(crate) fn recent_refusal(&self) -> Option<LimitReached> {
         let (at, refusal) = self.state.lock().last_refusal.clone()?;
         (at.elapsed() < ALARM_DURATION).then_some(refusal)
@@ -211,7 +214,7 @@ impl Quotas {
         Err(refusal)
     }
 
-    /// Reserves an amount regardless of the limits.
+    /// Reserves an amount of a resource, regardless of the limits.
     fn acquire_anyway(
         self: &Arc<Self>,
         caller: &Identity,
@@ -234,7 +237,7 @@ impl Quotas {
     }
 }
 
-/// A reserved amount, which is released when the permit is dropped.
+/// A reserved amount of a resource, which is released when the permit is dropped.
 struct Permit {
     quotas: Arc<Quotas>,
     caller: Identity,

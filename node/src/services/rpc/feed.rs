@@ -36,13 +36,13 @@ impl HeartbeatTimer {
         self.told_at = Some(Instant::now());
     }
 
-    /// Returns the time since the last message.
+    /// Returns the time since the stream last sent a message.
     pub(in crate::services) fn quiet_for(self) -> Duration {
         self.told_at.map_or(Duration::ZERO, |at| at.elapsed())
     }
 
-    /// Waits for the future `news`, and returns `None` if a heartbeat is due first. At the start of
-    /// a stream, a heartbeat is due immediately.
+    /// Waits for the stream's next data (`news`), and returns `None` if a heartbeat is due first.
+    /// At the start of a stream, a heartbeat is due immediately.
     pub(in crate::services) async fn news<T>(self, news: impl Future<Output = T>) -> Option<T> {
         let due_at = self.told_at.map_or_else(Instant::now, |at| at + HEARTBEAT_INTERVAL);
         tokio::time::timeout_at(due_at, news).await.ok()
@@ -65,7 +65,8 @@ impl Gateway {
     /// heartbeat.
     ///
     /// # Errors
-    /// Fails if this node has no quorum (except for the first heartbeat), or may not serve reads.
+    /// Fails if this node may not serve reads. After the stream's first heartbeat, it also fails if
+    /// this node has no quorum.
     pub(in crate::services) async fn heartbeat_stamp(
         &self,
         pulse: HeartbeatTimer,
@@ -115,8 +116,8 @@ mod tests {
         assert!((HEARTBEAT_INTERVAL..PROMISED).contains(&pulse.quiet_for()));
     }
 
-    /// Every new streaming RPC must be added to `FEEDS` if it is endless, or otherwise to
-    /// `ANSWERS`.
+    /// Every new streaming RPC must be added to one of two lists: `FEEDS` if the stream never ends,
+    /// and `ANSWERS` otherwise.
     #[test]
     fn every_stream_is_a_feed_or_answers_what_was_asked() {
         const FEEDS: [&str; 3] = [

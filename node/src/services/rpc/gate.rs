@@ -38,8 +38,8 @@ const HEALTH_SERVICE: &str = "grpc.health.v1.Health/";
 pub(crate) struct Gate<S> {
     port: Port,
     services: S,
-    /// The source of the cluster id and recovery epoch. `None` on ports where callers do not send
-    /// them.
+    /// Provides this node's cluster id and recovery epoch, to compare with the caller's. `None` on
+    /// ports where callers do not send these values.
     directory: Option<Directory>,
     /// The call metrics, if this port records them.
     requests: Option<Arc<Requests>>,

@@ -93,8 +93,8 @@ impl Gateway {
         status::unavailable(reason, client_address)
     }
 
-    /// Converts the ledger's response to a stamp and receipt, or to an error status. `cluster` is
-    /// the result of [`Gateway::cluster_stamp`].
+    /// Converts the ledger's response to response metadata (`Stamp`) and a receipt, or to an error
+    /// status. `cluster` is the result of [`Gateway::cluster_stamp`].
     pub(in crate::services) fn answered(
         &self,
         answer: Answer,

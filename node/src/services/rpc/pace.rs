@@ -24,7 +24,8 @@ use crate::services::quota::Identity;
 /// Burst allowance: an idle caller may immediately make as many calls as its rate allows in this
 /// time.
 const BURST: Duration = Duration::from_secs(1);
-/// Maximum delay of a call. A call that would wait longer is refused after this delay.
+/// Maximum time for which the rate limit delays a call. A call that would have to wait longer is
+/// refused after this time.
 pub(in crate::services) const LONGEST_WAIT: Duration = Duration::from_secs(2);
 const BYTES_PER_CALL: u32 = 1 << 10;
 /// When more callers than this are tracked, the idle callers are forgotten.
@@ -34,8 +35,8 @@ const MAX_TRACKED_CALLERS: usize = 10_000;
 pub(in crate::services) struct RateLimits {
     per_call: Duration,
     is_trading: Box<dyn Fn() -> bool + Send + Sync>,
-    /// For each caller, the time at which all its earlier calls would have finished at the allowed
-    /// rate.
+    /// For each caller, the time at which all its calls so far will have been admitted, at the
+    /// allowed rate.
     free_at: Mutex<HashMap<String, Instant>>,
 }
 
@@ -45,7 +46,7 @@ pub(in crate::services) struct RateLimiter {
     caller: String,
 }
 
-/// When the rate limit lets a call run.
+/// The rate limiter's decision on when a call may run.
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::services) enum Turn {
     Now,
@@ -107,8 +108,8 @@ impl RateLimiter {
 struct PacedBody {
     body: Body,
     pace: RateLimiter,
-    /// Whether the first frame was sent. That frame is not delayed, because its call has already
-    /// waited.
+    /// Whether the response's first frame was sent. That frame is never delayed, because the call
+    /// has already waited for the rate limit.
     has_begun: bool,
     held: Option<(Frame<Bytes>, Pin<Box<Sleep>>)>,
 }
@@ -132,8 +133,8 @@ impl http_body::Body for PacedBody {
             };
             let bytes = u32::try_from(frame.data_ref().map_or(0, Bytes::len)).unwrap_or(u32::MAX);
             let cost = self.pace.all.per_call.saturating_mul(bytes) / BYTES_PER_CALL;
-            // Cap the cost of a frame, so that one large response does not get the caller's next
-            // calls refused.
+            // Limit how much of the caller's rate one frame uses up, so that one large response
+            // does not cause the caller's next calls to be refused.
             let turn = self.pace.take(cost.min(LONGEST_WAIT), Duration::MAX);
             match (turn, std::mem::replace(&mut self.has_begun, true)) {
                 (Turn::At(at), true) => self.held = Some((frame, Box::pin(sleep_until(at)))),

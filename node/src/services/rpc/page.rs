@@ -14,8 +14,8 @@ pub(in crate::services) struct Page<T> {
 }
 
 impl Gateway {
-    /// Reads one page. `look` receives a limit of one more than the page size, to detect a further
-    /// page.
+    /// Reads one page of a list. `look` is asked for one item more than the page size, which shows
+    /// whether another page follows.
     pub(in crate::services) async fn page<T>(
         &self,
         consistency: i32,

@@ -22,9 +22,9 @@ const STALE_READ_QUORUM_TIMEOUT: Duration = Duration::from_secs(1);
 /// The state on which a read is based.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::services) enum Basis {
-    /// Everything that was committed when the request arrived.
+    /// The read sees everything that was committed when the request arrived.
     Quorum,
-    /// The entries that this node has applied. Other nodes may have more.
+    /// The read sees the entries that this node has applied. Other nodes may have newer entries.
     OwnState,
 }
 

@@ -42,7 +42,8 @@ pub(crate) struct Method {
     pub(crate) name: &'static str,
     /// Whether the method responds with a stream, whose status arrives at its end.
     streams: bool,
-    /// Call counts by duration: one bucket per bound, and one for longer calls.
+    /// Call counts by duration: one bucket for each duration in `BOUNDS`, and a last bucket for
+    /// slower calls.
     within: [AtomicU64; BOUNDS.len() + 1],
     total_us: AtomicU64,
     refused: AtomicU64,
@@ -105,7 +106,8 @@ impl Method {
         errors.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Returns the cumulative call count for each bound, followed by the total.
+    /// Returns the latency histogram: for each duration in `BOUNDS`, the number of calls that took
+    /// at most that long. The last element counts all calls.
     pub(crate) fn cumulative(&self) -> [u64; BOUNDS.len() + 1] {
         let mut sum = 0;
         std::array::from_fn(|at| {

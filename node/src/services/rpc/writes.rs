@@ -23,8 +23,8 @@ pub(in crate::services) trait Reply: Sized {
     fn of(stamp: Stamp, receipt: Receipt) -> Result<Self, Status>;
 }
 
-/// Implements `Reply` from rows of the form `Name: receipt => { fields }`. Every reply gets a
-/// stamp.
+/// Implements `Reply` from rows of the form `Name: receipt => { fields }`. Every reply also gets
+/// the response metadata (`stamp`).
 macro_rules! replies {
     ($($name:ident: $receipt:pat => {$($field:ident: $value:expr),*};)+) => {$(
         impl Reply for proto::$name {

@@ -18,9 +18,9 @@ use crate::services::encode;
 use crate::services::rpc::gateway::{Gateway, unexpected};
 use crate::services::rpc::status;
 
-/// Trades per log entry.
+/// Number of trades that one delivery step covers. Each step is one log entry.
 const TRADES_PER_STEP: u32 = 4_096;
-/// Maximum steps per call that are proposed but have no response yet.
+/// Maximum number of delivery steps that one call may have in flight.
 const STEPS_IN_FLIGHT: usize = 6;
 
 type Answer = Pin<Box<dyn Future<Output = Result<(Stamp, Receipt), Status>> + Send>>;
@@ -29,9 +29,10 @@ struct Delivery {
     gateway: Gateway,
     caller: Caller,
     date: String,
-    /// Sequence number of the first trade in the next step to propose.
+    /// Sequence number of the first trade of the next delivery step.
     next_sequence: u64,
-    /// The day's last sequence number, known after the first step's response.
+    /// The number of trades of the day, which is known once the first delivery step has its
+    /// response.
     trade_count: Option<u64>,
     in_flight: FuturesOrdered<Answer>,
 }
@@ -68,8 +69,8 @@ impl Delivery {
         Some(answer.and_then(|(stamp, receipt)| self.reply(stamp, receipt)))
     }
 
-    /// Proposes steps up to `STEPS_IN_FLIGHT`. The first step is sent alone, because its response
-    /// gives the number of trades.
+    /// Proposes delivery steps until `STEPS_IN_FLIGHT` are in flight. The first step is sent alone,
+    /// because its response gives the number of trades.
     fn fill(&mut self) -> Result<(), Status> {
         loop {
             let more = match self.trade_count {

@@ -24,7 +24,8 @@ use crate::services::rpc::status;
 /// Maximum trades in flight per stream. At the limit the stream is not read, which applies
 /// backpressure to the sender.
 const TRADES_IN_FLIGHT: usize = 2_048;
-/// Maximum number of already received trades that are proposed in one batch.
+/// Maximum number of trades that are proposed in one batch. A batch takes only trades that have
+/// already arrived.
 const MAX_BATCH_TRADES: usize = 256;
 
 /// A future that yields the responses to one batch of trades.
@@ -38,8 +39,8 @@ struct Trades {
     /// The total number of trades in `in_flight`.
     unanswered: usize,
     stopping: watch::Receiver<bool>,
-    /// Why the request stream is no longer read. An error is reported only after the responses that
-    /// are still in flight.
+    /// Set once the request stream has ended or failed. A failure is reported to the caller only
+    /// after the trades in flight have their responses.
     stopped: Option<Result<(), Status>>,
 }
 
@@ -101,7 +102,8 @@ impl Trades {
         let mut proposal = self.gateway.replica.proposal();
         let mut command =
             LogCommand { actor: self.caller.principal.actor(), signature: None, command: None };
-        // Trades that enter the log have no outcome until `fill_in` sets it.
+        // A trade that is proposed has no outcome in its reply yet. `fill_in` adds the outcome
+        // later.
         let mut replies = Vec::with_capacity(requests.len());
         for request in requests {
             match request {
@@ -124,8 +126,8 @@ impl Trades {
     }
 }
 
-/// Takes the request id out of the command, for the response. An oversized id is replaced by an
-/// empty id, so that it uses no memory while the rejection waits to be sent.
+/// Moves the request id out of the command, so that the response can repeat it. An oversized id is
+/// replaced by an empty id, so that it uses no memory while the rejection waits to be sent.
 fn take_id(command: &mut LogCommand) -> String {
     match &mut command.command {
         Some(Command::SettleTrade(request)) if request.request_id.len() <= REQUEST_ID_BYTES => {

@@ -30,14 +30,14 @@ type Answer = Pin<Box<dyn Future<Output = Result<(Stamp, Receipt), Status>> + Se
 /// A chunk, with the exchange's signature if it has one.
 pub(in crate::services) type Offer = (SubmitTradesRequest, Option<Bytes>);
 
-/// Tracks which of this node's streams proposed the last chunk.
+/// Tracks which of this node's `SubmitTrades` streams proposed the most recent chunk of trades.
 #[derive(Default)]
 pub(in crate::services) struct Turns {
     streams: AtomicU64,
     last: Mutex<Turn>,
 }
 
-/// A stream's number, and the Raft term in which it proposed.
+/// Identifies the stream that proposed a chunk of trades, and the Raft term at that time.
 #[derive(Default, PartialEq, Eq)]
 struct Turn {
     stream: u64,
@@ -51,18 +51,19 @@ struct Submission {
     turns: Arc<Turns>,
     number: u64,
     in_flight: FuturesOrdered<Answer>,
-    /// Whether the chunk in flight must get its response before another is proposed.
+    /// Whether the chunk in flight must get its response before the next chunk is proposed.
     alone: bool,
     /// A received chunk that is waiting until no other chunk is in flight, because it must be
     /// proposed alone.
     held: Option<Offer>,
-    /// Why the request stream is no longer read. An error is reported only after the responses that
-    /// are still in flight.
+    /// Set once the request stream has ended or failed. A failure is reported to the caller only
+    /// after the chunks in flight have their responses.
     stopped: Option<Result<(), Status>>,
 }
 
-/// Streams one response per chunk, in order. The first failure ends the stream. The ledger rejects
-/// any later chunks that are already in the log, because chunk numbers must have no gaps.
+/// Streams one response per chunk of trades, in order. The first failure ends the stream. Later
+/// chunks may already be in the log, but the ledger rejects them, because chunk numbers must have
+/// no gaps.
 pub(in crate::services) fn answers(
     gateway: Gateway,
     turns: Arc<Turns>,
@@ -116,13 +117,18 @@ impl Submission {
         }
     }
 
-    /// Proposes a chunk, holds it until it may be proposed, or records why it cannot be proposed.
+    /// Proposes a chunk of trades, queues it until it may be proposed, or records why it cannot be
+    /// proposed.
     ///
-    /// Two streams may send the same day with different content. The ledger would reject this
-    /// stream's chunk 1 because that number is taken, but would accept its chunk 2 after the other
-    /// stream's chunk 1. A chunk is therefore pipelined only if no other stream has proposed since
-    /// this stream's previous chunk, and the day has no chunk with this number yet. Any other chunk
-    /// is proposed alone.
+    /// Two streams may send different trades for the same day, and their chunks must not be mixed.
+    /// Suppose that the other stream's chunk 1 is accepted first. The ledger then rejects this
+    /// stream's chunk 1, but would accept its chunk 2. A chunk is therefore pipelined only if both
+    /// of these are true:
+    ///
+    /// - No other stream has proposed since this stream's previous chunk.
+    /// - The day has no chunk with this number yet.
+    ///
+    /// Any other chunk must be the only chunk in flight on its stream.
     async fn offer(&mut self, (request, signature): Offer) {
         let repeats = repeats(&self.gateway, &request.chunk).await;
         let mut last = self.turns.last.lock();

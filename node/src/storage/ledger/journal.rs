@@ -42,13 +42,13 @@ pub(crate) struct Journal {
 #[derive(Default)]
 struct Tail {
     events: VecDeque<Arc<SealedEvent>>,
-    /// How many of the oldest entries of `events` were already handed to the writer thread.
+    /// Number of events at the front of `events` that were already handed to the writer thread.
     flushed: usize,
 }
 
 impl Tail {
-    /// Returns the number of the first event that is held in memory, and up to `limit` of those
-    /// events, starting at `from`. Event numbers have no gaps.
+    /// Returns the number of the first event in memory, and up to `limit` events from memory,
+    /// starting at the event `from`. Event numbers have no gaps.
     fn from(&self, from: u64, limit: usize) -> (u64, Vec<Arc<SealedEvent>>) {
         let first = self.events.front().map_or(u64::MAX, |event| event.ordinal);
         let before = usize::try_from(from.saturating_sub(first)).unwrap_or(usize::MAX);
@@ -70,7 +70,7 @@ impl Journal {
         Self { db, tail, last: watch::Sender::new(last), recent_tiles }
     }
 
-    /// Appends events that the ledger has just finalized.
+    /// Appends the events that the ledger has just produced and hashed.
     pub(crate) fn append(&self, events: Vec<SealedEvent>) {
         let Some(last) = events.last().map(|event| event.ordinal) else { return };
         self.tail.lock().events.extend(events.into_iter().map(Arc::new));
@@ -125,7 +125,8 @@ impl Journal {
     /// event is returned regardless of its size.
     ///
     /// # Errors
-    /// Returns [`StorageError::Corrupt`] if the first event is missing. A gap is never skipped.
+    /// Returns [`StorageError::Corrupt`] if the first requested event is missing. A gap is never
+    /// skipped.
     pub(crate) fn read(
         &self,
         range: RangeInclusive<u64>,
@@ -152,7 +153,7 @@ impl Journal {
             })?;
         }
         // Continue with the events in memory. If the page already refused an event from the
-        // database, it accepts none of them.
+        // database, it refuses these events too.
         for event in &tail {
             if !page.take(event.ordinal, event.bytes.clone()) {
                 break;
@@ -205,8 +206,9 @@ impl Journal {
             }
             Ok(())
         })?;
-        // Merge the results from memory and from the database, which may overlap. Only the first
-        // `limit` merged events are known to have no gaps, because neither source was read further.
+        // Merge the events from memory and from the database, which may overlap. Each source was
+        // read for only `limit` events, so the merged list may have gaps after its first `limit`
+        // events.
         found.extend(waiting);
         found.sort_unstable();
         found.dedup();
@@ -214,11 +216,10 @@ impl Journal {
         Ok(found)
     }
 
-    /// Finds the batch of trades that contains a trade's sequence number, and returns the number of
-    /// that batch's event.
+    /// Returns the number of the event that records the batch containing a given trade.
     ///
-    /// That is the day's last batch that starts at or before the sequence number. Returns `None` if
-    /// `wanted` is not a sequence number.
+    /// That batch is the day's last batch that starts at or before the trade's sequence number.
+    /// Returns `None` if `wanted` does not identify a trade by its sequence number.
     pub(crate) fn covering(&self, wanted: Subject) -> Result<Option<u64>, StorageError> {
         let Some((kind, date, place)) = places(wanted) else { return Ok(None) };
         // Read the events in memory before the database, so that an event that is written in
@@ -262,8 +263,8 @@ impl Journal {
     }
 }
 
-/// Collects consecutive events from the database and from memory. After refusing one event it
-/// accepts no more, so the next read starts where this page ends.
+/// Collects consecutive events from the database and from memory. Once an event does not fit, no
+/// later event is added, so the next read can start where this page ends.
 struct Page {
     events: Vec<StoredEvent>,
     /// The event numbers still to be read.
@@ -419,9 +420,10 @@ fn subject_key(subject: Subject, ordinal: Option<u64>) -> Vec<u8> {
     key
 }
 
-/// For a subject that identifies a batch of trades, returns the kind byte of its key, its date and
-/// its first sequence number. A batch is trades that were accepted, or tried for delivery,
-/// together.
+/// If `subject` is a batch of trades, returns the type byte of its index key, its date and its
+/// first trade's sequence number.
+///
+/// The trades of a batch were accepted together, or were part of the same delivery attempt.
 fn places(subject: Subject) -> Option<(u8, Date, u64)> {
     match subject {
         Subject::PlacesTaken(date, first) => Some((30, date, first)),

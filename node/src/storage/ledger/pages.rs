@@ -28,11 +28,12 @@ const SLOT_HEADER_BYTES: usize = size_of::<u16>() + size_of::<u32>();
 pub(in crate::storage) enum Step<'a> {
     Put(&'a [u8]),
     Delete,
-    /// Replaces these slots of a page.
+    /// Overwrites the given slots of a page, and leaves its other slots unchanged.
     Merge(&'a [u8]),
 }
 
-/// Calls `take` with each RocksDB operation that writes the changes, in key order.
+/// Converts the changed records to RocksDB operations, and calls `take` with each operation in key
+/// order.
 pub(in crate::storage) fn steps(
     changes: &Changes,
     mut take: impl FnMut(&[u8], Step<'_>) -> Result<(), StorageError>,
@@ -154,7 +155,8 @@ fn belongs_to_page(key: &[u8], page: &[u8]) -> bool {
     })
 }
 
-/// Sets `page` to the key of the page that holds a dense record, or clears it if `key` is empty.
+/// Sets `page` to the key of the page that holds the consecutively numbered record `key`. Clears
+/// `page` if `key` is empty.
 fn set_page_key(page: &mut Vec<u8>, key: &[u8]) {
     page.clear();
     let Some((prefix, number)) = key.split_last_chunk::<NUMBER_BYTES>() else { return };
@@ -172,7 +174,7 @@ mod tests {
         [&[7][..], &number.to_be_bytes()].concat()
     }
 
-    /// Encodes the slots that one write of these records adds to their page.
+    /// Encodes these records as the slots of one write to their page.
     fn written(records: &BTreeMap<u32, Vec<u8>>) -> Vec<u8> {
         let mut slots = Vec::new();
         for (number, value) in records {

@@ -35,7 +35,7 @@ use crate::storage::{StorageError, direct_io, io_error};
 const RECORD_PREFIX: u8 = b'r';
 const MARK_KEY: &[u8] = b"mark";
 /// The newest storage format that this release writes and reads. It is used from version 13 of the
-/// rules, whose new records an older release would otherwise report as corruption.
+/// rules on, because an older release would report that version's new records as corruption.
 pub(crate) const MARK_FORMAT: u32 = 11;
 /// The storage format of a ledger under version 12 of the rules.
 const MARK_FORMAT_OF_CONTROLS: u32 = 10;
@@ -128,7 +128,8 @@ pub(in crate::storage) fn open_read_only(folder: &Path) -> Result<DB, StorageErr
         .map_err(StorageError::rocks("open the ledger database"))
 }
 
-/// Returns the options for events, which are written once, in order, and read while the node runs.
+/// Returns the RocksDB options for events, which are written once, in order, and read while the
+/// node runs.
 fn journal_options() -> Options {
     let mut options = Options::default();
     options.set_write_buffer_size(16 << 20);
@@ -139,8 +140,10 @@ fn journal_options() -> Options {
 /// The name of RocksDB's first manifest file.
 const FIRST_MANIFEST: &str = "MANIFEST-000001";
 
-/// Removes table files that a crash left behind before RocksDB had ingested them. Also refuses a
-/// used folder whose `CURRENT` file is missing, because RocksDB would treat it as a new database.
+/// Removes table files that a crash left behind before RocksDB had ingested them.
+///
+/// Also fails if the folder was used before but has no `CURRENT` file, because RocksDB would treat
+/// it as a new database.
 fn tidy(folder: &Path) -> Result<(), StorageError> {
     let listing = match fs::read_dir(folder) {
         Err(e) if e.kind() == ErrorKind::NotFound => return Ok(()),
@@ -183,11 +186,11 @@ fn record_options() -> Options {
     options.set_write_buffer_size(WRITE_BUFFER_BYTES);
     // Recent data is soon rewritten, so only the lower levels are compressed.
     options.set_compression_per_level(&PACKED_LEVELS);
-    // While the node runs, it reads only the trades of finished days from this database. The
+    // While the node runs, it reads this database only for the trades of finished days. The
     // memtable therefore need not be sorted, and many files may accumulate before compaction.
     options.set_merge_operator_associative("registry.page", pages::join);
-    // Reading a finished day would search all files. The prefix filter skips the files that have no
-    // trades of that day.
+    // Without a prefix filter, reading a finished day's trades would search all files. The filter
+    // skips the files that have no trades of that day.
     options.set_prefix_extractor(SliceTransform::create_fixed_prefix(DAY_PREFIX_BYTES));
     let mut tables = BlockBasedOptions::default();
     tables.set_bloom_filter(FILTER_BITS, false);
@@ -246,9 +249,9 @@ fn ingest(
     db: &DB,
     LedgerWrite { changes, events, mark, .. }: &LedgerWrite,
 ) -> Result<(), StorageError> {
-    // There is no write-ahead log, so the memtable must be flushed before the new tables become
-    // durable. After a crash, the stored events may then be newer than the stored records. That is
-    // harmless, because replaying the log writes the same events again.
+    // There is no write-ahead log, so the events must be flushed from the memtable before the new
+    // table files become durable. After a crash, the stored events may then be newer than the
+    // stored records. That is harmless, because replaying the log writes the same events again.
     let mut batch = WriteBatch::default();
     put_events(&mut batch, journal::family(db)?, events);
     write_batch(db, batch)?;
@@ -520,7 +523,8 @@ pub(in crate::storage) fn read_beginning(
     Ok(())
 }
 
-/// Calls `take` for the record at a stored key, or for each record if the key is a page.
+/// Calls `take` once for each record in a stored value, which is either one record or a page of
+/// records.
 fn each_record(
     stored: &[u8],
     value: &[u8],
@@ -543,7 +547,7 @@ fn read_records(db: &DB, batches: &SyncSender<HashedRecords>) -> Result<(), Stor
         let (key, value) = item.map_err(StorageError::rocks(READ))?;
         each_record(&key, &value, &mut |key, value| batch.push(key, value))?;
         if batch.bytes.len() >= BATCH_BYTES && batches.send(std::mem::take(&mut batch)).is_err() {
-            // The loader has stopped on an error, which it reports.
+            // The loader has stopped because of an error, and reports that error itself.
             return Ok(());
         }
     }

@@ -36,7 +36,8 @@ impl StoredRecords for Records {
 #[derive(Clone)]
 pub(in crate::storage) struct StoredDays {
     pub(in crate::storage) store: DayStore,
-    /// Days that are finished and written, but not evicted yet.
+    /// Finished settlement days whose trades are written to the database, but not yet evicted from
+    /// memory.
     written: Arc<Mutex<Vec<Date>>>,
 }
 
@@ -45,8 +46,8 @@ impl StoredDays {
         Self { store: DayStore::new(Records(Arc::clone(db))), written: Arc::default() }
     }
 
-    /// Records that a write to the database has completed. `finished` are the days that were
-    /// finished when the write began, which may now be evicted.
+    /// Records that a write to the database has completed. `finished` lists the settlement days
+    /// that were finished when the write began. Their trades may now be evicted from memory.
     pub(in crate::storage) fn written(&self, finished: &[Date]) {
         self.written.lock().extend_from_slice(finished);
     }

@@ -22,8 +22,8 @@ const ROOT: u8 = b't';
 /// tree's right edge are requested repeatedly as they grow.
 const RECENT_TILES: usize = 64;
 
-/// Cached tiles (blocks of Merkle tree hashes) by level and index. Each holds as many hashes as the
-/// largest request for it so far.
+/// Cached tiles (blocks of Merkle tree hashes) by level and index. For each tile, the cache holds
+/// the longest version that has been requested so far.
 #[derive(Default)]
 pub(in crate::storage) struct RecentTiles(Mutex<BTreeMap<(u8, u64), Vec<Hash>>>);
 

@@ -38,7 +38,7 @@ enum Job {
     Flush { done: oneshot::Sender<Result<(), StorageError>> },
 }
 
-/// Handle of the writer thread.
+/// A handle to the thread that writes the ledger's records to disk.
 #[derive(Clone)]
 pub(crate) struct LedgerStore {
     jobs: Sender<Job>,
@@ -207,8 +207,10 @@ impl Writer {
         self.db.read().as_ref().map_or_else(|| Err(stopped()), work)
     }
 
-    /// Loads a snapshot's ledger. That ledger will read finished days from this node's database,
-    /// which is correct because it is used only after the snapshot's records have been swapped in.
+    /// Loads the ledger of a snapshot.
+    ///
+    /// The loaded ledger reads finished days from this node's database, not from the snapshot. That
+    /// is safe, because the snapshot's records replace the database before the ledger is used.
     fn prepare(&self, from: &Path) -> Result<OpenedLedger, StorageError> {
         prepare(&self.folder, from, Loader::with_eviction(self.days.store.clone()))
     }

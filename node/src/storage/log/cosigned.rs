@@ -21,7 +21,8 @@ impl LogStore {
         self.shared.disk.note(Note::Cosigned)?.map_or_else(|| Ok(Vec::new()), |it| decode(&it))
     }
 
-    /// Stores the checkpoints. They are durable when the call returns.
+    /// Stores the last log checkpoints that this node signed. They are durable when the call
+    /// returns.
     pub(crate) async fn write_cosigned(&self, checkpoints: &[Checkpoint]) -> io::Result<()> {
         let lines: String = checkpoints.iter().map(Checkpoint::to_string).collect();
         let bytes = format!("{FORMAT}\n{lines}").into_bytes();

@@ -20,7 +20,7 @@ pub(crate) enum Note {
     Format,
     /// The highest entry that each member is known to have acknowledged.
     Watermarks,
-    /// The log checkpoints that this node signed last.
+    /// The most recent log checkpoints that this node signed, one for each log name.
     Cosigned,
 }
 

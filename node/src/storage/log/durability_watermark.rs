@@ -46,8 +46,8 @@ pub(crate) enum DurabilityWatermark {
 }
 
 impl DurabilityWatermark {
-    /// Opens or creates the file that records this node's last acknowledgement. Returns the open
-    /// file and its content.
+    /// Opens or creates the file that records the last log entry and vote that this node
+    /// acknowledged. Returns the open file and its content.
     pub(crate) fn open(folder: &Path) -> Result<(Self, Acknowledged), StorageError> {
         if let Some(disk) = simulated_disk::simulated(folder) {
             return simulated(disk);
@@ -73,8 +73,8 @@ impl DurabilityWatermark {
         Ok((Self::File { file, path }, acknowledged))
     }
 
-    /// Reads the last acknowledgement that is recorded in a log folder, if any, without modifying
-    /// anything.
+    /// Reads the last log entry and vote that this node acknowledged, if the log folder records
+    /// them. Modifies nothing.
     pub(crate) fn look(folder: &Path) -> Result<Option<Acknowledged>, StorageError> {
         let path = folder.join(NAME);
         match File::open(&path) {

@@ -64,7 +64,7 @@ pub struct SimulatedDisk(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
-    /// The content that the node reads.
+    /// The disk's current content, including unsynced writes.
     written: Content,
     /// The content that remains after a power cut that loses all unsynced writes.
     durable: Content,
@@ -205,7 +205,8 @@ impl SimulatedDisk {
         DiskCopy(self.0.lock().written.clone())
     }
 
-    /// Returns whether this disk's node knows of committed entries that `copy` does not contain.
+    /// Returns whether this disk records entries as committed that the older `copy` does not
+    /// contain.
     #[must_use]
     pub fn has_committed_beyond(&self, copy: &DiskCopy) -> bool {
         let DiskCopy(older) = copy;
@@ -307,8 +308,9 @@ impl LogDisk for SimulatedDisk {
             if let LogChange::CutThrough(index) = change {
                 let kept = state.written.entries.split_off(&(index + 1));
                 let mut gone = std::mem::replace(&mut state.written.entries, kept);
-                // Retain only the committed entries for the simulation's checks. The later entries
-                // may never have been committed, and a snapshot replaces them.
+                // Keep the purged entries for the simulation's checks, but only the committed
+                // entries. Later entries may never have been committed, and a snapshot replaces
+                // them.
                 let committed = state.written.place(Note::Committed);
                 drop(gone.split_off(&(committed + 1)));
                 state.purged.append(&mut gone);

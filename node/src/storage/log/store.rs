@@ -265,13 +265,14 @@ pub(crate) struct LogEnd {
 }
 
 impl LogEnd {
-    /// Returns the position by which logs of different nodes are compared.
+    /// Returns the last entry's term, leader and index. Comparing these values shows which node has
+    /// the newest log.
     pub(crate) fn position(&self) -> LogPosition {
         (self.last_term, self.last_leader_node_id, self.last_index)
     }
 }
 
-/// The index range of a log that is not in use.
+/// The index range of a log that no running node has open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LogExtent {
     /// The last index that was purged because a snapshot covers it.

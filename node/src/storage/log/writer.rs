@@ -143,8 +143,8 @@ pub(in crate::storage) async fn write_group(
                 changes.push(LogChange::CutThrough(through.index));
                 changes.push(LogChange::Write(Note::Purged, log_id));
                 if acknowledged.next_index <= through.index {
-                    // A snapshot replaced the log. Its last entry may have an older leader than the
-                    // uncommitted entries that it replaced.
+                    // A snapshot replaced the whole log. Record the leader of the snapshot's last
+                    // entry, even if the replaced, uncommitted entries came from a newer leader.
                     acknowledged.next_index = through.index + 1;
                     acknowledged.last = Some(through.leader_id);
                 }
@@ -158,8 +158,8 @@ pub(in crate::storage) async fn write_group(
             }
         }
     }
-    // If the group only updates the commit index, it needs no fsync. The next synced write makes
-    // that update durable.
+    // If this group of jobs only updates the commit index, it needs no fsync. The next synced write
+    // makes that update durable.
     let started = Instant::now();
     let durably = !waiters.is_empty();
     #[cfg(feature = "planted")]

@@ -23,10 +23,10 @@ use crate::storage::{StorageError, io_error, sync_folder};
 const OWN: &str = "recovery.epoch";
 const LATER: &str = "recovery.later";
 const CHECK_BYTES: usize = 32;
-/// Format version of the statements that this release writes and reads.
+/// Format version of the recovery epoch statements that this release writes and reads.
 pub(crate) const FORMAT: u32 = 1;
 
-/// Identifies an epoch. The number alone is not enough, because two independently planned
+/// Identifies a recovery epoch. The number alone is not enough, because two independently planned
 /// recoveries can have the same number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct EpochId {
@@ -66,14 +66,15 @@ pub(crate) struct RecoveryEpochRecord {
     pub(crate) id: EpochId,
     pub(crate) plan: RecoveryPlan,
     pub(crate) approved_by: Vec<String>,
-    /// The format version of the statement.
+    /// The format version of the statement that begins the recovery epoch.
     pub(crate) format: u32,
-    /// The signer's evidence of how much of the log was acknowledged before the recovery.
+    /// The signing node's record of the log entries that were acknowledged before the recovery.
     pub(crate) evidence: Option<Evidence>,
-    /// The id of the signing node, as claimed in the statement.
+    /// The id of the node that signed the recovery epoch's statement, as the statement itself
+    /// claims.
     pub(crate) said_by: u64,
-    /// Whether the ledger has recorded this recovery. If so, no other plan with the same epoch
-    /// number can succeed.
+    /// Whether the ledger has recorded this recovery. If so, no other recovery plan with the same
+    /// epoch number can succeed.
     pub(crate) recorded: bool,
     /// The signed document, with purpose "recovery-epoch" and an `EpochStatement` as content.
     pub(crate) document: SignedDocument,
@@ -99,22 +100,23 @@ impl RecoveryEpochRecord {
     }
 }
 
-/// Reads the statement that began the folder's epoch. Returns `None` in epoch 0.
+/// Reads the signed statement that began this data folder's recovery epoch. Returns `None` in
+/// epoch 0.
 pub(crate) fn read(folder: &Path) -> Result<Option<RecoveryEpochRecord>, StorageError> {
     read_file(folder, OWN)
 }
 
-/// Durably stores the statement that began the folder's epoch.
+/// Durably stores the signed statement that began this data folder's recovery epoch.
 pub(crate) fn write(folder: &Path, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
     write_file(folder, OWN, begun)
 }
 
-/// Reads the statement of a later epoch that other nodes began and this folder has not joined.
+/// Reads the signed statement of a newer recovery epoch that other nodes began without this node.
 pub(crate) fn read_later(folder: &Path) -> Result<Option<RecoveryEpochRecord>, StorageError> {
     read_file(folder, LATER)
 }
 
-/// Durably stores the statement of a later epoch that other nodes began.
+/// Durably stores the signed statement of a newer recovery epoch that other nodes began.
 pub(crate) fn write_later(folder: &Path, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
     write_file(folder, LATER, begun)
 }

@@ -61,8 +61,9 @@ fn ends_at(found: &Acknowledged, survivor: &Survivor) -> bool {
     (term, node_id, found.next_index.saturating_sub(1)) == survivor.position()
 }
 
-/// Appends the recovery's membership entry, if this node has the newest log among the survivors and
-/// has not appended it yet. Every such node writes an identical entry.
+/// Appends the log entry that makes the survivors of a recovery the voters, unless the entry
+/// already exists. Only the survivors with the newest log do so, and they all write an identical
+/// entry.
 pub(crate) fn finish(folder: &Path, node_id: u64) -> Result<(), StorageError> {
     let Some(RecoveryEpochRecord { plan, .. }) = epoch::read(folder)? else { return Ok(()) };
     let newest = plan.survivors.iter().map(Survivor::position).max();

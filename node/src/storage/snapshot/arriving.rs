@@ -100,8 +100,8 @@ impl SnapshotStore {
         Ok(half.collect())
     }
 
-    /// Removes partial snapshots. It keeps the snapshot at the path `but`, and the `kept` most
-    /// recent of the other snapshots.
+    /// Removes partially received snapshots, except the snapshot at the path `but`. Of the other
+    /// partial snapshots, the newest are retained too, and `kept` says how many.
     fn forget_senders(
         &self,
         arrivals: &mut Arrivals,
@@ -272,8 +272,8 @@ impl ArrivingSnapshot {
         })
     }
 
-    /// Runs `work` under the lock, so that a later transfer from the same sender never sees the
-    /// work half done. Fails if a later transfer has already started.
+    /// Runs `work` under the lock, so that a newer transfer from the same sender never sees the
+    /// work half done. Fails if a newer transfer has already started.
     fn exclusively<T>(
         &mut self,
         work: impl FnOnce(&mut Self) -> Result<T, StorageError>,

@@ -39,7 +39,7 @@ pub(crate) struct SnapshotStore {
     /// Serialises access to the folder, because this node may publish its own snapshot while a
     /// snapshot from the leader arrives.
     order: Arc<Mutex<()>>,
-    /// The transfers from other nodes.
+    /// The snapshot transfers from other nodes.
     pub(super) arrivals: Arc<Mutex<Arrivals>>,
     /// The cluster id that each manifest records. If it is empty, no cluster check is made.
     pub(super) cluster_id: Arc<str>,
@@ -119,9 +119,10 @@ impl SnapshotStore {
         self.keep(staging)
     }
 
-    /// Moves a complete snapshot to its final name and removes older snapshots. If the snapshot
-    /// already has its final name, it stays there. That happens when it is installed again after a
-    /// crash.
+    /// Moves a complete snapshot to its final name and removes older snapshots.
+    ///
+    /// A snapshot that is installed again after a crash already has its final name, and is not
+    /// moved.
     pub(crate) fn keep(&self, staging: &Path) -> Result<SnapshotFolder, StorageError> {
         let kept = self.put(staging)?;
         self.forget_arrivals_up_to(kept.mark.last_applied.unwrap_or_default().index)?;
@@ -209,11 +210,11 @@ pub(super) fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), StorageErro
 }
 
 impl SnapshotFolder {
-    /// If `item` is a hard link to one of this snapshot's tables, returns that table's manifest
+    /// If `item` is a hard link to one of this snapshot's table files, returns the file's manifest
     /// entry.
     ///
-    /// RocksDB never changes a table, so the table is already durable and its hash is still valid.
-    /// If the disk has corrupted it since, the node that receives the snapshot detects that.
+    /// RocksDB never changes a table file, so the file need not be synced or hashed again. Any
+    /// later corruption on disk is detected by the node that receives the snapshot.
     fn same_table(&self, item: &fs::DirEntry) -> Option<&SnapshotFile> {
         let name = item.file_name();
         let is_table = Path::new(&name).extension().is_some_and(|extension| extension == "sst");
