@@ -199,7 +199,7 @@ async fn under_maker_checker(desk: &Desk<'_>) -> anyhow::Result<()> {
     );
     let leave = ["failover", "leave", "--city", "shanghai", "--document", "change 7"];
     let leave = desk.run("operator-1", &leave).await?.done();
-    assert!(leave["effects"].to_string().contains("may not be stored in shanghai"), "{leave:#}");
+    assert!(leave["effects"].to_string().contains("to be stored in shanghai"), "{leave:#}");
     Ok(())
 }
 

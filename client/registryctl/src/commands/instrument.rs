@@ -60,8 +60,8 @@ pub(crate) struct Register {
     /// Name of the instrument: CCER, or CEA- followed by the vintage year, such as CEA-2021.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Previous close from which the first trading day's price limits are computed, in yuan per
-    /// tonne.
+    /// Previous closing price, in yuan per tonne. The first trading day's price limits are computed
+    /// from it.
     #[arg(long, allow_hyphen_values = true)]
     reference_price: String,
 }
@@ -89,7 +89,8 @@ pub(crate) struct Earlier {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Last day included in the totals, YYYY-MM-DD. It must precede the first settlement day.
+    /// Last day that the historical totals cover, YYYY-MM-DD. It must precede this registry's first
+    /// settlement day.
     #[arg(long, value_name = "DATE")]
     through: Day,
     /// Volume of listed trades, in tonnes.
@@ -157,7 +158,7 @@ pub(crate) struct UsableUntil {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Last usable day, YYYY-MM-DD. Default: no limit.
+    /// Last day on which the instrument can be surrendered, YYYY-MM-DD. Default: no limit.
     #[arg(long, default_value = "", hide_default_value = true)]
     date: Day,
 }

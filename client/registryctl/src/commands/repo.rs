@@ -48,18 +48,18 @@ pub(crate) struct Propose {
     /// Number of the account that buys now and sells back later.
     #[arg(long)]
     buyer: AccountArg,
-    /// Code of the seller's bank, such as 102. The seller is paid there, and later pays there for
-    /// the buy-back.
+    /// Code of the seller's bank, such as 102. The seller is paid at this bank, and later pays the
+    /// buy-back price from this bank.
     #[arg(long)]
     seller_bank: u32,
-    /// Code of the buyer's bank, such as 103. The buyer pays there, and is later paid there for the
-    /// buy-back.
+    /// Code of the buyer's bank, such as 103. The buyer pays from this bank, and later receives the
+    /// buy-back price at this bank.
     #[arg(long)]
     buyer_bank: u32,
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Quantity in whole tonnes, the same for both legs.
+    /// Quantity in whole tonnes. The same quantity is sold now and bought back later.
     #[arg(long, allow_hyphen_values = true)]
     quantity: i64,
     /// Price that the buyer pays now, in yuan per tonne.
@@ -126,10 +126,10 @@ pub(crate) struct List {
     /// Only repos of this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Only repos in this state.
+    /// List only the repos in this state.
     #[arg(long, value_enum)]
     state: Option<State>,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Repos per page, 1 to 1000.
@@ -143,7 +143,7 @@ enum State {
     Proposed,
     /// Accepted; the return leg has not settled yet.
     Open,
-    /// Both legs have settled.
+    /// Both the sale and the buy-back have settled.
     Returned,
     /// The return leg did not settle within the grace period. The buyer keeps the allowances, and
     /// the seller keeps the money.

@@ -144,7 +144,7 @@ pub(crate) struct Deposit {
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long)]
     bank: u32,
-    /// Yuan with at most two decimals, such as 1200.50.
+    /// Amount in yuan with at most two decimals, such as 1200.50.
     #[arg(long, allow_hyphen_values = true)]
     amount: String,
     /// Reference of the payment in the bank's statement. The registry accepts each reference only
@@ -234,8 +234,8 @@ impl Deposit {
     }
 }
 
-/// Rewrites a `NOT_POSITIVE` rejection to quote the amount as typed, in yuan. Nodes report amounts
-/// in fen.
+/// Rewrites a `NOT_POSITIVE` rejection to quote the amount as the user entered it, in yuan. Nodes
+/// report amounts in fen.
 pub(crate) fn in_yuan(mut error: ClientError, flag: &str, text: &str) -> ClientError {
     if let ClientError::Rejected(rejected) = &mut error
         && rejected.reason == "NOT_POSITIVE"

@@ -51,7 +51,7 @@ pub(crate) struct BankMoney {
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long)]
     bank: u32,
-    /// Yuan with at most two decimals, such as 1200.50.
+    /// Amount in yuan with at most two decimals, such as 1200.50.
     #[arg(long, allow_hyphen_values = true)]
     amount: String,
 }
@@ -71,7 +71,7 @@ pub(crate) struct WithdrawalRef {
 pub(crate) struct Reject {
     #[command(flatten)]
     answer: WithdrawalRef,
-    /// Reason, which stays in the record.
+    /// Reason for this action, which the registry stores.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -80,13 +80,13 @@ pub(crate) struct Reject {
 
 #[derive(Debug, Args)]
 pub(crate) struct Withdrawals {
-    /// Only this bank. A bank must give its own code.
+    /// List only the entries of this bank. A bank must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
-    /// Only this account. A firm must give its own account number.
+    /// List only the withdrawals of this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Withdrawals per page, 1 to 1000.
@@ -107,7 +107,7 @@ pub(crate) struct Fee {
 
 #[derive(Debug, Args)]
 pub(crate) struct PayOut {
-    /// The registry's fund from which the money is paid.
+    /// Source of the payout: the collected fees or the reserve.
     #[arg(long, value_enum)]
     from: OwnMoney,
     #[command(flatten)]
@@ -211,8 +211,8 @@ struct NewPayment {
 /// The bank reference of a payment that is already in suspense.
 #[derive(Debug, Args)]
 struct SuspendedPayment {
-    /// Bank reference of the original payment. The amount must not exceed the part of that payment
-    /// that is still in suspense.
+    /// Bank reference of the payment that was booked to suspense. You cannot move more than the
+    /// remaining amount of that payment.
     #[arg(long)]
     bank_reference: Option<String>,
 }
@@ -244,12 +244,12 @@ pub(crate) enum ReserveCommand {
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
     Use(Cover),
-    /// Propose to take the security for an overdue debt (registry).
+    /// Propose to take the security for an overdue debt to the reserve (registry).
     ///
     /// When the reserve pays for a buyer, the buyer's allowances are locked as security. This
     /// command moves enough of them to the reserve's account to cover the debt, valued at the last
-    /// closing price, and unlocks the rest. With --instrument, the debt is in allowances, and the
-    /// reserve takes the seller's locked sale proceeds instead.
+    /// closing price, and unlocks the rest. If a seller owes allowances instead, give --instrument.
+    /// The reserve then takes the seller's locked sale proceeds.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -286,7 +286,7 @@ pub(crate) struct Report {
 
 #[derive(Debug, Args)]
 pub(crate) struct Reconciliation {
-    /// Only this bank. A bank must give its own code.
+    /// List only the entries of this bank. A bank must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
 }

@@ -27,7 +27,7 @@ const READS_IN_FLIGHT: usize = 32;
 
 #[derive(Debug, Args)]
 pub(crate) struct Instructions {
-    /// Settlement day, which must have been delivered, YYYY-MM-DD.
+    /// Settlement day, YYYY-MM-DD. The delivery of that day must have run.
     #[arg(long, default_value = "latest")]
     date: DaySelector,
     /// Code of the settlement bank, as `bank list` shows it. Default for a bank: its own code.

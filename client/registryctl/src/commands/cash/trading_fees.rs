@@ -21,7 +21,8 @@ const PER_ACCOUNT_REJECTIONS: [&str; 3] = ["INSUFFICIENT_CASH", "ACCOUNT_FROZEN"
 
 #[derive(Debug, Args)]
 pub(crate) struct TradingFees {
-    /// Last day whose trades are charged, YYYY-MM-DD. That settlement day must be final.
+    /// Last day whose trades are charged, YYYY-MM-DD. That day must already be finalized (`day
+    /// finalize`).
     #[arg(long, value_name = "DATE")]
     through: Day,
     /// Account that pays.
@@ -30,7 +31,8 @@ pub(crate) struct TradingFees {
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long, requires = "account")]
     bank: Option<u32>,
-    /// Charge all accounts that traded from this day on, each at the bank of its last trade.
+    /// Charge all accounts that have traded since this day. Each account pays at the bank that it
+    /// used for its last trade.
     #[arg(long, value_name = "DATE", conflicts_with = "account")]
     traded_since: Option<Day>,
 }

@@ -61,7 +61,8 @@ pub(crate) struct Create {
         value_parser = clap::value_parser!(u64).range(1..=100_000)
     )]
     limit_mb_per_s: u64,
-    /// PEM file of the nodes' peer CA, to verify the signature immediately.
+    /// PEM file of the peer CA, which issues the nodes' TLS certificates. With it, the backup's
+    /// signature is verified immediately.
     #[arg(long, value_name = "FILE")]
     peer_ca: Option<PathBuf>,
 }
@@ -85,11 +86,11 @@ pub(crate) struct Follow {
     /// Folder of the archive. An existing archive is continued.
     #[arg(long, value_name = "FOLDER")]
     out: PathBuf,
-    /// Folder of the backup after which a new archive starts. Default: start at the first log
-    /// entry.
+    /// Folder of a backup. A new archive starts with the first log entry after that backup.
+    /// Default: start at the beginning of the log.
     #[arg(long, value_name = "FOLDER")]
     from_backup: Option<PathBuf>,
-    /// Exit when all entries that existed at the start are archived.
+    /// Archive the log entries that exist when the command starts, then exit.
     #[arg(long)]
     once: bool,
 }
@@ -102,13 +103,15 @@ pub(crate) struct Restore {
     /// PEM file of the original cluster's peer CA, to verify the backup's signature.
     #[arg(long, value_name = "FILE")]
     peer_ca: PathBuf,
-    /// Folder that `backup follow` made. Its entries after the backup are restored too.
+    /// Folder of a log archive that `backup follow` made. The archived entries that follow the
+    /// backup are restored too.
     #[arg(long, value_name = "FOLDER")]
     archive: Option<PathBuf>,
-    /// Last log index of the old cluster to restore. Default: the end of the archive.
+    /// Restore up to and including this log index of the old cluster. Default: the end of the
+    /// archive.
     #[arg(long, value_name = "N", requires = "archive")]
     to_position: Option<u64>,
-    /// Configuration file of the new cluster's node that receives the data. It needs a new
+    /// Configuration file of the node that receives the restored data. It must specify a new
     /// `cluster_id`, TLS certificates from new CAs and an empty `data_dir`.
     #[arg(long, value_name = "FILE")]
     node_config: PathBuf,

@@ -72,7 +72,7 @@ pub(crate) struct Holder {
 pub(crate) struct Issue {
     #[command(flatten)]
     holder: Holder,
-    /// Id of a node, a number that was never used in its cluster.
+    /// Id of the node, for --role node. The number must never have been used in its cluster.
     #[arg(long, required_if_eq("role", "node"))]
     id: Option<u64>,
 }
@@ -143,23 +143,25 @@ enum IssueRole {
     Exchange,
     /// Registry officer.
     Registry,
-    /// Settlement bank, named by its code.
+    /// Settlement bank. The certificate's name is the bank's code.
     Bank,
-    /// Holder of an account, named by the account's number.
+    /// Account holder. The certificate's name is the account number.
     Firm,
     /// Person who runs the nodes.
     Operator,
     /// Person with read-only access to everything.
     Auditor,
-    /// Provincial authority that allocates allowances, named by its code.
+    /// Provincial authority, which allocates allowances. The certificate's name is the province's
+    /// code.
     Province,
-    /// Carbon-inclusive platform, which credits individuals for their emission reductions.
+    /// Platform for inclusive credits (碳普惠), which credits individuals for their emission
+    /// reductions.
     Platform,
     /// Public display that shows prices.
     Display,
     /// Bridge to the CCER registry.
     Bridge,
-    /// Clearing house, named by the number of its account.
+    /// Clearing house. The certificate's name is its account number.
     Clearing,
     /// Node of the cluster; needs --id.
     Node,

@@ -34,12 +34,13 @@ pub(crate) struct Activate {
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
     document: String,
-    /// Comma-separated names of failed nodes to exclude from the check, such as sh-2,sh-3.
+    /// Comma-separated names of failed nodes, such as sh-2,sh-3. These nodes are not checked for
+    /// support of the new rules.
     ///
-    /// If such a node returns with an older release, it stops until it is upgraded.
+    /// If such a node later starts with an older release, it stops and must be upgraded.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = item::<String>)]
     without: Vec<String>,
-    /// Only check, and propose nothing.
+    /// Only run the checks, without creating a proposal.
     #[arg(long)]
     dry_run: bool,
 }

@@ -8,7 +8,7 @@ use crate::views::{next, stamp};
 
 #[derive(Debug, Args)]
 pub(crate) struct Paging {
-    /// For the next page: the number printed at the end of the previous page.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     pub(in crate::commands) after: u64,
     /// Lines per page, 1 to 1000.

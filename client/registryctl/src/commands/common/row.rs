@@ -11,7 +11,8 @@ use registry_tables::Lines;
 use super::files::Rows;
 use crate::exit::Place;
 
-/// The division of a trade file into chunks.
+/// Records how a trade file is split into chunks (batches), so that a rejected chunk can be traced
+/// to a line of the file.
 pub(crate) struct Cut {
     file: String,
     lines: Lines,

@@ -38,7 +38,7 @@ pub(crate) struct Run {
     /// PEM file of the TLS certificate that the bridge presents to the CCER registry.
     #[arg(long, value_name = "FILE", requires = "other_ca")]
     other_cert: Option<PathBuf>,
-    /// Key of --other-cert, PEM.
+    /// PEM file of the private key for --other-cert.
     #[arg(long, value_name = "FILE", requires = "other_ca")]
     other_key: Option<PathBuf>,
     /// Timeout for one call to the CCER registry, in milliseconds.
@@ -47,8 +47,8 @@ pub(crate) struct Run {
     /// Pause between two rounds of polling and relaying, in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 5_000, value_parser = milliseconds())]
     pause_ms: u64,
-    /// Exit after one round. Exit code 4: a call got no response. Exit code 3: all calls got a
-    /// response, but at least one was rejected.
+    /// Exit after one round of polling and relaying. The exit code is 4 if a call got no response.
+    /// Otherwise it is 3 if a call was rejected.
     #[arg(long)]
     once: bool,
 }

@@ -21,8 +21,8 @@ pub(crate) struct AskHelp {
     /// Account of the firm that has the obligation.
     #[arg(long)]
     account: AccountArg,
-    /// Number of the account that is asked to provide the allowances. Its holder finds it with
-    /// `whoami`.
+    /// Number of the account that is asked to provide the allowances. That account's holder can
+    /// look up the number with `whoami`.
     #[arg(long)]
     helper: AccountArg,
     /// Year of the emissions that the surrender covers, such as 2024.
@@ -37,7 +37,7 @@ pub(crate) struct GiveHelp {
     /// Your own account, which provides the allowances.
     #[arg(long)]
     account: AccountArg,
-    /// Number of the request, as `compliance surrenders` shows it.
+    /// Number of the request for help, as `compliance surrenders` shows it.
     #[arg(long)]
     surrender: u64,
     #[command(flatten)]
@@ -46,14 +46,14 @@ pub(crate) struct GiveHelp {
 
 #[derive(Debug, Args)]
 pub(crate) struct DeclineHelp {
-    /// Your own account: the helper's to decline the request, or the requesting firm's to withdraw
-    /// it.
+    /// Number of your own account. The firm that was asked for help declines the request, and the
+    /// firm that asked withdraws it.
     #[arg(long)]
     account: AccountArg,
-    /// Number of the request, as `compliance surrenders` shows it.
+    /// Number of the request for help, as `compliance surrenders` shows it.
     #[arg(long)]
     surrender: u64,
-    /// Reason, which stays in the record.
+    /// Reason for this action, which the registry stores.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]

@@ -14,7 +14,8 @@ use crate::views::{account, compliance, next, stamp};
 
 #[derive(Debug, Args)]
 pub(crate) struct Province {
-    /// Province by the first two digits of its division code, such as 42 for Hubei.
+    /// Province code: the first two digits of its administrative division code, such as 42 for
+    /// Hubei.
     #[arg(long)]
     province: u32,
 }
@@ -37,13 +38,13 @@ pub(crate) struct Shortfall {
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// Only this province. A province must give its own code.
+    /// List only the entries of this province. A province must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
     /// Also list the firms that have surrendered in full.
     #[arg(long)]
     all: bool,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Firms per page, 1 to 1000.
@@ -53,13 +54,13 @@ pub(crate) struct Shortfall {
 
 #[derive(Debug, Args)]
 pub(crate) struct EntryList {
-    /// Only this account. A firm must give its own account number.
+    /// List only the entries of this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Only this province. A province must give its own code.
+    /// List only the entries of this province. A province must give its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.
@@ -69,10 +70,10 @@ pub(crate) struct EntryList {
 
 #[derive(Debug, Args)]
 pub(crate) struct CarryOversList {
-    /// Only this account. A firm must give its own account number.
+    /// List only the entries of this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.
@@ -85,7 +86,7 @@ pub(crate) struct CancellationsList {
     /// Only this account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.

@@ -184,10 +184,10 @@ pub(crate) struct Tonnes {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct Hashed {
-    /// File of the document. Only its hash is sent and stored, so keep the file.
+    /// File of the supporting document. Only its hash is sent and stored, so keep the file.
     #[arg(long)]
     file: Option<PathBuf>,
-    /// SHA-256 hash of the document, 64 hexadecimal digits, instead of the file.
+    /// SHA-256 hash of the supporting document, 64 hexadecimal digits. Use it instead of --file.
     #[arg(long, value_parser = super::controls::audit::sha256)]
     sha256: Option<super::controls::audit::Sha256>,
 }
@@ -197,7 +197,8 @@ pub(crate) struct AssignProvince {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
     #[arg(long)]
     account: AccountArg,
-    /// Province by the first two digits of its division code, such as 42 for Hubei.
+    /// Province code: the first two digits of its administrative division code, such as 42 for
+    /// Hubei.
     #[arg(long)]
     province: u32,
     /// Reference of the decision, kept for auditors.
@@ -209,9 +210,9 @@ pub(crate) struct AssignProvince {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Kind {
-    /// Allocated before the year's emissions are known (预分配).
+    /// Advance allocation, made before the year's emissions are known (预分配).
     PreAllocation,
-    /// Allocated after the year's emissions are known (多退少补).
+    /// Final allocation (true-up), made after the year's emissions are known (多退少补).
     TrueUp,
 }
 
@@ -269,7 +270,8 @@ pub(crate) struct RecordEmissions {
 
 #[derive(Debug, Args)]
 pub(crate) struct CorrectEmissions {
-    /// Number of the current emissions entry, as `compliance emissions` shows it.
+    /// Number of the emissions entry to correct, as `compliance emissions` shows it. It must be the
+    /// entry that is currently in force.
     #[arg(long)]
     corrects: u64,
     /// Verified emissions, in whole tonnes of CO2 equivalent.
@@ -386,8 +388,8 @@ pub(crate) struct Transfer {
     /// The proposal can be approved only if that province submitted it.
     #[arg(long)]
     province: Option<u32>,
-    /// Account that is liable for the sender's open surrender obligations: the sender or the
-    /// receiver.
+    /// Account that is liable for the unmet surrender obligations of the --from account. It must be
+    /// the --from or the --to account.
     #[arg(long, default_value_t, hide_default_value = true)]
     liable: AccountArg,
 }

@@ -25,7 +25,9 @@ pub(crate) enum OffsetCommand {
     ///
     /// A firm uses an offset with `compliance apply --offset`.
     List(List),
-    /// List cancel and release instructions to the CCER registry (registry, auditor).
+    /// List the instructions for the CCER registry (registry, auditor).
+    ///
+    /// Each instruction tells the CCER registry to cancel or to unfreeze CCER.
     Instructions(Instructions),
     /// Release the part of an offset that will not be used (registry, firm).
     ///

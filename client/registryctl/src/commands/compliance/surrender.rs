@@ -33,8 +33,8 @@ pub(crate) struct Apply {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument, required_unless_present = "offset")]
     instrument: Option<String>,
-    /// Number of an offset, as `offset list` shows it. Its CCER are surrendered instead of the
-    /// account's holdings.
+    /// Number of an offset, as `offset list` shows it. The offset's CCER are surrendered, and the
+    /// account's holdings are not used.
     #[arg(long)]
     offset: Option<u64>,
     /// Quantity in whole tonnes of CO2 equivalent.
@@ -58,7 +58,7 @@ pub(crate) struct Decision {
 pub(crate) struct Decline {
     #[command(flatten)]
     decision: Decision,
-    /// Reason, which stays in the record.
+    /// Reason for this action, which the registry stores.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]

@@ -37,11 +37,14 @@ pub(crate) struct Audit {
     checkpoint: Option<Checkpoint>,
     /// File that stores the audited books, so that the next audit reads only newer events.
     ///
-    /// Every audit still compares the registry's complete state. Protect the file as you protect a
-    /// checkpoint: anyone who can write to it can make later audits start from false books. If you
-    /// also give --checkpoint, it must be newer than the books in this file, or an earlier audit
-    /// with this file must have checked it. A file that another release of registryctl wrote may be
-    /// rejected. In that case, move the file away and run one full audit.
+    /// Every audit still compares the registry's complete state. Protect this file: anyone who can
+    /// write to it can make later audits start from false books.
+    ///
+    /// A --checkpoint must be newer than the saved books, unless an earlier audit with this file
+    /// already verified that checkpoint.
+    ///
+    /// If another release of registryctl wrote the file, it may be rejected. In that case, move the
+    /// file away and run one full audit.
     #[arg(long, value_name = "FILE", conflicts_with = "file")]
     state: Option<PathBuf>,
 }

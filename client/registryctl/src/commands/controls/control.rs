@@ -66,7 +66,7 @@ pub(crate) enum ControlCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Proposals per page, 1 to 100.
@@ -97,7 +97,7 @@ pub(crate) struct Decline {
     /// Number of the proposal, as `control list` shows it.
     #[arg(long)]
     proposal: u64,
-    /// Reason, which stays in the record.
+    /// Reason for this action, which the registry stores.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -440,7 +440,8 @@ async fn find(global: &Global, id: u64) -> Result<Proposal> {
     Ok(first.filter(|open| open.proposal_id == id).ok_or_else(|| not_open(id))?)
 }
 
-/// Builds the rejection that a node would return for a proposal that is not open.
+/// Builds the rejection that a node would return for a proposal that is no longer awaiting
+/// approval, or does not exist.
 fn not_open(id: u64) -> ClientError {
     ClientError::Rejected(Box::new(RejectedError {
         reason: "UNKNOWN_PROPOSAL".to_owned(),

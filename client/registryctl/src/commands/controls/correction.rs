@@ -72,7 +72,7 @@ pub(crate) struct ReturnExcess {
     /// Number of the approved surrender from which allowances are returned.
     #[arg(long)]
     surrender: u64,
-    /// Tonnes to return, at most the excess that `compliance obligation` shows.
+    /// Tonnes to return. Maximum: the excess surrendered, which `compliance obligation` shows.
     #[arg(long)]
     quantity: i64,
     #[command(flatten)]
@@ -87,8 +87,8 @@ pub(crate) struct TakeSecurity {
     /// Code of the settlement bank, three digits, as `bank list` shows it.
     #[arg(long)]
     bank: u32,
-    /// Instrument that the account owes the reserve, such as CEA-2025. The reserve takes the
-    /// account's locked sale proceeds for that debt.
+    /// Instrument of the debt, such as CEA-2025, if the account owes allowances rather than money.
+    /// The reserve then takes the account's locked sale proceeds.
     #[arg(long, value_parser = instrument)]
     instrument: Option<String>,
     #[command(flatten)]
@@ -112,7 +112,7 @@ pub(crate) struct MaxSecured {
     /// Number of the pledge, as `pledge list` shows it.
     #[arg(long)]
     pledge: u64,
-    /// Yuan with at most two decimals, such as 1200.50.
+    /// Maximum amount that the pledge secures, in yuan with at most two decimals, such as 1200.50.
     #[arg(long)]
     amount: String,
     #[command(flatten)]

@@ -60,9 +60,9 @@ pub(crate) enum AccountCommand {
     Lift(life::Lift),
     /// Propose an account's daily limits for operations by one person (registry).
     ///
-    /// The operations of all representatives who act alone count towards the same limits. A
-    /// surrender, cancellation, help with a surrender, pledge, repo, withdrawal or payment that
-    /// exceeds the limits needs --propose and a second person's approval.
+    /// All representatives of the account share the limits. The limits cover surrenders (also on
+    /// another firm's behalf), cancellations, pledges, repos, withdrawals and payments. An
+    /// operation that exceeds the limits needs --propose and a second person's approval.
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -161,7 +161,7 @@ pub(crate) struct Get {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Accounts per page, 1 to 1000.
@@ -177,7 +177,8 @@ pub(crate) struct Move {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Position to move the allowances from. They move to the other of the two positions.
+    /// Position to move the allowances from. They move from `registered` to `trading`, or the
+    /// reverse.
     #[arg(long, value_enum)]
     from: From,
     /// Quantity in whole tonnes of CO2 equivalent.
@@ -188,9 +189,9 @@ pub(crate) struct Move {
 /// One of the two positions whose allowances are available for use.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub(crate) enum From {
-    /// Available, but not for sale on the exchange (登记可用).
+    /// Allowances that are available, but cannot be sold on the exchange (登记可用).
     Registered,
-    /// Available, including for sale on the exchange (交易可用).
+    /// Allowances that are available, and can be sold on the exchange (交易可用).
     Trading,
 }
 

@@ -22,11 +22,13 @@ pub(crate) enum ConsentCommand {
     ///
     /// The new consent replaces any earlier consent to this bank.
     Give(Give),
-    /// End a consent immediately (firm).
+    /// End your consent to a bank immediately (firm).
     End(Parties),
-    /// List consents that the firm has not ended (registry, auditor, firm, bank).
+    /// List the firms' consents to banks (registry, auditor, firm, bank).
+    ///
+    /// Consents that a firm has ended are not listed.
     List(List),
-    /// Show the yearly figures that a firm allows your bank to see (bank).
+    /// Show a consenting firm's yearly emissions and shortfall (bank).
     Show(Show),
 }
 
@@ -51,7 +53,7 @@ pub(crate) struct Give {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only this account. Default: all accounts that you may see.
+    /// List only the consents of this account. Default: all accounts that you may see.
     #[arg(long)]
     account: Option<AccountArg>,
     /// Only consents to this bank. Default: all consents that you may see.

@@ -40,7 +40,8 @@ fn saved(row: &Row<'_>) -> Result<ReductionRow, Fault> {
     Ok(ReductionRow { line: row.line(), owner, grams })
 }
 
-/// Derives a name for the file from its rows. Files with the same rows get the same name.
+/// Derives the default `--run` name from the file's rows. Files with the same rows get the same
+/// name.
 pub(super) fn name(lines: &[ReductionRow]) -> String {
     let mut hasher = Sha256::new();
     for ReductionRow { owner, grams, .. } in lines {
@@ -96,8 +97,8 @@ mod tests {
         }
     }
 
-    /// The same rows must give the same name in every file layout, because that name prevents them
-    /// from being credited twice.
+    /// The same rows must give the same default `--run` name in every file format, because that
+    /// name prevents the rows from being credited twice.
     #[test]
     fn a_file_has_one_name_in_every_form() {
         let rows = format!("{ID},1250\n{ID},0\n");

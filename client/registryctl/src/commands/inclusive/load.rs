@@ -32,7 +32,8 @@ pub(crate) struct Load {
     /// Name of your own platform, as `whoami` shows it.
     #[arg(long)]
     platform: String,
-    /// Name of this load. Nothing is opened or credited twice under the same name.
+    /// Name of this import. Repeating the command with the same name opens no account twice and
+    /// credits nothing twice.
     ///
     /// Default: a name derived from the rows, so that the same file is not credited twice by
     /// mistake.
@@ -42,8 +43,8 @@ pub(crate) struct Load {
     /// error message. Default: the next batch.
     #[arg(long)]
     first_batch: Option<u64>,
-    /// Skip all lines above this line. After a rejection, the error message says which line to
-    /// give.
+    /// Line number at which to start reading the file. Earlier lines are skipped. After a
+    /// rejection, the error message gives the number to use.
     #[arg(long, value_name = "LINE", default_value_t = 1, hide_default_value = true)]
     from_line: u64,
     /// Only show how the file is parsed, without sending anything.
@@ -179,8 +180,8 @@ impl Load {
             lines.iter().map(|line| (line.owner, line.grams)).collect();
         let flags = self.flags(run, Some(first));
         let again = match step {
-            // Advise `inclusive credit` instead of another `inclusive load`: the accounts are
-            // already open, and a corrected file may list different people.
+            // Advise `inclusive credit` instead of another `inclusive load`, because the accounts
+            // are already open. A corrected file may also list different people.
             Step::CreditOpened => format!("submit the file to `inclusive credit` with {flags}"),
             Step::Open | Step::Credit => format!("submit the file again with {flags}"),
         };

@@ -65,7 +65,8 @@ pub(crate) struct Quota {
     /// Name of the platform, as in its TLS certificate, such as sh-carbon.
     #[arg(long)]
     platform: String,
-    /// Grams to add to the platform's quota.
+    /// Grams of emission reductions to add to the quota that the platform may credit to
+    /// individuals.
     #[arg(long, allow_hyphen_values = true)]
     grams: i64,
     /// Reference number of the decision, stored for auditors.
@@ -87,7 +88,7 @@ pub(crate) struct Person {
 
 #[derive(Debug, Args)]
 pub(crate) struct Accounts {
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u32,
     /// Accounts per page, 1 to 8192.
@@ -97,7 +98,7 @@ pub(crate) struct Accounts {
 
 #[derive(Debug, Args)]
 pub(crate) struct Platforms {
-    /// Only this platform. A platform must give its own name.
+    /// List only this platform. A platform must give its own name.
     #[arg(long, default_value = "", hide_default_value = true)]
     platform: String,
 }
@@ -135,10 +136,10 @@ pub(crate) struct Vouchers {
     /// Only vouchers of this platform. A platform must give its own name.
     #[arg(long, default_value = "", hide_default_value = true)]
     platform: String,
-    /// Only vouchers with this status.
+    /// List only the vouchers with this status.
     #[arg(long, value_enum)]
     status: Option<Status>,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u32,
     /// Vouchers per page, 1 to 1000.

@@ -28,8 +28,9 @@ const VOUCHERS_PER_PAGE: u32 = 1_000;
 #[derive(Debug, Default)]
 pub(super) struct Opened {
     pub(super) accounts: usize,
-    /// The next batch number, read before the accounts were looked up. Crediting with this number
-    /// fails if another batch was credited in the meantime, so no person is credited twice.
+    /// The platform's next batch number, read before the accounts were looked up. If another batch
+    /// is credited in the meantime, crediting with this number fails, so no person is credited
+    /// twice.
     pub(super) next_batch: Option<u64>,
 }
 
@@ -62,15 +63,16 @@ impl Opening<'_> {
         }
         let before = self.client.platform(self.platform).await?;
         // If `--first-batch` names a batch that was already accepted, this run resumes an earlier
-        // load. That load has already checked that nobody was credited before, and the ledger never
-        // credits an accepted batch again, so the check is skipped.
+        // load. Skip the check that nobody was credited before: the earlier load made that check,
+        // and the ledger never credits a batch twice.
         let goes_on = self.first_batch.is_some_and(|first| first <= before.last_batch_number);
         let mut burned = Burned::default();
         let (mut done, mut accounts) = (done.get(), done.get());
         let number = done / INCLUSIVE_LINES_PER_REQUEST + 1;
         for (number, part) in (number..).zip(lines[done..].chunks(INCLUSIVE_LINES_PER_REQUEST)) {
-            // Several requests were in flight when one of them was rejected, so this request may
-            // already have been applied. Sending it again with the same request id is safe.
+            // The first attempt sent several requests concurrently, so this request may have been
+            // applied even though another was rejected. Sending it again with the same request id
+            // is safe.
             let owners: Vec<OwnerId> = part.iter().map(|saved| saved.owner).collect();
             accounts += match self.open(&number.to_string(), &owners).await {
                 Err(error) if error.reason() == Some(EXISTS) => {
@@ -95,8 +97,9 @@ impl Opening<'_> {
         loop {
             let accounts = self.accounts(part).await?;
             if !goes_on && accounts.iter().flatten().any(|account| account.balance_grams == 0) {
-                // A zero balance may mean that credits were exchanged for a voucher. Read the
-                // vouchers after the balances, so that no such exchange is missed.
+                // An account with a zero balance may have been credited, and have exchanged its
+                // credits for a voucher. Read the vouchers after the balances, so that no such
+                // exchange is missed.
                 burned.read_on(self.client, self.platform).await?;
             }
             let was_credited = |account: &InclusiveAccount| {
@@ -107,8 +110,8 @@ impl Opening<'_> {
             if lacking.is_empty() {
                 return Ok(0);
             }
-            // This part's original request id would only return the stored rejection, so derive a
-            // new id from the owner ids.
+            // Reusing the original request id would only return its stored rejection, so derive a
+            // new request id from the owner ids.
             let name = hex(&Sha256::digest(lacking.concat())[..8]);
             match self.open(&name, &lacking).await {
                 // Another load has opened some of the accounts. Retry with the remaining ones.
@@ -118,8 +121,7 @@ impl Opening<'_> {
         }
     }
 
-    /// Sends one request to open accounts. Its request id has the same format as those of
-    /// `open_all`.
+    /// Sends one request to open accounts. The request id has the format that `open_all` uses.
     async fn open(&self, name: &str, owners: &[OwnerId]) -> Result<usize, ClientError> {
         let request = OpenInclusiveAccountsRequest {
             request_id: format!("inclusive:{}:open:{name}", self.run),

@@ -15,7 +15,7 @@ pub(super) const EXISTS: &str = "INCLUSIVE_ACCOUNT_EXISTS";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Open,
-    /// Crediting after the accounts were opened, so every person in the file has an account.
+    /// Crediting grams, after this command has opened an account for every person in the file.
     CreditOpened,
     Credit,
 }
@@ -33,11 +33,11 @@ pub(super) struct Stopped<'a> {
 }
 
 impl Stopped<'_> {
-    /// Adds to the error the rejected line of the file, and advice on how to continue.
+    /// Adds the rejected line of the file to the error, together with advice on how to continue.
     ///
-    /// The advice `again` is added if the load can be resumed with the same `--run`. That includes
-    /// a rejection that never reached the Raft log, because an earlier attempt with the same
-    /// `--run` may have been applied.
+    /// `again` is the advice for resuming with the same `--run`. It is also used for a rejection
+    /// that never reached the Raft log, because an earlier attempt with the same `--run` may have
+    /// been applied.
     pub(super) fn explain(&self, error: ClientError, again: String) -> Error {
         match &error {
             // A reused request id does not show whether these lines were credited, so add no advice
@@ -218,8 +218,8 @@ mod tests {
         assert!(whole.starts_with("lines 8194 to 10001 of p.csv; the lines"), "{whole}");
     }
 
-    /// The advice must repeat `--from-line`, because the previous command credited the lines above
-    /// it.
+    /// The advice for resuming must repeat the user's `--from-line`, because an earlier command has
+    /// already credited the lines above that line.
     #[test]
     fn who_was_left_out_stays_left_out() {
         let lines = lines(4);
@@ -228,7 +228,8 @@ mod tests {
             let place = error.downcast_ref::<Place>().expect("a place");
             assert!(place.0.contains("with --from-line 8194 and under another --run"), "{place}");
         }
-        // Lines credited by this command move the resume line further down.
+        // If this command credited some lines, the suggested `--from-line` must skip those lines
+        // too.
         let many: Vec<ReductionRow> = (0..10_000)
             .map(|at| ReductionRow { line: at + 8_194, owner: [7; 16], grams: 5 })
             .collect();

@@ -45,8 +45,8 @@ pub(crate) struct Add {
     /// Output language for this context.
     #[arg(long = "language", id = "context_language", value_name = "LANGUAGE", value_enum)]
     language: Option<Language>,
-    /// For a registry with sample data: file that lists the days whose prices are real, published
-    /// market data. The price board marks all other days as generated.
+    /// File that lists the days with real, published prices. The price board marks all other days
+    /// as generated. For sample data only.
     #[arg(long, value_name = "FILE")]
     published_days: Option<PathBuf>,
     /// Replace an existing context with the same name.

@@ -21,7 +21,7 @@ pub(crate) struct Find {
     /// The complete filing reference. Case, spaces and full-width characters are not significant.
     #[arg(value_name = "FILING-REFERENCE", value_parser = NonEmptyStringValueParser::new())]
     filing_reference: String,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Pledges per page, 1 to 1000.

@@ -167,7 +167,7 @@ pub(crate) struct List {
     /// Only freezes of this account. A firm must give its own account number.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Freezes per page, 1 to 1000.

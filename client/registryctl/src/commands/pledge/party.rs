@@ -31,14 +31,15 @@ use crate::views::{day, pledge, stamp};
 /// and disposal thresholds.
 #[derive(Debug, Args)]
 pub(super) struct Lines {
-    /// Last settled closing price in yuan per tonne, as `price list` shows it. It must be at most
-    /// ten days old.
+    /// Closing price at which the collateral is valued, in yuan per tonne. It must be the latest
+    /// settled closing price in `price list`, and at most ten days old.
     #[arg(long)]
     reference_price: String,
     /// Day of the closing price in --reference-price, YYYY-MM-DD.
     #[arg(long)]
     reference_date: Day,
-    /// Warning line (警戒线), yuan per tonne. A settled close below it triggers a margin call.
+    /// Warning line (警戒线), in yuan per tonne. If a settled closing price is below this line, the
+    /// firm gets a margin call.
     #[arg(long)]
     warning_price: String,
     /// Disposal line (处置线): the price at which the contract allows the collateral to be sold, in
@@ -59,7 +60,7 @@ pub(super) struct Tonnes {
     /// Quantity in whole tonnes of CO2 equivalent.
     #[arg(long, allow_negative_numbers = true)]
     quantity: i64,
-    /// Position from which the allowances are taken.
+    /// Position from which the collateral is taken.
     #[arg(long, value_enum)]
     from: From,
     /// Time for the bank to accept, in milliseconds. Default: 1 day. Maximum: 30 days.
@@ -108,7 +109,7 @@ pub(crate) struct Propose {
 pub(crate) struct Add {
     #[command(flatten)]
     seen: PledgeVersion,
-    /// Position from which the allowances are taken.
+    /// Position from which the collateral is taken.
     #[arg(long, value_enum)]
     from: From,
     /// Whole tonnes to add.
@@ -154,10 +155,10 @@ pub(crate) struct Pay {
 pub(crate) struct Default {
     #[command(flatten)]
     seen: PledgeVersion,
-    /// Amount that is owed, in yuan with at most two decimals.
+    /// Amount that the firm owes the bank, in yuan with at most two decimals.
     #[arg(long, allow_hyphen_values = true)]
     claim: String,
-    /// File with the evidence. Only its hash is sent and stored, so keep the file.
+    /// File with the evidence of the default. Only its hash is sent and stored, so keep the file.
     #[arg(long)]
     evidence: PathBuf,
 }
@@ -167,12 +168,12 @@ pub(crate) struct Sell {
     /// Number of the pledge, as `pledge list` shows it.
     #[arg(long)]
     pledge: u64,
-    /// Settlement day, which must be open, YYYY-MM-DD.
+    /// Settlement day, YYYY-MM-DD. That day must be open.
     #[arg(long)]
     date: Day,
-    /// CSV file with exactly one trade, in the columns of `day submit`.
+    /// CSV file with exactly one trade, in the same format as for `day submit`.
     ///
-    /// The seller is the pledgor, and seller_bank is the lending bank.
+    /// The seller must be the pledgor, and seller_bank must be the lending bank.
     #[arg(long)]
     trade: PathBuf,
 }
@@ -182,7 +183,7 @@ pub(crate) struct TakeProceeds {
     /// Code of your own bank, as `whoami` shows it.
     #[arg(long)]
     bank: u32,
-    /// Yuan with at most two decimals, such as 1200.50.
+    /// Amount in yuan with at most two decimals, such as 1200.50.
     #[arg(long, allow_hyphen_values = true)]
     amount: String,
 }

@@ -61,7 +61,7 @@ pub(crate) struct List {
     /// Only pledges that still hold collateral.
     #[arg(long)]
     open: bool,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Pledges per page, 1 to 1000.

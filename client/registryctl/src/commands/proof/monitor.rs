@@ -19,7 +19,7 @@ use crate::words::moment;
 
 #[derive(Debug, Args)]
 pub(crate) struct Monitor {
-    /// URL or folder of the published log. Give it once for each city.
+    /// URL or folder of the published log. Repeat the option for each city's copy.
     #[arg(long, value_name = "PLACE", required = true)]
     from: Vec<String>,
     /// Policy file (the registry's verification keys). Get it from the registry.
@@ -29,7 +29,8 @@ pub(crate) struct Monitor {
     /// file.
     #[arg(long, value_name = "FILE")]
     state: PathBuf,
-    /// Warn if a site's checkpoint was signed longer ago than this, such as 30m or 24h.
+    /// Warn if a site's log checkpoint is older than this duration, such as 30m or 24h. The age
+    /// counts from its signing.
     #[arg(long, value_name = "AGE", value_parser = verify::age)]
     max_age: Option<Duration>,
 }
@@ -88,9 +89,9 @@ async fn fetch<'a>(
         return Err(Coded {
             reason: LOG_BROKEN,
             text: format!("do not rely on {place}: {unmet}"),
-            hint: "if the registry has published a newer policy, verify that policy's proof in \
-                 the folder `policies` with `verify --out`, and use the saved policy; otherwise \
-                 notify the registry",
+            hint: "if the registry has published a newer policy (file of verification keys), find \
+                 its proof in the folder `policies`, check the proof with `verify --out`, and \
+                 use the policy that this saves; otherwise notify the registry",
         });
     }
     let hint = "do not rely on this checkpoint yet; if this persists, ask the witness why it does \
@@ -99,8 +100,9 @@ async fn fetch<'a>(
         "the checkpoint of {place} still needs the cosignature of an external witness: {unmet}"
     );
     alarms.push(Alarm { hint: hint.to_owned(), ..outage(text) });
-    // Compare this checkpoint only if the policy requires signatures from nodes. Otherwise it may
-    // carry only the signature of the shared log key, which proves nothing.
+    // Compare this checkpoint with the other checkpoints only if the policy requires signatures
+    // from nodes. Otherwise its only signature may be that of the log key, which all nodes share
+    // and which proves nothing alone.
     let needs_nodes = !is_met_by(&is_external);
     Ok(needs_nodes.then_some(FetchedCheckpoint { place, signed, at_s: 0, is_accepted: false }))
 }

@@ -29,7 +29,7 @@ pub(crate) enum PolicyCommand {
     /// a majority of the nodes of each city. Before you set the policy, have each city's operators
     /// confirm the keys of their nodes.
     Draft(Draft),
-    /// Propose to put a policy in force (registry).
+    /// Propose to put a policy (file of verification keys) in force (registry).
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
@@ -45,7 +45,8 @@ pub(crate) enum PolicyCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Draft {
-    /// Name of the log, such as ets.example/registry: a URL that you control, without https://.
+    /// Name of the public log, such as ets.example/registry. Use a URL that you control, without
+    /// https://.
     #[arg(long)]
     origin: String,
     /// Text file to create. An existing file is never overwritten.
@@ -57,7 +58,8 @@ pub(crate) struct Draft {
 pub(crate) struct Set {
     /// Policy file, which lists the keys that must sign log checkpoints.
     file: PathBuf,
-    /// Propose the policy even if the responding nodes cannot satisfy it with their newest keys.
+    /// Propose the policy even if the newest keys of the responding nodes cannot provide the
+    /// signatures that it requires.
     #[arg(long)]
     force: bool,
 }

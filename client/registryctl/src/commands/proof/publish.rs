@@ -35,8 +35,8 @@ pub(crate) struct Publish {
     /// Folder that a web server serves. New files are added to those already published.
     #[arg(long, value_name = "FOLDER")]
     out: String,
-    /// Policy file. Each external witness that the file lists with a URL is asked to cosign the
-    /// checkpoint.
+    /// Policy file, which lists the keys that must sign log checkpoints. The command requests a
+    /// cosignature from each external witness that has a URL in this file.
     #[arg(long, value_name = "FILE")]
     witnesses: Option<PathBuf>,
 }
@@ -53,7 +53,8 @@ fn not_yet(text: String) -> Alarm {
     Alarm { text, exit_code: UNAVAILABLE, hint }
 }
 
-/// Returns the newest checkpoint and the index of the first public leaf.
+/// Returns the newest log checkpoint, and the index of the first Merkle tree leaf whose hash may be
+/// published.
 async fn newest(nodes: &ProofClient, global: &Global) -> Result<(SignedCheckpoint, u64)> {
     let reply = nodes.get_checkpoint(GetCheckpointRequest {}).await;
     let reply = reply.map_err(later::call_of(global, later::PUBLIC))?;
@@ -250,8 +251,8 @@ impl Publish {
         }
     }
 
-    /// Writes the policy in force. Also writes, for each policy, the proof that the previous
-    /// policy's keys have signed it.
+    /// Writes the policy (file of verification keys) that is in force. For each policy that
+    /// replaced an earlier one, also writes a proof that is signed with the earlier policy's keys.
     async fn write_policies(&self, nodes: &ProofClient, signed: &SignedCheckpoint) -> Result<()> {
         let mut policies = nodes.list_policies(ListPoliciesRequest::default()).await?.policies;
         policies.retain(|it| it.event <= signed.checkpoint.size);

@@ -40,7 +40,7 @@ pub(crate) enum SigningCommand {
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
     Revoke(Key),
-    /// Propose to require a role's signatures from a given day (registry).
+    /// Propose that a role must sign its requests from a given day (registry).
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
     /// executes it with `control approve`.
@@ -88,7 +88,7 @@ enum Role {
     Registry,
     /// The exchange signs each batch of trades and each day's manifest.
     Exchange,
-    /// Banks sign acceptances, releases and defaults of pledges.
+    /// Banks sign when they accept or release a pledge, or declare a default.
     Bank,
     /// Firms' representatives sign their approvals.
     Firm,
@@ -96,7 +96,7 @@ enum Role {
 
 #[derive(Debug, Args)]
 pub(crate) struct OfRole {
-    /// Role to which the requirement applies.
+    /// Role to which the signature requirement applies.
     #[arg(long, value_enum)]
     role: Role,
     /// Reference number of the decision, stored for auditors.

@@ -32,14 +32,16 @@ pub(crate) struct Verify {
     /// party that gave you the certificate.
     #[arg(long, value_name = "FILE")]
     policy: PathBuf,
-    /// Reject a certificate whose certified time is older than this, such as 30m, 24h or 7d.
+    /// Reject a proof certificate if the state that it shows is older than this duration, such as
+    /// 30m, 24h or 7d.
     #[arg(long, value_name = "AGE", value_parser = age)]
     max_age: Option<Duration>,
     /// Accept the inclusion proof of any event, as made by `journal proof`. Such a proof is not a
     /// certificate.
     #[arg(long)]
     any_event: bool,
-    /// When verifying the proof of a newer policy: file in which to save that policy.
+    /// File in which to save the new policy, if the file being verified is the proof of a newer
+    /// policy.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
     out: Option<PathBuf>,
 }

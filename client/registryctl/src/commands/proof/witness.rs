@@ -60,8 +60,9 @@ pub(super) async fn cosignature(
     bail!("other publishers keep sending the witness newer checkpoints of this log")
 }
 
-/// Sends the request, and repeats it while the witness is busy or unreachable. Repeating is safe:
-/// a witness that has already processed the request responds with its new size.
+/// Sends the request, and repeats it while the witness is busy or unreachable. Repeating is safe: a
+/// witness that has already processed the request responds with the log size that it has now
+/// signed.
 async fn add_checkpoint(url: &str, body: &str) -> Result<(StatusCode, Bytes)> {
     let mut delays = RETRY_DELAYS.into_iter();
     loop {

@@ -39,7 +39,7 @@ pub(crate) struct List {
     /// Start after the event with this number; 0 starts with the first event.
     #[arg(long, default_value_t = 0)]
     after: u64,
-    /// Maximum number of events.
+    /// Maximum number of events to list.
     #[arg(long, default_value_t = 100)]
     limit: u64,
 }
@@ -57,29 +57,29 @@ pub(crate) struct Watch {
 #[derive(Debug, Args)]
 #[group(multiple = false)]
 pub(crate) struct EventFilterArgs {
-    /// Only events of the account with this number. Trades are not included: use --date to list a
-    /// day's trades.
+    /// Show only the events of the account with this number. Trades are not included: use --date to
+    /// list a day's trades.
     #[arg(long)]
     account: Option<AccountArg>,
-    /// Only events of this instrument, such as CEA-2020.
+    /// Show only the events of this instrument, such as CEA-2020.
     #[arg(long, value_parser = instrument)]
     instrument: Option<String>,
-    /// Only events of this bank, by its code, such as 102.
+    /// Show only the events of the bank with this code, such as 102.
     #[arg(long)]
     bank: Option<u32>,
-    /// Only events of this settlement day, YYYY-MM-DD.
+    /// Show only the events of this settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Option<Day>,
-    /// Only events of this pledge, by its number.
+    /// Show only the events of the pledge with this number.
     #[arg(long)]
     pledge: Option<u64>,
-    /// Only events of this trade: its day, a colon and its number, such as 2021-12-16:7.
+    /// Show only the events of this trade, given as its day and number, such as 2021-12-16:7.
     #[arg(long, value_parser = trade_key)]
     trade: Option<TradeKey>,
-    /// Only events of this platform, by its number in `inclusive platforms`.
+    /// Show only the events of the platform with this number, which `inclusive platforms` lists.
     #[arg(long)]
     platform: Option<u32>,
-    /// Only events of this repo, by its number.
+    /// Show only the events of the repo with this number.
     #[arg(long)]
     repo: Option<u64>,
 }

@@ -37,8 +37,8 @@ pub(crate) enum JournalCommand {
     Policy(PolicyCommand),
     /// Save an inclusion proof for an event of the journal (registry, auditor).
     ///
-    /// An event that changes the policy (the list of signing keys) is an exception: any user may
-    /// request its proof. That proof is signed with the keys of the previous policy.
+    /// If the event changes the policy (the file of verification keys), any user may request its
+    /// proof. That proof is signed with the keys of the previous policy.
     Proof(OfEvent),
     /// Write the log's hashes and checkpoint for a web server (operator, registry).
     ///

@@ -45,7 +45,7 @@ pub(crate) enum QueryCommand {
     Holders(Holders),
     /// List each instrument's total quantities and last close (everybody).
     Instruments,
-    /// List open, high, low and close of each settled day (everybody).
+    /// List each settled day's open, high, low and closing prices (everybody).
     Candles(Candles),
 }
 
@@ -64,28 +64,29 @@ pub(crate) struct Account {
 pub(crate) struct Statement {
     #[command(flatten)]
     of: Account,
-    /// From the beginning of this date in Beijing, YYYY-MM-DD.
+    /// Start the period at 00:00 Beijing time on this date, YYYY-MM-DD.
     #[arg(long, group = "from")]
     from_date: Option<Day>,
-    /// From the opening of this settlement day, YYYY-MM-DD.
+    /// Start the period when this settlement day was opened, YYYY-MM-DD.
     #[arg(long, group = "from")]
     from_day: Option<Day>,
-    /// Start after the event with this number; 0 is the very beginning.
+    /// Start the period after the event with this number. 0 starts before the first event.
     #[arg(long, group = "from")]
     after_event: Option<u64>,
-    /// Start after the log entry with this index.
+    /// Start the period after the log entry with this index.
     #[arg(long, group = "from")]
     after_log_index: Option<u64>,
-    /// To the end of this date in Beijing, YYYY-MM-DD.
+    /// End the period at the end of this date in Beijing time, YYYY-MM-DD.
     #[arg(long, group = "to")]
     to_date: Option<Day>,
-    /// Through this settlement day, YYYY-MM-DD. The period ends when the next settlement day opens.
+    /// Last settlement day of the period, YYYY-MM-DD. The period ends when the next settlement day
+    /// opens.
     #[arg(long, group = "to")]
     to_day: Option<Day>,
-    /// Up to and including the event with this number.
+    /// End the period with the event that has this number.
     #[arg(long, group = "to")]
     through_event: Option<u64>,
-    /// Up to and including the log entry with this index.
+    /// End the period with the log entry that has this index.
     #[arg(long, group = "to")]
     through_log_index: Option<u64>,
 }
@@ -102,16 +103,16 @@ pub(crate) struct Balances {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct Position {
-    /// Immediately after the event with this number.
+    /// Show the balances immediately after the event with this number.
     #[arg(long)]
     event: Option<u64>,
-    /// Immediately after the log entry with this index.
+    /// Show the balances immediately after the log entry with this index.
     #[arg(long)]
     log_index: Option<u64>,
-    /// At the end of this settlement day, YYYY-MM-DD.
+    /// Show the balances at the end of this settlement day, YYYY-MM-DD.
     #[arg(long)]
     day: Option<Day>,
-    /// At the end of this date in Beijing, YYYY-MM-DD.
+    /// Show the balances at the end of this date in Beijing time, YYYY-MM-DD.
     #[arg(long)]
     date: Option<Day>,
 }
@@ -124,7 +125,8 @@ pub(crate) struct Trade {
     /// Number of the trade at the exchange.
     #[arg(long)]
     trade: u64,
-    /// For firms only: the number of your own account that bought or sold.
+    /// Number of your own account, which must be the trade's buyer or seller. Only firms give this
+    /// option.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
 }
@@ -134,7 +136,7 @@ pub(crate) struct Holders {
     /// Instrument, such as CEA-2020 or CCER; `query instruments` lists them.
     #[arg(long, value_parser = instrument)]
     instrument: String,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Holders per page, 1 to 1000.

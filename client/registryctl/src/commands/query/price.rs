@@ -26,7 +26,7 @@ pub(crate) enum PriceCommand {
     Show(Show),
     /// List the prices of several days.
     List(List),
-    /// Propose a previous close after a gap in trading (registry, exchange).
+    /// Propose a previous closing price after a trading gap (registry, exchange).
     ///
     /// The settlement day must be open, and must have no trade in the instrument yet. That day's
     /// price limits are computed from the price that you give.
@@ -70,7 +70,7 @@ pub(crate) struct SetPreviousClose {
     /// Trading day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// The previous close, in yuan per tonne.
+    /// Price to use as the previous closing price, in yuan per tonne.
     #[arg(long, allow_hyphen_values = true)]
     price: String,
     /// Reference of the exchange's notice, kept for auditors.

@@ -23,7 +23,7 @@ pub(crate) enum PublishCommand {
     Report(Report),
     /// List the composite index, day by day.
     ///
-    /// It is a weighted average of the instruments' closes, not an average of trades.
+    /// It is a weighted average of the instruments' closing prices, not an average of trades.
     Index(Index),
     /// List which firms have fulfilled a year's obligation, without quantities.
     Status(Status),
@@ -36,7 +36,8 @@ pub(crate) enum PublishCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct Report {
-    /// A day whose trades the registry and the exchange have reconciled, YYYY-MM-DD.
+    /// Trading day, YYYY-MM-DD. The registry and the exchange must already agree on that day's
+    /// trades.
     #[arg(long, default_value = "latest")]
     date: DaySelector,
 }
@@ -59,10 +60,11 @@ pub(crate) struct Status {
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// Province by the first two digits of its division code, such as 42 for Hubei.
+    /// Province code: the first two digits of its administrative division code, such as 42 for
+    /// Hubei.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Firms per page, 1 to 1000.

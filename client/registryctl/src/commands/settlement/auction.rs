@@ -27,7 +27,7 @@ pub(crate) enum AuctionCommand {
     /// notice with the same reference, day and account replaces an earlier notice that has no
     /// trades yet.
     Announce(Announce),
-    /// List a day's notices and their traded quantities (registry, exchange, auditor).
+    /// List a day's auction notices and volumes (registry, exchange, auditor).
     List(List),
 }
 
@@ -36,10 +36,10 @@ pub(crate) struct Announce {
     /// Trading day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// Account that applied for the auction.
+    /// Number of the applicant's account. The applicant is the party that requested the auction.
     #[arg(long)]
     account: AccountArg,
-    /// Whether the applicant sells or buys.
+    /// Whether the auction's applicant sells or buys.
     #[arg(long, value_enum)]
     side: Side,
     #[command(flatten)]
@@ -50,7 +50,7 @@ pub(crate) struct Announce {
     /// Highest permitted price, in yuan per tonne. Default: no limit.
     #[arg(long, allow_hyphen_values = true)]
     highest_price: Option<String>,
-    /// Trading hours in Beijing time, such as 10:00-11:00. Default: the whole day.
+    /// Hours of the auction in Beijing time, such as 10:00-11:00. Default: the whole day.
     #[arg(long)]
     hours: Option<String>,
     /// Reference of the published notice.

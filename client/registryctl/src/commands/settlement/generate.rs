@@ -14,7 +14,7 @@ use crate::date::Day;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 
-/// Make sample firms: invented names, valid credit codes.
+/// Generate sample firms with invented names and valid credit codes.
 #[derive(Debug, Args)]
 pub(crate) struct GeneratePopulation {
     /// Number of firms.
@@ -28,29 +28,29 @@ pub(crate) struct GeneratePopulation {
     out: PathBuf,
 }
 
-/// Make a day's trades that add up to its published figures exactly.
+/// Generate sample trades whose totals exactly match the figures that were published for a day.
 #[derive(Debug, Args)]
 pub(crate) struct GenerateDay {
-    /// File with the published figures of one or more days: CSV or xlsx.
+    /// File with the market figures that the exchange published for one or more days, CSV or xlsx.
     #[arg(long)]
     figures: PathBuf,
     /// Day to generate, YYYY-MM-DD. Optional if the file has only one day.
     #[arg(long)]
     date: Option<Day>,
-    /// File of the firms that trade, as `generate-population` writes it: CSV or xlsx.
+    /// File of the firms that trade, CSV or xlsx, as written by `generate-population`.
     #[arg(long)]
     population: PathBuf,
     /// Seed for the random data. The same seed gives the same trades.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Instrument to trade, such as CEA-2020. Default: the day's instrument in the file, or
-    /// CEA-2020 if the file names none.
+    /// Instrument to generate trades for, such as CEA-2020. Default: the instrument that the file
+    /// of figures names for that day, or CEA-2020 if it names no instrument.
     #[arg(long, value_parser = instrument)]
     instrument: Option<String>,
     /// Number of listed trades. Default: enough for about 500 t per trade.
     #[arg(long)]
     listed_trades: Option<u64>,
-    /// File of the trades to write: CSV, or a workbook if its name ends in .xlsx.
+    /// File to write the trades to: CSV, or a workbook if its name ends in .xlsx.
     #[arg(long, value_parser = files::table_name)]
     out: PathBuf,
     /// Also write the firms, with the allowances and money that these trades need, to this CSV or
@@ -82,7 +82,8 @@ impl GeneratePopulation {
 }
 
 impl GenerateDay {
-    /// Returns the figures of the requested day, with the instrument that the trades will have.
+    /// Returns the published figures of the requested day, labelled with the instrument to generate
+    /// trades for.
     fn row(&self) -> Result<PublishedDay> {
         let (file, date) = (self.figures.display(), self.date.as_deref());
         let mut rows = files::table(&self.figures, read_published_days)?.rows;

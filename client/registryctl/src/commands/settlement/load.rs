@@ -17,14 +17,14 @@ use crate::output::{Page, Record};
 /// Fill an empty registry with banks, an instrument, firms, allowances and money.
 #[derive(Debug, Args)]
 pub(crate) struct LoadPopulation {
-    /// File of the firms, as `generate-population` and `generate-day` write it: CSV or xlsx.
+    /// File of sample firms, CSV or xlsx, as written by `generate-population` or `generate-day`.
     #[arg(long)]
     population: PathBuf,
     /// Instrument that the firms hold, such as CEA-2020.
     #[arg(long, value_parser = instrument, default_value = DEFAULT_INSTRUMENT)]
     instrument: String,
-    /// Previous close from which the first trading day's price limits are computed, in yuan per
-    /// tonne.
+    /// Previous closing price, in yuan per tonne. The first trading day's price limits are computed
+    /// from it.
     #[arg(long)]
     reference_price: String,
     /// Name of this load. To resume after an interruption, repeat the command with the same name,
@@ -34,16 +34,19 @@ pub(crate) struct LoadPopulation {
     /// Number of firms to load concurrently.
     #[arg(long, default_value_t = 256)]
     in_flight: usize,
-    /// Open the accounts in the order of the file, so that their numbers match the file.
+    /// Open the accounts in the order of the file, so that each account gets the number that it has
+    /// in the file.
     #[arg(long)]
     keep_numbers: bool,
-    /// File of a day's trades, CSV or xlsx. Where the sample data leaves a seller short on purpose,
-    /// the missing allowances are put in the seller's registered position, ready for a top-up.
+    /// File of a day's sample trades, CSV or xlsx. Some sample sellers are deliberately short of
+    /// allowances. Their missing allowances are loaded into their registered positions, so that
+    /// they can top up later.
     #[arg(long)]
     trades: Option<PathBuf>,
     #[command(flatten)]
     checker: Checker,
-    /// File to write, CSV or .xlsx: the same trades with the registry's account numbers, for `settle-day`.
+    /// File to write, CSV or .xlsx. It gets the trades of --trades with the registry's account
+    /// numbers, ready for `settle-day`.
     #[arg(long, requires = "trades", value_parser = files::table_name)]
     trades_out: Option<PathBuf>,
 }

@@ -25,8 +25,8 @@ pub(crate) struct SettleDay {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// File of the trades, CSV or xlsx, with the registry's account numbers, in the columns of
-    /// `day submit`.
+    /// File of the day's trades, CSV or xlsx, in the same format as for `day submit`. It must use
+    /// the registry's account numbers.
     #[arg(long)]
     trades: PathBuf,
     /// Identity that acts for the registry, DIR/USER, such as pki/registry-officer-1.
@@ -45,7 +45,8 @@ pub(crate) struct SettleDay {
     /// Maximum number of requests in flight.
     #[arg(long, default_value_t = 8)]
     in_flight: usize,
-    /// Time for top-ups after the delivery, in milliseconds. 0 means two hours. Maximum: 7 days.
+    /// Time after the delivery during which the parties to held trades can top up, in milliseconds.
+    /// 0 means two hours. Maximum: seven days.
     #[arg(long, default_value_t = 0)]
     topup_window_ms: i64,
     /// Top up the missing money and allowances of held trades, then retry them. For trials only.
@@ -85,7 +86,8 @@ fn how_far(report: &SettleReport) -> String {
         (DayState::Final, _) => format!("day {} is final", report.date),
         (_, held) => format!(
             "day {} is not final; held trades that are waiting for a top-up: {held}. Top up \
-             their accounts and run this command again, or add --cover-shortfall to do both",
+             their accounts and run this command again, or add --cover-shortfall to top up and \
+             retry automatically",
             report.date
         ),
     }

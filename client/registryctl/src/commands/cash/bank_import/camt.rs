@@ -165,8 +165,8 @@ fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
     }
     let listed = transactions.len();
     let has_details_elsewhere = listed == 0 && element.optional("AddtlInfInd")?.is_some();
-    // A batch that announces several transactions but lists at most one is only a total. Its single
-    // listed transaction merely repeats the entry.
+    // If a batch announces several transactions but lists at most one, treat it as a total without
+    // details. A single listed transaction then only repeats that total.
     whole.is_unsplit_batch = (announced > 1 && listed <= 1) || has_details_elsewhere;
     if let [only] = transactions[..] {
         describe(&mut whole, only)?;
@@ -185,8 +185,8 @@ fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
         let cause = format!("the batch announces {announced} transactions but lists {listed}");
         return Err(whole.position.refuse(cause, ASK_FOR_NEW_FILE));
     }
-    // The batch's own text is not copied to its transactions. An account named there need not be
-    // the account that each transaction is for.
+    // The batch's own text is not copied to its transactions, because it may name an account that
+    // is right for only some of them.
     whole.is_reversal |= texts(element, "AddtlNtryInf").any(|text| mentions_reversal(&text));
     let parts = transactions.into_iter().map(|transaction| part(&whole, element, transaction));
     let mut parts = parts.collect::<Result<Vec<_>>>()?;
@@ -251,7 +251,8 @@ fn part(whole: &Entry, batch: &Element, transaction: &Element) -> Result<Entry> 
     Ok(part)
 }
 
-/// Removes references that identify the batch or several transactions, rather than one payment.
+/// Removes a transaction's bank reference if the batch or another transaction has the same
+/// reference, because it then identifies no single payment.
 fn drop_shared_references(parts: &mut [Entry]) {
     let mut uses: HashMap<String, usize> = HashMap::new();
     for reference in parts.iter().filter_map(|part| part.reference.clone()) {
@@ -271,8 +272,8 @@ fn describe(entry: &mut Entry, transaction: &Element) -> Result<()> {
     };
     entry.counterparty = transaction.first_of(&party)?.map_or("", Element::text).to_owned();
     entry.is_reversal |= transaction.optional("RtrInf")?.is_some();
-    // A bank may break a line inside a number. The space makes such a number ambiguous, so that
-    // its first digits are not taken for an account.
+    // Join the lines with a space. If a bank broke a line inside an account number, the number then
+    // reads as ambiguous, and its first digits are not mistaken for a whole account number.
     let lines = texts(transaction, "RmtInf/Ustrd").collect::<Vec<_>>().join(" ");
     entry.texts.extend((!lines.is_empty()).then_some(lines));
     for path in ["RmtInf/Strd/CdtrRefInf/Ref", "RmtInf/Strd/AddtlRmtInf", "AddtlTxInf"] {

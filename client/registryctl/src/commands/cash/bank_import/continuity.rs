@@ -53,8 +53,8 @@ pub(super) fn sort(statements: &mut [Statement]) {
     }
 }
 
-/// Returns whether `next` opens with the closing balance of `previous`. A statement whose balance
-/// did not change precedes no other statement.
+/// Returns whether `next` opens with the closing balance of `previous`. Returns `false` if
+/// `previous` opens and closes with the same balance.
 fn precedes(previous: &Statement, next: &Statement) -> bool {
     previous.balances.zip(next.balances).is_some_and(|(previous, next)| {
         previous.closing_fen == next.opening_fen && previous.closing_fen != previous.opening_fen
@@ -65,8 +65,9 @@ fn with_balances(statements: &[Statement]) -> impl Iterator<Item = (&Statement, 
     statements.iter().filter_map(|statement| Some((statement, statement.balances?)))
 }
 
-/// Returns whether the statement's running balance equals `balance` at any point on that balance's
-/// day. For example, a statement exported at noon closes with such an intermediate balance.
+/// Returns whether the statement's running balance equals `balance.fen` at any point on
+/// `balance.date`. A balance from the middle of the day counts, because a statement that was
+/// exported at noon closes with one.
 fn passes_through(statement: &Statement, balances: Balances, balance: DatedBalance) -> bool {
     let day_of = |date: Date| date.clamp(balances.from, balances.to);
     let before = statement.entries.iter().filter(|entry| day_of(entry.date) < balance.date);

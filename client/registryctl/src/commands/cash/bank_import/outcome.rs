@@ -14,7 +14,7 @@ pub(super) enum Outcome {
     Debit,
     /// A debit that matches a payout in the registry.
     PaidOut,
-    /// The bank has not booked the entry.
+    /// The entry is still pending at the bank, or has failed there.
     NotFinal,
     /// `--skip` names the entry.
     Skipped,
@@ -30,7 +30,7 @@ pub(super) enum SuspenseReason {
     AccountClosed,
 }
 
-/// Why an entry is not booked and needs a person.
+/// Why an entry is not booked, and must be reviewed by a person.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ReviewReason {
     Reversal,

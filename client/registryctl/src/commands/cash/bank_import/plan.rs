@@ -141,7 +141,8 @@ fn prefer_transactions_to_totals(items: &mut [Item<'_>]) {
     }
 }
 
-/// Sends to review, instead of booking, each credit that a reversal in the same import may cancel.
+/// Sets aside for review each credit that a reversal in the same import may cancel, so that the
+/// credit is not booked.
 ///
 /// A reversal cancels the credit that has the same reference. If no credit has that reference, it
 /// may cancel any credit of the same amount that is dated on or before the reversal.

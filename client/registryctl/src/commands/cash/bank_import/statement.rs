@@ -85,7 +85,7 @@ pub(super) struct Entry {
     /// Positive for a credit, negative for a debit.
     pub(super) fen: i64,
     pub(super) currency: String,
-    /// Whether the bank has booked the entry. Pending and failed entries are not final.
+    /// Whether the bank has booked the entry. `false` for an entry that is pending or has failed.
     pub(super) is_final: bool,
     pub(super) is_reversal: bool,
     /// Whether the entry is the total of a batch whose transactions the file does not list.

@@ -53,8 +53,8 @@ const fn optional(name: &'static str, also: &'static [&'static str], holds: Hold
     Column::optional(name, also, holds).or_absent()
 }
 
-/// The recognised columns. An export often has several date columns and several text columns, so
-/// each kind has its own entry here.
+/// The recognised columns. A bank's export often has several date columns and several text columns,
+/// so each of those columns has its own entry here.
 ///
 /// The headings 账号 and `account` are deliberately not recognised. In a bank's export, they mean a
 /// bank account, not a registry account.
@@ -227,7 +227,8 @@ fn check_references_are_intact(lines: &[Line<'_>]) -> Result<()> {
 /// How a table uses minus signs, judged over all its rows.
 #[derive(Clone, Copy)]
 struct Signs {
-    /// Some amount has a sign, so an amount without a minus is a credit.
+    /// Whether any amount in the table has a sign. If so, an amount without a minus sign is a
+    /// credit.
     has_signed_amounts: bool,
     /// Whether every debit in the table has a minus sign. If only some do, each negative debit is a
     /// reversal (红字冲正).

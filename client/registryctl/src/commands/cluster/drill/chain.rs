@@ -65,7 +65,7 @@ pub(super) struct StoredReport {
 /// The result of verifying an intact chain.
 pub(super) struct VerifiedChain {
     pub(super) reports: usize,
-    /// The number of reports that a node signed. The first release did not sign reports.
+    /// The number of reports that carry a node's signature. The first release did not sign reports.
     pub(super) signed: usize,
     pub(super) newest_sha256: String,
 }

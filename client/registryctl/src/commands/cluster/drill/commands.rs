@@ -27,7 +27,8 @@ impl Target {
         self.at("stop", node, []).await
     }
 
-    /// Kills nodes that must run again afterwards, even if the drill fails or is interrupted.
+    /// Kills nodes temporarily. They are started again later, even if the drill fails or is
+    /// interrupted.
     pub(super) async fn kill_temporarily(&self, nodes: &[Node]) -> Result<()> {
         let each = nodes.iter().map(async |node| {
             self.at("kill", node, []).await?;
@@ -38,7 +39,8 @@ impl Target {
         join_all(each).await.into_iter().collect()
     }
 
-    /// Stops a node that must run again afterwards, even if the drill fails or is interrupted.
+    /// Stops a node temporarily. It is started again later, even if the drill fails or is
+    /// interrupted.
     pub(super) async fn stop_temporarily(&self, node: &Node) -> Result<()> {
         self.stop(node).await?;
         self.course.begins(Fault::Down(node.clone()));

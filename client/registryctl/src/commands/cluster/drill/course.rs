@@ -13,7 +13,8 @@ pub(super) struct TargetChanges(Arc<Mutex<ChangeState>>);
 #[derive(Debug, Default)]
 struct ChangeState {
     faults: Vec<Fault>,
-    /// The ids of replaced nodes. `seated` has the ids of the spare nodes that became voters.
+    /// The ids of the nodes that drills have replaced. The field `seated` has the ids of the spare
+    /// nodes that took their place.
     gone: BTreeSet<u64>,
     seated: BTreeSet<u64>,
 }
@@ -63,7 +64,8 @@ impl TargetChanges {
         known.seated.extend(seated.iter().map(|node| node.id));
     }
 
-    /// Returns the node with its current role, or `None` if it was replaced.
+    /// Returns `node` with its `spare` flag brought up to date, or `None` if a drill has replaced
+    /// the node.
     pub(super) fn now(&self, node: &Node) -> Option<Node> {
         let known = self.known();
         let spare = node.spare && !known.seated.contains(&node.id);

@@ -169,7 +169,7 @@ async fn wait_for_watermark(rehearsal: &Rehearsal, node: &Node, copied: u64) -> 
     Ok(())
 }
 
-/// Makes `spare` a voter in place of `node` as soon as it has caught up with the log.
+/// Makes `spare` a voter in place of `node`, as soon as `spare` has caught up with the log.
 async fn seated(rehearsal: &mut Rehearsal, node: &Node, spare: &Node) -> Result<()> {
     let (id, replaced) = (spare.id.to_string(), node.id.to_string());
     let seat = ["cluster", "seat", "--node-id", &id, "--replaces", &replaced];

@@ -144,9 +144,9 @@ pub(super) fn limits(event: &str, layout: &str) -> Limits {
         ) => by_p99(1_000),
         ("leader-kill", _) => Limits { p50_ms: Some(2_000), ..by_p99(4_000) },
         ("city-loss" | "city-isolation", "witnessed") => by_p99(5_000),
-        // This limit counts from the operator's recovery command.
+        // This time limit is measured from the operator's recovery command.
         ("city-loss", _) => by_p99(30_000),
-        // This limit counts from the moment at which the cities are reconnected.
+        // This time limit is measured from the moment at which the cities are reconnected.
         ("city-isolation", _) => by_p99(5_000),
         _ => Limits::default(),
     }

@@ -56,7 +56,7 @@ pub(crate) struct DrillCommand {
     /// Drill to run.
     #[arg(value_parser = what())]
     drill: DrillChoice,
-    /// Layout of the local cluster. Default: dual-city, or both for `all`.
+    /// Layout of the local cluster. Default: dual-city. `drill all` runs both layouts by default.
     ///
     /// A local cluster needs the `demo` program in the same directory as registryctl.
     #[arg(long, value_parser = layouts(), conflicts_with = "target")]
@@ -67,11 +67,12 @@ pub(crate) struct DrillCommand {
     /// Round-trip time between the cities of the local cluster, in milliseconds.
     #[arg(long, default_value_t = 12, conflicts_with = "target")]
     rtt_ms: u64,
-    /// File that describes an existing cluster to drill instead of a local cluster. The drill kills
-    /// its nodes and cuts its network.
+    /// File that describes an existing cluster. The drill then runs on that cluster instead of a
+    /// local one, and kills its nodes and cuts its network.
     #[arg(long, value_name = "FILE")]
     target: Option<PathBuf>,
-    /// Name of the cluster in --target, to confirm without a prompt.
+    /// Confirm the drill without a prompt, by giving the cluster's name as it appears in the
+    /// --target file.
     #[arg(long, requires = "target", value_name = "NAME")]
     confirm: Option<String>,
     /// Folder in which reports are stored. The local cluster also stores its data there.
@@ -86,10 +87,12 @@ pub(crate) struct DrillCommand {
     /// Prometheus rule file to evaluate. Default: the rules that are shipped with this release.
     #[arg(long, value_name = "FILE")]
     alert_rules: Option<PathBuf>,
-    /// With `verify`: expected hash of the newest report, as printed by its drill.
+    /// For `drill verify`: hash that the newest report must have. Each drill prints the hash of its
+    /// report.
     #[arg(long, value_name = "SHA256")]
     newest: Option<String>,
-    /// With `verify`: PEM file of the peer CA whose nodes must have signed the reports.
+    /// For `drill verify`: PEM file of a peer CA. The reports must be signed by nodes that this CA
+    /// has certified.
     ///
     /// Default: the CA included in each report, because the CA of a local cluster is deleted with
     /// the cluster.
@@ -258,7 +261,8 @@ impl DrillCommand {
                 conditions.target = target.name.clone();
                 conditions.layout = target.layout.clone();
                 conditions.rtt_ms = target.rtt_ms;
-                // The target's spare nodes are enough for only one run.
+                // This drill consumes the target's spare nodes, and there are enough for only one
+                // run.
                 if drill.uses_up_nodes(&target.layout) {
                     conditions.runs = 1;
                 }

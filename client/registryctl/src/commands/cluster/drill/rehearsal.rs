@@ -56,8 +56,8 @@ pub(super) struct Measured {
     pub(super) name: &'static str,
     pub(super) from: Instant,
     pub(super) until: Instant,
-    /// Whether the entire period counts as the interruption. Otherwise only the longest gap between
-    /// two responses counts.
+    /// Whether the entire period from `from` to `until` counts as the service interruption.
+    /// Otherwise only the longest gap between two responses counts.
     pub(super) whole: bool,
 }
 
@@ -65,8 +65,8 @@ impl Rehearsal {
     /// Starts the probes and monitors.
     pub(super) async fn begin(target: Target, run_id: &str, alerts: &AlertOptions) -> Result<Self> {
         let recorder = Recorder::start(&target, alerts).await;
-        // A local cluster stores its data in the target's directory. For a remote cluster, that
-        // directory may be read-only.
+        // A local cluster stores its data in the target file's directory. For a remote cluster,
+        // that directory may be read-only.
         let machine = StallMonitor::start(&target.folder)
             .or_else(|_| StallMonitor::start(&std::env::temp_dir()))
             .context("starting to monitor this machine for stalls")?;
@@ -184,7 +184,7 @@ impl Rehearsal {
         followers.next().context("the cluster has no follower")
     }
 
-    /// Waits for a leader that satisfies `wanted` and is not at the witness site.
+    /// Waits for a leader that satisfies `wanted` and is not located at the witness site.
     pub(super) async fn next_leader(
         &self,
         wanted: impl Fn(&GetStatusReply) -> bool,
@@ -264,7 +264,8 @@ impl Rehearsal {
         self.down(nodes).await
     }
 
-    /// Kills nodes that are started again even if the drill fails or is interrupted.
+    /// Kills nodes temporarily. They are started again later, even if the drill fails or is
+    /// interrupted.
     pub(super) async fn kill_temporarily(&mut self, nodes: &[Node]) -> Result<()> {
         self.note(format!("killed {}", names(nodes)));
         self.target.kill_temporarily(nodes).await?;

@@ -39,7 +39,8 @@ struct ProbeCounter {
     city: String,
     now: watch::Receiver<usize>,
     before: usize,
-    /// Pairs of a time and the number of writes acknowledged since the previous poll.
+    /// One pair for each poll: the time of the poll, and the number of writes acknowledged since
+    /// the previous poll.
     answered: Vec<(u64, usize)>,
 }
 

@@ -327,7 +327,7 @@ fn node_lines(nodes: &[Node], changes: &[Change], began: Instant) -> Vec<NodeLin
 }
 
 impl NodeLine {
-    /// Creates a line for the node, with no state changes yet.
+    /// Creates the node's entry in the report, with no state changes yet.
     pub(super) fn of(node: &Node) -> Self {
         Self { id: node.id, name: node.name.clone(), city: node.city.clone(), changes: Vec::new() }
     }

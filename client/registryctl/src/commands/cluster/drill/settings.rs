@@ -26,8 +26,8 @@ pub(super) fn changes(before: &Topology, after: &Topology) -> Vec<String> {
 }
 
 impl Target {
-    /// Sets the preferred city that a recovery has cleared. The ledger refuses a city that is out
-    /// of the quorum, so this waits for a city that is rejoining.
+    /// Restores the preferred city after a recovery has cleared it. The ledger refuses a city that
+    /// is out of the quorum, so if the city is rejoining, this function waits for it.
     pub(super) async fn restore_preferred_city(&self, city: &str) -> Result<()> {
         let operator = self.operator()?;
         let deadline = Instant::now() + PATIENCE;

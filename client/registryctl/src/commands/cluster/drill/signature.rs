@@ -42,8 +42,9 @@ pub(super) struct Signature {
 }
 
 impl Signature {
-    /// Asks the members in turn until one signs. The node also attests its state digest at
-    /// `log_index`, or at the end of its log if `log_index` is 0.
+    /// Requests a signature of the report from each member in turn, until one signs. The signature
+    /// also covers that node's state digest at `log_index`, or at the end of its log if `log_index`
+    /// is 0.
     pub(super) async fn ask(
         report: &impl Serialize,
         target: &Target,

@@ -107,8 +107,8 @@ async fn look(
     let mut seen: Vec<(&'static str, String)> = vec![("", String::new()); nodes.len()];
     while !*stopped.borrow() {
         let at = Instant::now();
-        // Keep only the target file's nodes. The client lists any addresses that it discovered
-        // later after them.
+        // Keep only the statuses of the target file's nodes, which come first. The client appends
+        // the statuses of any other addresses that it has discovered.
         let mut statuses = operator.statuses(0).await;
         statuses.truncate(nodes.len());
         for (node, (status, before)) in statuses.iter().zip(&mut seen).enumerate() {

@@ -56,7 +56,7 @@ pub(crate) enum FailoverCommand {
     /// both cities are up, and store it offline. Another operator then approves it with `control
     /// approve`, and `failover seal` has the nodes sign it.
     Override(sealed::Override),
-    /// Have nodes of both cities sign an approved override (operator).
+    /// Have nodes of both cities sign an approved failover override (operator).
     Seal(sealed::Seal),
     /// Verify a sealed override and its signatures; works offline.
     VerifyOverride(sealed::VerifyOverride),
@@ -85,7 +85,7 @@ pub(crate) struct Prefer {
     /// Preferred city for the leader, such as wuhan.
     #[arg(long)]
     city: Option<String>,
-    /// Clear the preference, so that the leader may be in any city.
+    /// Clear the preferred city, so that the leader may be in any city.
     #[arg(long)]
     anywhere: bool,
 }
@@ -151,8 +151,8 @@ fn preferred(city: &str, leads_in: Option<&str>) -> String {
         _ if city.is_empty() => "the leader may be in any city".to_owned(),
         Some(leads_in) if leads_in == city => format!("the leader is in {city}, as preferred"),
         other => format!(
-            "{city} is preferred, and the leader is {}: it moves once a voter of {city} has \
-             been caught up for five seconds; check with `cluster status`",
+            "{city} is preferred, and the leader is {}: the leadership moves to {city} once a \
+             voter there has been up to date for five seconds; check with `cluster status`",
             other.map_or("not yet elected".to_owned(), |other| format!("in {other}"))
         ),
     }
@@ -166,7 +166,7 @@ mod tests {
     fn a_preference_does_not_say_that_the_leader_has_moved() {
         assert_eq!(preferred("wuhan", Some("wuhan")), "the leader is in wuhan, as preferred");
         let not_yet = preferred("wuhan", Some("shanghai"));
-        assert!(not_yet.contains("is in shanghai: it moves once"), "{not_yet}");
+        assert!(not_yet.contains("is in shanghai: the leadership moves"), "{not_yet}");
         assert!(preferred("wuhan", None).contains("not yet elected"));
         assert!(preferred("", None).contains("any city"));
     }

@@ -30,7 +30,8 @@ pub(super) fn archived(folder: &Path, plan: &RecoveryPlan) -> Result<Option<(u64
     Ok(end.last.map(|last| (last.term, last.leader_node_id, last.index)))
 }
 
-/// Returns the number of acknowledged entries that were lost, or "unknown" if that is not proven.
+/// Returns the number of acknowledged log entries that were lost, or "unknown" if that number
+/// cannot be proven.
 pub(super) fn rpo_entries(proof: &Proof, after: &RecoveryOutcome) -> Value {
     match proof.is_proven {
         true => after.missing_entries.into(),
@@ -49,7 +50,7 @@ pub(super) fn may_be_lost(proof: &Proof) -> String {
     }
 }
 
-/// Returns the proof as JSON for the report.
+/// Returns the evidence about lost log entries as JSON, for the recovery report.
 pub(super) fn told(proof: &Proof) -> Value {
     json!({
         "nothing_lost": proof.is_proven,

@@ -34,20 +34,22 @@ pub(crate) struct Recover {
     /// Only print the plan, and change nothing.
     #[arg(long)]
     dry_run: bool,
-    /// File of the sealed override. It is required if the surviving city is not the recovery city.
+    /// File of the sealed override, made by `failover override`. It is required unless the
+    /// surviving city is the recovery city, which may continue alone.
     #[arg(long, value_name = "FILE")]
     r#override: Option<PathBuf>,
     /// Recover even if acknowledged writes may be lost. --dry-run shows the affected log entries.
     #[arg(long)]
     accept_loss: bool,
-    /// Archive made by `backup follow`, to check whether it has entries that the survivors are
-    /// missing.
+    /// Log archive that `backup follow` made. The command checks whether the archive has log
+    /// entries that the surviving nodes are missing.
     #[arg(long, value_name = "DIR")]
     archive: Option<PathBuf>,
-    /// Identity of the second operator, DIR/USER, for drills.
+    /// Identity of the second operator, as DIR/USER. It is intended for drills, and lets this
+    /// command give both approvals.
     ///
-    /// Without this option and its environment variable, the second operator approves with
-    /// `failover approve` while this command waits.
+    /// If neither this option nor its environment variable is set, this command waits until the
+    /// second operator runs `failover approve`.
     #[arg(long, env = "REGISTRY_CHECKER_IDENTITY", value_name = "DIR/USER")]
     checker_identity: Option<PathBuf>,
     /// File for the recovery report, in JSON. Verify it with `failover verify-report`.
@@ -63,17 +65,17 @@ pub(crate) struct Approve {
     /// Hash of the plan, as the first operator's command prints it; its first 16 digits are enough.
     #[arg(long)]
     plan: String,
-    /// Agree that the plan uses a sealed override.
+    /// Confirm that you accept a recovery plan that uses a sealed override.
     #[arg(long)]
     with_override: bool,
-    /// Agree that the plan may lose acknowledged writes.
+    /// Confirm that you accept a recovery plan that may lose acknowledged writes.
     #[arg(long)]
     accept_loss: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Wipe {
-    /// Name of the node, such as sh-1. --endpoints must contain only its address.
+    /// Name of the node to wipe, such as sh-1. --endpoints must contain only that node's address.
     #[arg(long)]
     node: String,
 }
@@ -161,7 +163,7 @@ impl Recover {
         Ok(page.with_headline(headline).one(record))
     }
 
-    /// Returns the recovery plan, and the proof of whether it loses entries.
+    /// Returns the recovery plan, and the evidence on whether it loses log entries.
     fn plan(&self, survey: &Survey, with_override: bool) -> Result<(RecoveryPlan, Proof)> {
         let unfinished = survey.unfinished()?;
         let is_new = unfinished.is_none();
@@ -252,8 +254,8 @@ impl Approve {
         };
         let seen = self.plan.to_ascii_lowercase();
         if self.accept_loss && !hex(&plan_sha256(&plan)).starts_with(&seen) {
-            // The first operator's plan may admit a loss that only a log archive revealed, so try
-            // that variant of the plan.
+            // The first operator's plan may be marked as possibly losing writes, because a log
+            // archive showed a loss that the survivors do not know of. Try the plan with that mark.
             plan.with_possible_loss = true;
         }
         let sha256 = hex(&plan_sha256(&plan));
@@ -411,7 +413,8 @@ pub(super) async fn serving(
 /// The result of one poll of the survivors.
 enum SurvivorPoll {
     Serving(Box<RecoveryOutcome>),
-    /// The survivors serve. Their digests must be compared at this log index in the next poll.
+    /// The survivors serve requests again. The next poll must compare their state digests at this
+    /// log index.
     At(u64),
     NotYet,
 }
@@ -505,7 +508,7 @@ fn abandonment_warning(plan: &RecoveryPlan) -> String {
     )
 }
 
-/// Returns the risks of the plan that an operator must know before approving.
+/// Returns the recovery plan's risks, which an operator must know before approving it.
 fn risks(plan: &RecoveryPlan, survey: &Survey) -> Vec<String> {
     let lost = &plan.lost_city;
     let mut risks = Vec::new();

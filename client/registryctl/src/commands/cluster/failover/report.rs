@@ -21,7 +21,8 @@ use crate::exit::Usage;
 use crate::language::titled;
 use crate::output::{Page, Record};
 
-/// The keys that the file repeats outside the signed statements. Their values must match.
+/// The JSON keys that the report file repeats outside its signed statements. Their values must
+/// match the signed values.
 const REPEATED: [&str; 4] =
     [titled("cluster_id"), titled("lost_city"), titled("recovery_epoch"), titled("plan_sha256")];
 

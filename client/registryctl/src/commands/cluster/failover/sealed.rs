@@ -34,7 +34,8 @@ pub(crate) struct Override {
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
     document: String,
-    /// File to create for the secret. Store it offline, in that city.
+    /// File to create for the override's secret. Store it offline, in the city that may use the
+    /// override.
     #[arg(long, value_name = "FILE", value_parser = crate::commands::common::files::plain_name)]
     out: PathBuf,
 }

@@ -23,11 +23,11 @@ pub(crate) struct Switchover {
     /// City to move the leader to, named as in `cluster record`, such as wuhan.
     #[arg(long, value_name = "CITY")]
     to: String,
-    /// Only check, and change nothing.
+    /// Only run the checks, without moving the leader.
     #[arg(long)]
     dry_run: bool,
-    /// Keep the current preferred city. If that is a different city, the leader returns there
-    /// automatically.
+    /// Do not change the leader's preferred city. If the preferred city is not the city in --to,
+    /// the leader later moves back automatically.
     #[arg(long)]
     for_now: bool,
 }

@@ -30,7 +30,7 @@ const DESCRIPTOR_FOLDERS: [&str; 2] = ["/proc", "/dev/fd"];
 pub(crate) enum Audience {
     /// The owner only. This is right for everything that contains accounts, amounts or secrets.
     Owner,
-    /// Everybody whom the umask allows.
+    /// Any user, subject to the umask.
     Public,
 }
 
@@ -129,7 +129,7 @@ impl OutputFile {
         Ok(Self { path: path.to_owned(), file: BufWriter::new(file), staged })
     }
 
-    /// Makes the content durable and gives it its final name.
+    /// Flushes the content to disk and renames the file to its final name.
     pub(crate) fn finish(self) -> Result<()> {
         let Self { path, mut file, staged } = self;
         let finished = file.flush().and_then(|()| sync(file.get_ref()));

@@ -34,10 +34,10 @@ pub(crate) struct Limit {
 pub(crate) struct FixLimits {
     /// File of the firms, CSV or xlsx.
     ///
-    /// Required columns: account_id, sector (power, steel, cement or aluminium) and net_sold_tco2e
-    /// (net sales in the exchange's books). Optional columns: taken_over_tco2e (the firm's holding,
-    /// if this registry has no records from that time) and apply_until_date (the firm's own
-    /// deadline).
+    /// The columns account_id, sector (power, steel, cement or aluminium) and net_sold_tco2e (net
+    /// sales in the exchange's books) are required. Two columns are optional. taken_over_tco2e is
+    /// the firm's holding according to an earlier system, for use if this registry does not have
+    /// the firm's whole history. apply_until_date is an application deadline for this firm alone.
     file: PathBuf,
     /// Instrument to carry over to, such as CEA-2025.
     #[arg(long, value_parser = instrument)]

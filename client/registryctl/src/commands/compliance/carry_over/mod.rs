@@ -52,7 +52,7 @@ pub(crate) enum CarryOverCommand {
     ///
     /// The allowances are set aside until the registry processes the application.
     Apply(Apply),
-    /// Withdraw or decline an application (registry, firm).
+    /// Withdraw or decline a carry-over application (registry, firm).
     Decline(Decline),
     /// Propose to process pending applications (registry).
     ///
@@ -71,7 +71,7 @@ pub(crate) struct Apply {
     /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
     #[arg(long)]
     account: AccountArg,
-    /// Instrument of the old vintage, such as CEA24.
+    /// Instrument to carry over from, such as CEA24.
     #[arg(long, value_parser = instrument)]
     from: String,
     /// Instrument to carry over to, such as CEA-2025.
@@ -90,7 +90,7 @@ pub(crate) struct Decline {
     /// Number of the application, as `carry-over applications` shows it.
     #[arg(long)]
     application: u64,
-    /// Reason, which stays in the record.
+    /// Reason for this action, which the registry stores.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -119,7 +119,7 @@ pub(crate) struct Process {
 
 #[derive(Debug, Args)]
 pub(crate) struct Applications {
-    /// Only this account. Default: all accounts that you may see.
+    /// List only the applications of this account. Default: all accounts that you may see.
     #[arg(long)]
     account: Option<AccountArg>,
     #[command(flatten)]

@@ -33,8 +33,8 @@ impl EffectLookup<'_> {
             )]);
         }
         let mut effects = vec![format!(
-            "after the approval, acknowledged writes may not be stored in {city}: if the other \
-             city is then lost, those writes are lost too"
+            "after the approval, acknowledged writes are no longer guaranteed to be stored in \
+             {city}: if the other city is then lost, those writes are lost too"
         )];
         let checks = looked(&self.operator, Planned::Leave(city)).await;
         effects.extend(checks.into_iter().filter(|check| !check.passed).map(|check| {
@@ -69,8 +69,8 @@ fn returned(topology: &Topology, answered: &BTreeSet<u64>, city: &str) -> String
             let silent: Vec<&str> = silent.iter().map(|of| of.node_name.as_str()).collect();
             let silent = silent.join(", ");
             format!(
-                "{city} cannot rejoin the quorum until a majority of its voters respond, and \
-                 other changes of voters would be blocked meanwhile; voters that do not \
+                "{city} cannot rejoin the quorum until a majority of its voters respond, and no \
+                 other change of voters would be possible until then; voters that do not \
                  respond: {silent}"
             )
         }

@@ -13,7 +13,8 @@ impl EffectLookup<'_> {
         let who = named(&self.account(order.account_id).await?);
         let what = restricted(order.scope());
         Ok(vec![format!(
-            "{who} will be restricted in {what}, but can still receive and surrender allowances"
+            "{who} will have a restriction on {what}, but can still receive and surrender \
+             allowances"
         )])
     }
 
@@ -58,7 +59,7 @@ fn lifted(order: &RestrictionLifting, account: &Account) -> Vec<String> {
         return vec![format!("as things stand this would be refused: {why}")];
     };
     let (what, reason) = (restricted(found.scope()), &found.reason);
-    let mut effects = vec![format!("{who} was restricted in {what} because of {reason}")];
+    let mut effects = vec![format!("{who} had a restriction on {what}, for this reason: {reason}")];
     if let others @ 1.. = account.restrictions.len().saturating_sub(1) {
         effects.push(format!("other restrictions that remain in force: {others}"));
     }

@@ -17,8 +17,8 @@ pub(super) fn limits(order: &CarryOverLimits) -> Vec<String> {
         if firm.taken_over {
             let (held, sold) = (grouped(firm.held_tco2e), grouped(firm.net_sold_tco2e));
             effects.push(format!(
-                "account {account} is said to have held {held} t and sold {sold} t net, which \
-                 the registry cannot verify: check the document"
+                "the proposal states that account {account} held {held} t and had net sales of \
+                 {sold} t; the registry cannot verify this, so check the supporting document"
             ));
         }
         if !day.is_empty() {

@@ -68,7 +68,8 @@ fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> 
     if own_scope.is_none() && !apart.is_empty() {
         let apart = Vec::from_iter(apart).join(", ");
         effects.push(format!(
-            "this value does not apply to the following, which have their own values: {apart}"
+            "this value does not apply to these instruments or years, which have their own \
+             values: {apart}"
         ));
     }
     effects
@@ -99,7 +100,8 @@ mod tests {
             "the price band of listed trades changes from 10% to 7.5%",
             "another value is already scheduled for 2027-01-04, and replaces this value from \
                  that day on",
-            "this value does not apply to the following, which have their own values: CCER",
+            "this value does not apply to these instruments or years, which have their own \
+             values: CCER",
         ];
         assert_eq!(replaced(&change, &now), expected);
         let of_one = ParameterChange { instrument: "CCER".to_owned(), ..change };

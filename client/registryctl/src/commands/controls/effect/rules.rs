@@ -19,13 +19,13 @@ const CHANGES: [&[&str]; 12] = [
          (TOO_MANY_PROPOSALS).",
         "A repo cannot be accepted after its return is due (RETURN_DATE_PASSED), and a pledge \
          cannot be accepted or activated after its loan is due (OUT_OF_RANGE).",
-        "A carry-over cannot count net sales over a period that includes a settlement day that \
-         can still be opened (PREVIOUS_DAY_UNRESOLVED).",
+        "A carry-over is refused if its period of net sales includes a settlement day that can \
+         still be opened (PREVIOUS_DAY_UNRESOLVED).",
     ],
     // Version 5.
     &[
-        "A repeated request that writes the same values differently, such as 1000 and 1000.00, \
-         returns the first result instead of REQUEST_ID_REUSED.",
+        "If a request is repeated with the same values in a different notation, such as 1000 \
+         and 1000.00, it returns the first result instead of REQUEST_ID_REUSED.",
         "A payment with a bank reference is booked only once (PAYMENT_BOOKED).",
         "Each new event is hashed with a random value (salt), and nodes can no longer be \
          downgraded to release 2ef6cba.",
@@ -42,8 +42,8 @@ const CHANGES: [&[&str]; 12] = [
     ],
     // Version 8.
     &[
-        "One officer alone cannot cancel a firm's units (SECOND_PERSON_NEEDED). Use `compliance \
-         cancel --propose`.",
+        "One officer alone cannot cancel a firm's allowances (SECOND_PERSON_NEEDED). Use \
+         `compliance cancel --propose`.",
         "An emitter's merger or division must be proposed by its province (WRONG_DECIDERS), and \
          must name the account that is liable for open obligations.",
         "A pledge can be released while it is being enforced, and a pledgor can pay the bank's \
@@ -61,8 +61,8 @@ const CHANGES: [&[&str]; 12] = [
         "An account that owes the reserve cannot withdraw money.",
         "A day's opening price is that of its earliest trade, not that of its first reported \
          trade.",
-        "An account can object to its daily statement until the next day opens, even if the day \
-         is final. It can object at most three times to one day.",
+        "An account can object to its daily statement until the next day opens, even after the \
+         statement's day is finalized. It can raise at most three objections for each day.",
         "CEA-2019 cannot be registered (NOT_ISSUED_HERE). Use CEA-2020.",
         "Only emitters that met their surrender deadlines can carry allowances over.",
         "A pledge cannot be accepted or activated while the closing price is disputed. A \
@@ -79,8 +79,8 @@ const CHANGES: [&[&str]; 12] = [
     &[
         "A fee, a repayment to the reserve or the return of a repo cannot use assets that \
          undelivered trades need (OWED_FOR_TRADES).",
-        "A restriction also blocks the acceptance of a pledge, lock or repo that was offered \
-         before it (ACCOUNT_RESTRICTED).",
+        "A restricted account's pledge, lock or repo cannot be accepted, even if it was offered \
+         before the restriction (ACCOUNT_RESTRICTED).",
         "If a restricted account cannot deliver a sale, the shortage is not made up from its \
          registered allowances.",
         "A provincial account sells only in an auction that its province proposed \
@@ -102,8 +102,9 @@ const CHANGES: [&[&str]; 12] = [
          freeze. Trades can be reversed after an objection. Allowances can be recorded as still \
          to be recalled (RECALL_PENDING).",
         "A bank gets an event when a court freezes an account with an open withdrawal.",
-        "A firm no longer counts as late because its purchase was delivered late, its province \
-         declined another holder's help, or its entrusted surrender was approved late.",
+        "A firm no longer counts as late for any of these reasons: its purchase was delivered \
+         late, its province declined a surrender that another holder made for it, or a \
+         surrender that its province made for it was approved late.",
         "Under strict controls, a seller's proceeds are locked if the reserve lent it the \
          allowances. A trade that settles immediately cannot use assets that undelivered trades \
          need (OWED_FOR_TRADES).",

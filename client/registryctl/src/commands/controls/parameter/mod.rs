@@ -37,7 +37,8 @@ enum Name {
     ListedBand,
     /// Price limit for block trades, in per cent of the previous close; can be set per instrument.
     BlockBand,
-    /// Minimum tonnes of a block trade. Listed trades must be smaller; can be set per instrument.
+    /// Minimum size of a block trade, in tonnes. A listed trade must be smaller than this. Can be
+    /// set per instrument.
     BlockThreshold,
     /// Hours of listed trades in Beijing time, such as 09:30-11:30,13:00-15:00; can be set per
     /// instrument.
@@ -48,11 +49,13 @@ enum Name {
     ClosedDays,
     /// Per cent of an obligation that CCER may offset; can be set per year of emissions.
     CcerShare,
-    /// Last day to surrender for a year of emissions; needs --year.
+    /// Deadline for surrendering allowances for a year's emissions; needs --year.
     SurrenderDeadline,
-    /// Vintages accepted until a year's deadline, such as 2025-2026; needs --year.
+    /// Vintages that can be surrendered for a year until its deadline, such as 2025-2026; needs
+    /// --year.
     Vintages,
-    /// Vintages accepted after the deadline, such as 2019-2026; needs --year.
+    /// Vintages that can be surrendered for a year after its deadline, such as 2019-2026; needs
+    /// --year.
     ArrearsVintages,
     /// Pre-allocation limit, in per cent of a firm's last verified emissions; can be set per
     /// vintage.
@@ -65,34 +68,39 @@ enum Name {
     CarryOverShare,
     /// Whether new repos can be made: on or off.
     Repos,
-    /// Whether an account without daily limits needs a second person to approve each surrender,
-    /// pledge, withdrawal or similar operation: on or off.
+    /// Whether accounts without daily limits need a second person's approval: on or off. This
+    /// applies to surrenders, pledges, withdrawals and similar operations.
     SecondPerson,
     /// Whether individuals may open accounts: on or off.
     Persons,
-    /// Whether CCER arrive as offsets from the CCER registry: on or off.
+    /// Whether firms can use offsets, which are CCER that the CCER registry has frozen for
+    /// surrender here: on or off.
     CcerBridge,
-    /// Earliest registration date of the CCER that may be surrendered for a year; needs --year.
+    /// Only CCER registered on or after this date may be surrendered for the year. Needs --year.
     CcerRegisteredFrom,
-    /// CCER registered before this day count as old-scheme CCER, which can be used only until
-    /// old-ccer-until.
+    /// Date that separates the old CCER scheme from the new one. CCER registered before it can be
+    /// used only until the date in old-ccer-until.
     OldCcerBefore,
-    /// Last day to apply to surrender CCER that were registered before old-ccer-before.
+    /// Last day on which a firm can apply to surrender old-scheme CCER, which were registered
+    /// before the date in old-ccer-before.
     OldCcerUntil,
-    /// Minutes that the buyer of a held trade has to add money. The day's top-up window applies if
-    /// it is longer.
+    /// Minutes that the buyer of a held trade has to add money. If the day's top-up window is
+    /// longer, that window applies instead.
     BuyerDeadline,
-    /// Minutes that the seller of a held trade has to add allowances. The day's top-up window
-    /// applies if it is longer.
+    /// Minutes that the seller of a held trade has to add allowances. If the day's top-up window is
+    /// longer, that window applies instead.
     SellerDeadline,
-    /// Sources that cover a buyer's shortfall, such as reserve,fees, or none.
+    /// Sources of the money that a buyer fails to pay, in the order of use. Give `reserve`, `fees`
+    /// (the collected fees), both as in reserve,fees, or `none`.
     BuyerCover,
-    /// Sources that cover a seller's shortfall, such as registered,reserve, or none.
+    /// Sources of the allowances that a seller fails to deliver, in the order of use. Give
+    /// `registered` (the seller's registered position), `reserve`, both as in registered,reserve,
+    /// or `none`.
     SellerCover,
     /// Number of the account that holds the reserve's allowances, or 0 if there is none.
     ReserveAccount,
-    /// Whether a trade whose buyer is short of money stays held, instead of failing, until the
-    /// shortage can be covered: on or off.
+    /// Whether a trade whose buyer is short of money stays held until the money can be covered: on
+    /// or off. With off, such a trade can fail.
     MustCover,
     /// Fee that buyer and seller each pay, in per cent of the trade's amount.
     TradingFee,
@@ -101,33 +109,33 @@ enum Name {
     CarryOverBaseIndustry,
     /// First day whose trades count towards net sales for a carry-over; needs --year.
     CarryOverSalesFrom,
-    /// Last day whose trades count for a carry-over. A firm may carry over at most its holding at
-    /// the end of that day; needs --year.
+    /// Last day whose trades count towards a firm's net sales for a carry-over. The firm's holding
+    /// at the end of that day also limits its carry-over. Needs --year.
     CarryOverCutOff,
     /// Last day to apply for a carry-over; needs --year.
     CarryOverDeadline,
-    /// Years for which a firm must have surrendered on time to be allowed a carry-over, such as
-    /// 2023-2024; needs --year.
+    /// Years for which a firm must have surrendered on time, such as 2023-2024. A firm that was
+    /// late cannot carry over. Needs --year.
     CarryOverYears,
     /// Weights of the vintages in the composite index, such as 2024=40,2025=60, or none.
     IndexWeights,
-    /// Minimum number of firms that a group needs before its totals are published.
+    /// Minimum number of firms in a group whose totals are published.
     MinimumGroup,
     /// Level of internal controls: basic or strict.
     Controls,
-    /// Yuan that one account may owe the reserve under strict controls.
+    /// Maximum amount that one account may owe the reserve under strict controls, in yuan.
     CoverLimit,
-    /// Days that an account has to repay the reserve. After that, two officers can take its
-    /// security.
+    /// Days that an account has to repay the reserve. After that, two officers can take the assets
+    /// that are locked as security for the debt.
     RepaymentDays,
-    /// Minimum tonnes of delivered listed trades that a day needs before its price can trigger
-    /// margin calls; can be set per instrument.
+    /// Minimum daily volume, in tonnes of delivered listed trades. Below it, the day's price
+    /// triggers no margin calls. Can be set per instrument.
     MarginVolume,
     /// Extra days that a firm has to apply for a surrender after its emissions were raised or its
     /// application was declined.
     GraceDays,
-    /// Pre-allocation limit for steel, cement and aluminium firms, in per cent; can be set per
-    /// vintage.
+    /// Pre-allocation limit for steel, cement and aluminium firms, in per cent of their last
+    /// verified emissions; can be set per vintage.
     PreAllocationShareIndustry,
 }
 
@@ -142,21 +150,21 @@ pub(crate) struct Set {
     /// `1月1日至1月3日`.
     #[arg(allow_negative_numbers = true)]
     value: String,
-    /// Only for this instrument, such as CEA-2025. Default: all instruments.
+    /// Set the value only for this instrument, such as CEA-2025. Default: all instruments.
     #[arg(
         long,
         conflicts_with = "year",
         value_parser = NonEmptyStringValueParser::new().try_map(|typed| instrument(&typed))
     )]
     instrument: Option<String>,
-    /// Only for this year or vintage, such as 2025. Default: all years.
+    /// Set the value only for this year of emissions or vintage, such as 2025. Default: all years.
     #[arg(long, value_parser = value_parser!(u32).range(1..))]
     year: Option<u32>,
     /// Effective date, YYYY-MM-DD. Default: the earliest day, from today on, whose parameters can
     /// still be changed.
     #[arg(long, value_name = "DATE", default_value = "")]
     from: Day,
-    /// Reference of the authority's notice, kept for auditors.
+    /// Reference of the regulator's notice, kept for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -168,7 +176,8 @@ pub(crate) struct List {
     /// Day whose values are shown, YYYY-MM-DD. Default: today.
     #[arg(long, default_value = "")]
     date: Day,
-    /// Show the values for this instrument. Default: the general values.
+    /// Show the values for this instrument. Default: the general values, which are not specific to
+    /// an instrument.
     #[arg(long, value_parser = instrument, default_value = "")]
     instrument: String,
     /// Show the values for this year of emissions or vintage. Default: the calendar year before

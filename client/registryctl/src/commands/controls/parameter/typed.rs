@@ -1,5 +1,6 @@
-//! Normalizes a typed parameter value to the format that nodes accept. Only unambiguous input is
-//! rewritten. Other input is sent as it is, and the node's rejection states the correct format.
+//! Converts a parameter value that the user entered to the format that nodes accept. Only
+//! unambiguous input is rewritten. Other input is sent as it is, and the node's rejection states
+//! the correct format.
 
 use crate::date::{Day, narrow};
 use crate::views::parameter::Form;

@@ -18,7 +18,7 @@ pub(crate) struct Find {
     /// Part of the holder's name, a complete credit code, or an account number. The search ignores
     /// case and spaces, and treats full-width characters like ASCII.
     text: String,
-    /// Start after this account.
+    /// Continue the search after the account with this number.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Accounts per page, 1 to 1000.

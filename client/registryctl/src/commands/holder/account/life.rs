@@ -39,12 +39,12 @@ struct Authority {
 enum Scope {
     /// Block new trades, new repos, and moves of allowances to the trading position.
     Trading,
-    /// Block moves to the trading position, cancellations, help with surrenders, pledges, repo
-    /// sales and mergers.
+    /// Block moves to the trading position, cancellations, surrenders on another firm's behalf,
+    /// pledges, repo sales and mergers.
     Units,
     /// Block withdrawals, repo purchases, and payments towards a defaulted pledge.
     Cash,
-    /// Block everything that trading, units and cash block.
+    /// Block all operations of the scopes `trading`, `units` and `cash`.
     All,
 }
 
@@ -55,7 +55,7 @@ pub(crate) struct Restrict {
     /// Operations that the restriction blocks.
     #[arg(long, value_enum)]
     scope: Scope,
-    /// Reason, which stays in the record.
+    /// Reason for this action, which the registry stores.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
@@ -80,15 +80,17 @@ pub(crate) struct Lift {
 pub(crate) struct Limits {
     #[command(flatten)]
     decided: AccountDecision,
-    /// Whole tonnes per day that may be used without a second person's approval. With 0, every such
-    /// operation needs approval.
+    /// Daily limit for allowances, in whole tonnes. Operations beyond the limit need a second
+    /// person's approval. With 0, every operation that uses allowances and counts towards the limit
+    /// needs approval.
     #[arg(long, required_unless_present = "none", allow_negative_numbers = true)]
     tonnes: Option<i64>,
-    /// Yuan per day that may be used without a second person's approval, with at most two decimals.
-    /// With 0, every such operation needs approval.
+    /// Daily limit for money, in yuan with at most two decimals. Operations beyond the limit need a
+    /// second person's approval. With 0, every payment that counts towards the limit needs
+    /// approval.
     #[arg(long, required_unless_present = "none", allow_hyphen_values = true)]
     yuan: Option<String>,
-    /// Remove the account's own limits.
+    /// Remove the daily limits that were set for this account.
     #[arg(long, conflicts_with_all = ["tonnes", "yuan"])]
     none: bool,
 }
@@ -104,7 +106,7 @@ pub(crate) struct Close {
 
 #[derive(Debug, Args)]
 pub(crate) struct Reorganisations {
-    /// Start after this number, which the previous page prints at its end.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Entries per page, 1 to 1000.

@@ -128,7 +128,7 @@ fn account(
     Ok(Account { line: row.line(), books })
 }
 
-/// Adds a row's holding or money to the account of the preceding rows.
+/// Adds a row's holding or money to the account that the preceding rows describe.
 fn add(
     row: &Row<'_>,
     account: &mut Account,

@@ -20,10 +20,10 @@ pub(super) enum Part {
     Stream,
 }
 
-/// One difference between the file and the day.
+/// One difference between the file and the registry's trades of the day.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Difference {
-    /// The zero-based row in the file. `None` for a trade that only the day has.
+    /// The zero-based row in the file. `None` for a trade that only the registry has.
     pub(super) row: Option<usize>,
     pub(super) trade_number: u64,
     pub(super) kind: Kind,
@@ -33,28 +33,30 @@ pub(super) struct Difference {
 pub(super) enum Kind {
     /// The trade's content differs. `column` is the first column that differs.
     Changed { column: &'static str, in_file: String, in_day: String },
-    /// The day has no trade with this number.
+    /// The file has this trade, but the registry has no trade with its number on that day.
     OnlyInFile,
-    /// The day had the trade, but it was voided.
+    /// The registry accepted this trade, but it was later voided.
     Voided,
     /// The trade was settled immediately, so it does not belong in this file.
     SettledAtOnce,
-    /// The file has no trade with this number.
+    /// The registry has this trade, but the file has no trade with its number.
     OnlyInDay { settled_at_once: bool },
 }
 
 /// The result of a comparison.
 #[derive(Debug, Default)]
 pub(super) struct Differences {
-    /// The first differences in the file's order, followed by the first trades that only the day
-    /// has.
+    /// The differences to list: the first that occur in the file, followed by the first trades that
+    /// the registry has but the file does not.
     pub(super) first: Vec<Difference>,
     pub(super) count: usize,
-    /// Whether every difference is an immediately settled trade that the file omits.
+    /// Whether the only difference is that the file omits trades that were settled immediately.
     pub(super) lacks_settled_at_once: bool,
-    /// Whether the day has only the file's first trades, and nothing else differs.
+    /// Whether the only difference is that the registry is missing the trades at the end of the
+    /// file.
     pub(super) day_has_only_the_beginning: bool,
-    /// The file's rows in the day's order of acceptance, if the two orders differ.
+    /// The indexes of the file's rows in the order in which the registry accepted their trades.
+    /// `None` if that is also the file's order.
     pub(super) other_order: Option<Vec<usize>>,
 }
 
@@ -74,12 +76,13 @@ pub(super) struct Comparison<'f> {
     part: Part,
     by_number: HashMap<u64, usize>,
     rows: Vec<Row>,
-    /// The indexes of the file's rows that were found among the day's trades, in the day's order of
-    /// acceptance.
+    /// The indexes of the file's rows that match one of the registry's trades, in the order in
+    /// which the registry accepted those trades.
     order: Vec<usize>,
     /// The first rows whose content differs.
     changed: BTreeMap<usize, Kind>,
-    /// The first trades that only the day has. `only_in_day_count` counts all such trades.
+    /// The first trades that the registry has but the file does not. `only_in_day_count` counts all
+    /// such trades.
     only_in_day: Vec<Difference>,
     only_in_day_count: usize,
     settled_at_once_count: usize,
@@ -101,8 +104,8 @@ impl<'f> Comparison<'f> {
         }
     }
 
-    /// Compares the day's next trade. The day is not delivered yet, so any delivered trade was
-    /// settled immediately.
+    /// Compares the registry's next trade with the file. The day's delivery has not run yet, so a
+    /// trade with the status `Delivered` must have been settled immediately.
     pub(super) fn take(&mut self, record: &TradeRecord) {
         let Some(trade) = &record.trade else { return };
         let row = self.by_number.get(&trade.trade_number).copied();

@@ -31,12 +31,14 @@ pub(crate) struct Confirm {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: date::Day,
-    /// File of all the day's trades, including those of `day settle`: CSV or xlsx. Its clearing
-    /// hash is computed and sent. Nothing is sent if the registry's trades differ.
+    /// File of all the day's trades, CSV or xlsx, including trades that were sent with `day
+    /// settle`. The command computes the clearing from this file and sends its hash. If the file's
+    /// trades differ from the registry's, nothing is sent.
     #[arg(long, conflicts_with = "sha256", required_unless_present = "sha256")]
     trades: Option<PathBuf>,
-    /// Clearing hash from the exchange's own books, 64 hexadecimal digits, instead of a file. It is
-    /// sent unchecked. If it differs from the registry's hash, the day becomes DISPUTED.
+    /// Hash of the clearing that the exchange computed from its own books, 64 hexadecimal digits.
+    /// Use it instead of --trades. The hash is sent without a prior check. If it differs from the
+    /// registry's hash, the day becomes DISPUTED.
     #[arg(long)]
     sha256: Option<String>,
     /// Dispute the clearing, because the file is right and the registry's trades are wrong. The day
@@ -48,12 +50,12 @@ pub(crate) struct Confirm {
 /// The trades in the exchange's own books, read from a file.
 struct Books(Rows<Trade>);
 
-/// The result of comparing the file with the day before sending.
+/// The result of comparing the file with the registry's trades before the confirmation is sent.
 enum PreSendDecision {
     /// Send the confirmation. `same_trades` says whether the file's trades are known to match the
-    /// day's.
+    /// registry's.
     Send { same_trades: bool },
-    /// Send nothing. The page explains why.
+    /// Do not send the confirmation. The output page explains why.
     Refuse(Box<Page>),
 }
 
@@ -150,7 +152,8 @@ impl Books {
         Ok(hasher.finish().to_vec())
     }
 
-    /// Builds the page that lists the differences between the file and the day. Nothing was sent.
+    /// Builds the output that lists the differences between the file and the registry's trades,
+    /// when the confirmation is not sent.
     fn differ(&self, cleared: &Day, found: &Differences, registry: &Sums) -> Page {
         let own = Sums::of(&self.0.rows);
         let page = Page::default()
@@ -213,10 +216,10 @@ fn disputed(date: &str, own_sha256: &str, registry_sha256: &str, same_trades: bo
         ),
         false => format!(
             "if any of the registry's trades are wrong, correct them with `day amend --date \
-             {date}`. In every case, then send the manifest again: `day manifest --date \
-             {date}`. The day must then be cleared and confirmed again. The file for `day \
-             confirm` includes the trades that were settled immediately, unlike the file for \
-             `day manifest`"
+             {date}`. Whether or not you amend a trade, send the manifest again: `day manifest \
+             --date {date}`. The day must then be cleared and confirmed again. The file for \
+             `day confirm` includes the trades that were settled immediately, unlike the file \
+             for `day manifest`"
         ),
     };
     Alarm {

@@ -14,8 +14,8 @@ pub(crate) struct Deliver {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// Skip the results of trades up to this sequence number (in order of acceptance), if you
-    /// already have those results.
+    /// Resume the results after the trade with this sequence number, which counts the trades in the
+    /// order of acceptance. Use it if you already have the earlier results.
     #[arg(long, default_value_t = 0)]
     after: u64,
 }

@@ -131,8 +131,9 @@ fn ended(results: &[TradeResult]) -> (String, Vec<String>) {
         ),
         (
             lacks(TradeStatus::Held, "GOODS_SHORT"),
-            "a seller is short of allowances, and either a party still has time to top up, or \
-             the reserve cannot cover the trade's money yet: run this command again later",
+            "a seller is short of allowances, and the trade stays held because a party still \
+             has time to top up or the reserve cannot cover the payment yet: run this command \
+             again later",
         ),
         (
             lacks(TradeStatus::Failed, "CASH_SHORT"),

@@ -12,7 +12,7 @@ use crate::views::{day, stamp};
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only days before this one, YYYY-MM-DD.
+    /// List only the days before this date, YYYY-MM-DD.
     #[arg(long, value_name = "DATE")]
     before: Option<Day>,
     /// Days per page, 1 to 1000.

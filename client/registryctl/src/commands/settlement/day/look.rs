@@ -15,8 +15,8 @@ use crate::output::Record;
 
 const PAGE_SIZE: u32 = 1_000;
 
-/// Compares a file with the day's current trades. Also returns the sums of the day's trades that
-/// belong to `part`.
+/// Compares a file with the registry's current trades of the day. Also returns the totals of the
+/// registry's trades in the subset `part`.
 pub(super) async fn compare(
     global: &Global,
     date: &str,
@@ -125,7 +125,7 @@ pub(super) struct RejectionDetails {
 }
 
 impl RejectionDetails {
-    /// Adds these details to the rejection.
+    /// Adds the cause, the position in the file and the advice to the rejection.
     pub(super) fn beside(self, refused: ClientError) -> anyhow::Error {
         let error = match refused {
             ClientError::Rejected(mut rejected) => {

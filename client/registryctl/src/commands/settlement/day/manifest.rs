@@ -31,12 +31,13 @@ pub(crate) struct Manifest {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// File of all trades that were sent with `day submit`, in the same order, without those of
-    /// `day settle`: CSV or xlsx.
+    /// File of all trades that were sent with `day submit`, CSV or xlsx, in the order in which they
+    /// were sent. Leave out trades that were sent with `day settle`.
     #[arg(long)]
     trades: PathBuf,
-    /// Use the order in which the registry accepted the trades, not the file's order. That order
-    /// decides which trades are delivered first if allowances or money are short.
+    /// Accept a file whose trades are in any order, by sorting them into the order in which the
+    /// registry accepted them. The registry's order decides which trades are delivered first if
+    /// allowances or money are short.
     #[arg(long)]
     any_order: bool,
 }
@@ -60,7 +61,8 @@ impl Manifest {
         }
     }
 
-    /// Compares the file with the day before sending, and fails if they differ.
+    /// Compares the file with the registry's trades before the manifest is sent, and fails if they
+    /// differ.
     async fn look(
         &self,
         global: &Global,

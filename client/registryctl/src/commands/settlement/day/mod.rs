@@ -118,7 +118,7 @@ pub(crate) enum DayCommand {
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
     Suspend(Date),
-    /// Propose to resume a suspended day from its previous state (registry).
+    /// Propose to resume a suspended day where it stopped (registry).
     ///
     /// This command only creates a proposal. Another registry officer reviews it with `control
     /// show` and approves it with `control approve`.
@@ -134,7 +134,8 @@ pub(crate) enum DayCommand {
     Holidays(steps::Holidays),
 }
 
-/// The settlement day of a write. It has no default, so that the user must name the day.
+/// The settlement day to which a write applies. It has no default, so that the user must name the
+/// day.
 #[derive(Debug, Args)]
 pub(crate) struct Date {
     /// Settlement day, YYYY-MM-DD.
@@ -142,10 +143,10 @@ pub(crate) struct Date {
     date: Day,
 }
 
-/// The settlement day of a read. It defaults to the latest day.
+/// The settlement day that a query is about. It defaults to the latest day.
 #[derive(Debug, Args)]
 pub(crate) struct QueryDate {
-    /// YYYY-MM-DD, `today`, `yesterday`, or `latest`.
+    /// Settlement day: YYYY-MM-DD, `today`, `yesterday` or `latest`.
     #[arg(long, default_value = "latest")]
     date: DaySelector,
 }

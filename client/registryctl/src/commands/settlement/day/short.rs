@@ -69,8 +69,8 @@ impl Holders {
         Ok(Self { accounts, are_seen, is_cut })
     }
 
-    /// Adds the short account and its shortage to a held trade's line. The shortage is computed for
-    /// this trade alone.
+    /// Adds to a held trade's output row the account that is short of allowances or money, and the
+    /// missing amount. That amount is computed for this trade alone.
     pub(super) fn line(&self, record: &TradeRecord, line: Record) -> Record {
         let trade = record.trade.clone().unwrap_or_default();
         let lacks = match record.reason.as_str() {
@@ -342,8 +342,8 @@ mod tests {
             (&cash["short_account_id"], &cash["lacks_yuan"]),
             (&json!(18), &json!("2000.00"))
         );
-        // A freeze is not a shortage. If the caller may not read the account, the amount is
-        // unknown.
+        // A trade that is held because of a court freeze shows no shortage. If the caller may not
+        // read the account, the missing amount is unknown.
         assert_eq!(line(&held(1, 5, "ACCOUNT_FROZEN"))["short_account_id"], Value::Null);
         let unseen = Holders { accounts: BTreeMap::new(), are_seen: false, is_cut: false };
         let unseen = unseen.line(&held(1, 5, "CASH_SHORT"), Record::default()).into_json();

@@ -26,7 +26,8 @@ pub(crate) struct Open {
     /// Trading day to open, YYYY-MM-DD, no later than today in Beijing.
     #[arg(long)]
     date: Day,
-    /// Top-up window after the delivery, in milliseconds. 0 means two hours. Maximum: seven days.
+    /// Time after the delivery during which the parties to held trades can top up, in milliseconds.
+    /// 0 means two hours. Maximum: seven days.
     #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
     topup_window_ms: i64,
 }

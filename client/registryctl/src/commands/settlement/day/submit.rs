@@ -36,8 +36,8 @@ pub(crate) struct Submit {
     /// Maximum number of requests in flight.
     #[arg(long, default_value_t = 8)]
     in_flight: usize,
-    /// Chunk number of the file's first request; each request sends one chunk of trades. To append
-    /// to earlier trades, use the `chunk count` of `day show` plus 1.
+    /// Number of the first chunk (batch of trades) to send. To add trades to a day that already has
+    /// some, give the `chunk count` from `day show` plus 1.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     first_chunk: u32,
     /// Name of this run. After an interruption, repeat the command with the same name, file and

@@ -21,10 +21,10 @@ pub(crate) struct List {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long, default_value = "latest")]
     date: DaySelector,
-    /// Only trades with this status.
+    /// List only the trades with this status.
     #[arg(long, value_enum)]
     status: Option<Status>,
-    /// For the next page: the number printed at the end of the previous page.
+    /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
     after: u64,
     /// Trades per page, 1 to 1000.
@@ -56,7 +56,7 @@ pub(crate) struct Amend {
     /// Number of the trade, as `day trades` shows it.
     #[arg(long)]
     trade: u64,
-    /// CSV file with the replacement trade, in the columns of `day submit`.
+    /// CSV file with the replacement trade, in the same format as for `day submit`.
     #[arg(long, conflicts_with = "void", required_unless_present = "void")]
     replacement: Option<PathBuf>,
     /// Void the trade, which removes it from the day.
@@ -74,7 +74,7 @@ pub(crate) struct Settle {
     /// Settlement day, YYYY-MM-DD.
     #[arg(long)]
     date: Day,
-    /// CSV file with the one trade, in the columns of `day submit`.
+    /// CSV file with exactly one trade, in the same format as for `day submit`.
     #[arg(long)]
     trade: PathBuf,
     /// Only show how the file is parsed; nothing is sent.

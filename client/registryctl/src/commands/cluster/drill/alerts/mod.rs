@@ -257,8 +257,8 @@ impl Recorder {
         failures.append(&mut self.failures);
         drop(self.stop);
         let scrapes = self.recording.await?;
-        // During the drill itself, only an outage may page an operator, and only if the outage
-        // lasts long enough.
+        // In the recording of the whole drill, an alert may page an operator only if one of the
+        // drill's situations allows it, or if it is unrelated to the drill.
         let allowed = self.situations.iter().flat_map(|of| of.must_page.iter().chain(of.may_page));
         let may_page = allowed.copied().chain(UNRELATED_PAGES).collect();
         let expected = Expectation { situation: "whole-drill", may_page, ..Expectation::default() };

@@ -44,7 +44,7 @@ pub(super) fn recording_test(scrapes: &[Scrape], expected: &Expectation) -> Valu
     let inputs = all.into_iter().map(|(node, series)| {
         let values = scrapes.iter().map(|scrape| match value(scrape, node, series, start_ms) {
             Some(value) => value.to_string(),
-            // Prometheus marks the series of a target that does not respond in the same way.
+            // Mark a missing value as stale, as Prometheus does when a target does not respond.
             None => "stale".to_owned(),
         });
         input(node, series, &values.collect::<Vec<_>>().join(" "))

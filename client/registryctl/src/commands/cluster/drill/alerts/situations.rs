@@ -9,12 +9,12 @@ pub(in crate::commands::cluster::drill) struct Situation {
     pub(super) name: &'static str,
     /// Whether at least one node serves requests in this situation.
     serves: bool,
-    /// Alarms that serving nodes raise once the situation is reached.
+    /// The alarms expected in this situation from the nodes that serve requests.
     alarms_of_serving_nodes: &'static [&'static str],
-    /// Alarms that nodes which do not serve raise once the situation is reached.
+    /// The alarms expected in this situation from the nodes that do not serve requests.
     alarms_of_other_nodes: &'static [&'static str],
     pub(super) must_page: &'static [&'static str],
-    /// Alerts that must fire without paging.
+    /// Alerts that must fire, but must not page an operator.
     pub(super) must_fire: &'static [&'static str],
     /// Alerts that must not fire, because they would mislead the operator.
     pub(super) must_not_fire: &'static [&'static str],
@@ -97,7 +97,7 @@ impl Situation {
         may_page: &["RegistryRequestsFail"],
     };
 
-    /// One city serves after a recovery, and the lost city's old nodes run again.
+    /// One city serves after a failover, and the lost city's old nodes have been started again.
     pub(in crate::commands::cluster::drill) const OLD_NODES_BACK: Self = Self {
         name: "old-nodes-back",
         alarms_of_serving_nodes: &["ONE_CITY"],
