@@ -1,4 +1,4 @@
-"""Reads the named code blocks of docs/operation/containers.md, so that the tests run what the page says."""
+"""Reads the named code blocks of docs/operation/containers.md, so that the tests can run them."""
 
 import re
 import textwrap
