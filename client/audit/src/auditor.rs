@@ -921,10 +921,10 @@ impl Auditor {
     pub(crate) fn day_and_books(&mut self, date: Date) -> CheckResult<(&mut Day, &mut Books)> {
         let what = format!("settlement day {date}");
         let expected = self.day.as_ref().map(|day| day.date.to_string());
-        let expected = expected
-            .map_or("no such event, because all settlement days are finalized".to_owned(), |date| {
-                format!("{date}, the only settlement day that is not finalized")
-            });
+        let expected = expected.map_or(
+            "no such event, because all settlement days are finalized".to_owned(),
+            |date| format!("{date}, the only settlement day that is not finalized"),
+        );
         match self.day.as_mut().filter(|day| day.date == date) {
             Some(day) => Ok((day, &mut self.books)),
             None => Err(Violation::new(what, expected, date)),

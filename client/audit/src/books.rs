@@ -319,7 +319,11 @@ impl Books {
                 let tonnes = self.instruments.get(&instrument).map_or(0, |books| books.pot(pot));
                 let is = if pot == GoodsPot::Issued { tonnes.saturating_neg() } else { tonnes };
                 check_not_negative(
-                    || format!("balance of the control account `{pot}` for {instrument}, in tonnes"),
+                    || {
+                        format!(
+                            "balance of the control account `{pot}` for {instrument}, in tonnes"
+                        )
+                    },
                     is,
                 )
             }
@@ -327,7 +331,10 @@ impl Books {
             Posting::CashPot { bank, pot, .. } => {
                 let fen = self.banks.get(&bank).map_or(0, |books| books.pot(pot));
                 let is = if pot == CashPot::Deposited { fen.saturating_neg() } else { fen };
-                check_not_negative(|| format!("balance of the control account `{pot}` of bank {bank}, in fen"), is)
+                check_not_negative(
+                    || format!("balance of the control account `{pot}` of bank {bank}, in fen"),
+                    is,
+                )
             }
         }
     }

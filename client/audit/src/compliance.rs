@@ -137,7 +137,8 @@ impl Compliance {
                     None => Ok(()),
                     Some(before) => {
                         let what = format!("emissions of account {account} in {year}");
-                        let found = format!("an existing emissions record, number {}", before.emissions);
+                        let found =
+                            format!("an existing emissions record, number {}", before.emissions);
                         Err(Violation::new(what, "only one record", found))
                     }
                 }

@@ -166,7 +166,13 @@ impl Repos {
                 let due_at_ms = books.terms.due_at_ms();
                 let fell_due = books.proposed_at_ms < due_at_ms && due_at_ms <= now;
                 let too_late = return_ahead && fell_due;
-                same(format!("whether the return of repo {repo} fell due before the offer was accepted"), false, too_late)?;
+                same(
+                    format!(
+                        "whether the return of repo {repo} fell due before the offer was accepted"
+                    ),
+                    false,
+                    too_late,
+                )?;
                 let leg = books.terms.leg(true);
                 same_postings(*repo, &leg, event)?;
                 must_be_covered(*repo, short_of(&leg))?;

@@ -83,7 +83,11 @@ impl Payments {
                 "a bank reference after a different event",
             ));
         };
-        same("log index of the event that records the payment's reference", last.log_index, event.log_index)?;
+        same(
+            "log index of the event that records the payment's reference",
+            last.log_index,
+            event.log_index,
+        )?;
         same("actor that records the payment's reference", &last.actor, &event.actor)?;
         same("bank named in the payment's reference", last.bank, bank)?;
         let payment = (bank, reference.to_owned());

@@ -92,7 +92,11 @@ impl Auditor {
         )?;
         let is_over =
             cut_off.days() < today && self.day.as_ref().is_none_or(|day| day.date > cut_off);
-        same(format!("whether all days up to {cut_off} have ended and are finalized"), true, is_over)?;
+        same(
+            format!("whether all days up to {cut_off} have ended and are finalized"),
+            true,
+            is_over,
+        )?;
         self.check_sold_days(sold_from, cut_off)?;
         let in_force = in_force!(self, event);
         self.compliance.check_may_carry(account, vintage, &self.books, in_force)?;

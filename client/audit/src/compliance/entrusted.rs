@@ -47,10 +47,12 @@ impl Compliance {
         owed.surrendered[0] += i128::from(tonnes);
         match withheld > tonnes.into() {
             true => next("allocation", &mut self.allocations, allocation),
-            false => {
-                same("allocation number (0 if the surrender leaves no allowances to allocate to \
-                     the firm)", 0, allocation)
-            }
+            false => same(
+                "allocation number (0 if the surrender leaves no allowances to allocate to \
+                     the firm)",
+                0,
+                allocation,
+            ),
         }
     }
 }

@@ -252,9 +252,11 @@ impl Compliance {
             )?;
             item.take(offset, tonnes)?;
             return match is_refused {
-                true => {
-                    same("quantity that remains in a refused offset after the offset is released", 0, item.left_tonnes)
-                }
+                true => same(
+                    "quantity that remains in a refused offset after the offset is released",
+                    0,
+                    item.left_tonnes,
+                ),
                 false => {
                     by_officer_or(principal(event, in_force.rules_version), account.as_slice())
                 }

@@ -138,8 +138,9 @@ impl TradeWindow {
         match self.cached(range) {
             [] => {
                 let TradeRange { date, first, .. } = range;
-                let text =
-                    format!("the node did not return the trade with sequence number {first} of {date}");
+                let text = format!(
+                    "the node did not return the trade with sequence number {first} of {date}"
+                );
                 Err(ClientError::Protocol(text).into())
             }
             trades => Ok(trades),

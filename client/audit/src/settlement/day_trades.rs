@@ -176,7 +176,10 @@ impl Day {
                 // Skip trades that were voided or settled immediately.
                 (_, None) => {}
                 (before, Some(mark)) => {
-                    let what = format!("state of trade {} before it is marked as {mark}", slot.trade.number);
+                    let what = format!(
+                        "state of trade {} before it is marked as {mark}",
+                        slot.trade.number
+                    );
                     return Err(Violation::new(what, TradeStatus::Accepted, before));
                 }
             }

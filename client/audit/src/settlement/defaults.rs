@@ -143,11 +143,7 @@ impl DefaultTerms {
         let cash = (books.shortfall(trade) > 0).then_some(TradeStatus::HeldForCash);
         let mut reasons = [before, short].into_iter().chain(cash);
         if !reasons.any(|held| held == mark || held.failed() == Some(mark)) {
-            return Err(Violation::new(
-                what,
-                format!("{short}, or failed for that reason"),
-                mark,
-            ));
+            return Err(Violation::new(what, format!("{short}, or failed for that reason"), mark));
         }
         match self.outcome(trade, books) {
             Outcome::Waits if mark.is_failed() => Err(Violation::new(what, "still held", mark)),

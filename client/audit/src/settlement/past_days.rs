@@ -118,7 +118,11 @@ impl Auditor {
             && self.last_date.is_some_and(|last| date <= last)
             && finals.first().is_none_or(|known| date < *known)
             && self.day.as_ref().is_none_or(|day| date < day.date);
-        same(format!("whether {date} is a finalized settlement day"), true, finals.contains(&date) || is_unknown)
+        same(
+            format!("whether {date} is a finalized settlement day"),
+            true,
+            finals.contains(&date) || is_unknown,
+        )
     }
 
     /// Returns whether any day from `first` to `last` is a trading day in the current calendar.

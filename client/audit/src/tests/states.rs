@@ -161,7 +161,11 @@ fn a_final_day_never_changes() {
         let mut after = steps[steps.len() - 1].clone();
         (after.event.what, after.event.number) = (what, after.event.number + 1);
         steps.push(after);
-        caught(&case, &steps, "settlement day 2021-12-16: expected 2021-12-17, the only settlement day");
+        caught(
+            &case,
+            &steps,
+            "settlement day 2021-12-16: expected 2021-12-17, the only settlement day",
+        );
     }
 }
 

@@ -283,8 +283,16 @@ fn a_trade_delivers_once_with_both_legs_or_is_held_for_a_reason() {
             instead("HeldTradesTried", 2, tried(4, Delivered)),
             "held trade 4",
         ),
-        ("accepted again", instead("HeldTradesTried", 0, tried(3, Accepted)), "new state of trade 3"),
-        ("voided when tried", instead("HeldTradesTried", 0, tried(3, Voided)), "new state of trade 3"),
+        (
+            "accepted again",
+            instead("HeldTradesTried", 0, tried(3, Accepted)),
+            "new state of trade 3",
+        ),
+        (
+            "voided when tried",
+            instead("HeldTradesTried", 0, tried(3, Voided)),
+            "new state of trade 3",
+        ),
         (
             "failed twice",
             instead("StatementsIssued", 0, tried(4, FailedForCash)),

@@ -89,7 +89,7 @@ export function setAside() {
       tabs.push([page, words, obligation]);
     }
     const [[first], , [decides]] = tabs;
-    await sees(decides, '.told', `Account ${account} would surrender 700 t`);
+    await sees(decides, '.told', `Account ${account} applies to surrender 700 t`);
     await decides.locator('.command', { hasText: new RegExp(`--surrender ${surrender}\\b`) }).waitFor({ state: 'detached' });
     await turn(first, 'account');
     await seesRow(first, '.overview', row(en.confirming, en).slice(0, -2));

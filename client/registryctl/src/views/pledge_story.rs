@@ -91,7 +91,10 @@ fn sentence(what: &What) -> String {
                  pledge has ended",
                 grouped(&of.amount_yuan)
             ),
-            false => format!("{} yuan of the sale proceeds were paid to the bank", grouped(&of.amount_yuan)),
+            false => format!(
+                "{} yuan of the sale proceeds were paid to the bank",
+                grouped(&of.amount_yuan)
+            ),
         },
         What::ClaimPaid(of) => {
             let (yuan, left) = (grouped(&of.amount_yuan), grouped(&of.left_yuan));
@@ -103,7 +106,9 @@ fn sentence(what: &What) -> String {
             grouped(of.quantity_tco2e),
             of.instrument
         ),
-        What::SubstitutionEnded(_) => "the offer of substitute collateral ended without being accepted".to_owned(),
+        What::SubstitutionEnded(_) => {
+            "the offer of substitute collateral ended without being accepted".to_owned()
+        }
         What::Frozen(of) => format!(
             "frozen by {}: the collateral cannot be released or sold (freeze {}, {})",
             of.court, of.freeze_id, of.document

@@ -50,8 +50,11 @@ impl Consensus {
     /// Sets the parameter `controls` of a new registry to `strict`.
     pub(crate) async fn begin_with_strict_controls(&self, operator: &str) -> anyhow::Result<()> {
         let is_restored = self.ledger().read().await.ledger.restoration().is_some();
-        anyhow::ensure!(!is_restored, "cannot set strict controls at bootstrap: a restored registry keeps the parameters \
-             of its backup");
+        anyhow::ensure!(
+            !is_restored,
+            "cannot set strict controls at bootstrap: a restored registry keeps the parameters \
+             of its backup"
+        );
         let change = ParameterChange {
             name: ParameterName::Controls.into(),
             value: "strict".to_owned(),

@@ -33,10 +33,11 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::BalanceReported { bank, as_of, balance_fen } => {
             money::balance_report(event, history, *bank, *as_of, *balance_fen)
         }
-        E::FeeCharged { .. } => {
-            one(Kind::ManualFee, "an officer entered this fee by hand, instead of having it computed from the \
-                 fee rate")
-        }
+        E::FeeCharged { .. } => one(
+            Kind::ManualFee,
+            "an officer entered this fee by hand, instead of having it computed from the \
+                 fee rate",
+        ),
         E::WithdrawalConfirmed { withdrawal }
             if event
                 .postings
@@ -55,8 +56,7 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         ),
         E::TonnesCovered { trade, seller, .. } => money::tonnes_cover(event, *trade, *seller),
         E::SecurityTaken { account, bank, claim_fen, .. } => {
-            let text =
-                "the reserve took the security for an overdue debt, and the amount shown is \
+            let text = "the reserve took the security for an overdue debt, and the amount shown is \
                  still owed";
             vec![line(Kind::SecurityTaken, text).account(*account).bank(*bank).fen(*claim_fen)]
         }
@@ -168,10 +168,11 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::UsableUntilSet { instrument, .. } => {
             one(Kind::ParameterChange, &format!("the last usable day of {instrument} was changed"))
         }
-        E::LimitsSet { .. } => {
-            one(Kind::ParameterChange, "the daily limits up to which one person may act alone for the account were \
-                 changed")
-        }
+        E::LimitsSet { .. } => one(
+            Kind::ParameterChange,
+            "the daily limits up to which one person may act alone for the account were \
+                 changed",
+        ),
         E::SectorsSet { .. } => one(Kind::ParameterChange, "the account's sectors were recorded"),
         E::PersonRegistered { .. } => {
             one(Kind::ParameterChange, "the identities of a person were recorded")
@@ -211,7 +212,9 @@ fn override_description(what: &E) -> Option<&'static str> {
         E::PledgeReleased { document, .. } if !document.is_empty() => {
             "a pledge was released by an official order, not by its pledgee"
         }
-        E::CarriedOver { .. } => "allowances were carried over by an official order, without an application",
+        E::CarriedOver { .. } => {
+            "allowances were carried over by an official order, without an application"
+        }
         E::PaidOut { .. } => "fee income or reserve money was paid out of the market",
         E::Restored { .. } => "the registry was restored from a backup",
         E::ClusterChanged { change, .. } => match change {

@@ -123,7 +123,8 @@ pub(crate) fn reserve_debts(history: &History) -> impl Iterator<Item = Exception
                 format!("the account has given security, and must repay the reserve by {date}")
             }
             None => {
-                "the account still owes the reserve the amount shown, and has given no security".to_owned()
+                "the account still owes the reserve the amount shown, and has given no security"
+                    .to_owned()
             }
         };
         Exception::summary(Kind::ReserveDebt, origin, text).account(account)

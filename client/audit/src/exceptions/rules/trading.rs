@@ -31,15 +31,18 @@ pub(super) fn opening(
     let mut skipped = calendar.trading_days(after_last..date.days());
     if let Some(first) = skipped.next() {
         let count = 1 + skipped.count();
-        let text =
-            format!("when {date} was opened, trading days from {first} on were skipped ({count} in \
-                 total)");
+        let text = format!(
+            "when {date} was opened, trading days from {first} on were skipped ({count} in \
+                 total)"
+        );
         lines.push(Exception::new(Kind::SkippedDay, event, text));
     }
     if topup_window_ms > LONG_TOPUP_WINDOW_MS {
         let minutes = topup_window_ms.unsigned_abs().div_ceil(MINUTE_MS.unsigned_abs());
-        let text = format!("the top-up window of {date} is long, so one held trade can delay the next day by \
-             {minutes} minutes");
+        let text = format!(
+            "the top-up window of {date} is long, so one held trade can delay the next day by \
+             {minutes} minutes"
+        );
         lines.push(Exception::new(Kind::LongTopUpWindow, event, text));
     }
     lines

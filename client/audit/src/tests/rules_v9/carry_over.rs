@@ -122,7 +122,10 @@ fn a_limit_follows_from_the_registrys_own_figures() {
     forged(&all![days(), fixed(limit()).by(OFFICER)], "RestOfOrder");
     forged(&all![days(), fixed(limit()).by_two(A, OFFICER)], "maker of the operation");
     let open = fixed(CarryOverLimit { cut_off: date(OPEN_DAY), ..limit() }).later(2 * DAY_MS);
-    forged(&all![days(), row(3, CarryOverCutOff, "2025", "2021-12-17"), open], "ended and are finalized");
+    forged(
+        &all![days(), row(3, CarryOverCutOff, "2025", "2021-12-17"), open],
+        "ended and are finalized",
+    );
     let known = fixed(CarryOverLimit { sold_from: date(DAY), ..taken_over(SELLER, 7) });
     forged(
         &all![days(), row(3, CarryOverSalesFrom, "2025", "2021-12-16"), known],

@@ -56,7 +56,10 @@ fn a_final_day_takes_objections_until_the_next_one_opens() {
     );
     forged(&all![final_day(), raised(POOR)], "an account that traded on that day");
     forged(&all![final_day(), answered], "is unresolved");
-    forged(&all![final_day(), day_opened(MONDAY), both], "the only settlement day that is not finalized");
+    forged(
+        &all![final_day(), day_opened(MONDAY), both],
+        "the only settlement day that is not finalized",
+    );
 }
 
 #[test]

@@ -127,7 +127,10 @@ fn the_obligation_falls_with_the_answer_alone() {
     assert_listed(&all![approved, answered(1, true)], 0, 0);
     assert_listed(&all![asked, decided(1, Release, 50), answered(1, false)], 0, 0);
     forged(&all![asked, answered(1, false)], "an instruction for this account");
-    forged(&all![approved, answered(1, false), answered(1, false)], "an instruction for this account");
+    forged(
+        &all![approved, answered(1, false), answered(1, false)],
+        "an instruction for this account",
+    );
     forged(&all![approved, answered(1, false).by(OFFICER)], "expected the bridge");
     forged(&all![asked, decided(1, Cancel, 50).by(OFFICER)], "expected province/42");
     forged(&all![asked, decided(1, Cancel, 49)], "quantity of surrender 1");
@@ -200,7 +203,10 @@ fn an_application_is_a_deed_with_eligible_reductions_within_the_share() {
     forged(&all![received(), applied(1, 1).by("firm/2")], "firm/1 or an officer");
     forged(&all![received(), applied(1, 51)], "at most 50 t, because the obligation is 1000");
     let issued_here = alone(A, compliance::applied(1, 2020, code("CCER"), 20));
-    forged(&all![received(), issued_here, applied(2, 31)], "at most 50 t, because the obligation is 1000");
+    forged(
+        &all![received(), issued_here, applied(2, 31)],
+        "at most 50 t, because the obligation is 1000",
+    );
 }
 
 #[test]
