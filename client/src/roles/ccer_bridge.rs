@@ -18,8 +18,8 @@ role_client!(BridgeClient);
 
 impl BridgeClient {
     write_calls! { OffsetServiceClient:
-        /// Records a lot of offsets (an item) that the CCER registry has frozen. Sending the same
-        /// item again returns the existing offset record.
+        /// Records one item (a quantity of offsets) that the CCER registry has frozen. Sending the
+        /// same item again returns the existing offset record.
         receive_offset(proto::ReceiveOffsetRequest) -> proto::OffsetReply;
         /// Records the CCER registry's response to an instruction. Repeating the same response
         /// changes nothing.

@@ -224,7 +224,8 @@ impl OrganisationCodes {
         Self { position, stride }
     }
 
-    /// Returns the credit code of a company (prefix 91) in the province's capital.
+    /// Returns the next made-up Unified Social Credit Code. It has the prefix 91 (a company) and
+    /// the division code of the province's capital.
     fn next(&mut self, province: &str) -> String {
         self.position = (self.position + self.stride) % Self::BODIES;
         let mut rest = self.position;

@@ -5,8 +5,8 @@
 //! - A fault that is found in the middle of a change leaves the state corrupt. The caller of
 //!   [`Ledger::apply`] must check [`Ledger::corruption`] before it stores or shows the state.
 //!
-//! Before version 12 of the rules, the command continues in both cases, and only the alarm is
-//! raised. The operators' runbook is `docs/runbooks/ledger-fault.md`.
+//! Before version 12 of the rules, a fault neither rejects the command nor stops the node.
+//! The operators' runbook is `docs/runbooks/ledger-fault.md`.
 
 use std::fmt;
 

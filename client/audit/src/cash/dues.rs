@@ -80,7 +80,7 @@ impl Dues {
     pub(crate) fn lend(&mut self, event: &Event, trade: &TradeLine, shortfall: i64) -> CheckResult {
         let EventKind::ReserveUsed { claim_fen, .. } = &event.what else { return Ok(()) };
         let (account, bank, fen) = money(event, CashPart::Available)?;
-        same("account that the reserve pays for", trade.buyer, account)?;
+        same("account that borrows from the reserve", trade.buyer, account)?;
         same("bank whose reserve pays", u64::from(trade.buyer_bank), bank)?;
         same("buyer's shortfall that the reserve pays, in fen", shortfall, fen)?;
         self.owe((account, bank), fen, *claim_fen)
@@ -160,8 +160,8 @@ impl Dues {
         same_page("open withdrawals on the node", expected, found, is_last)
     }
 
-    /// Compares one page of a node's reserve claims. The page starts after the account and bank
-    /// `after`.
+    /// Compares one page of a node's reserve claims. `after` is the pair of account and bank that
+    /// ended the previous page.
     pub(crate) fn compare_claims(
         &self,
         securities: &BTreeMap<(u64, u64), Security>,

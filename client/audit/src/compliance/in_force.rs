@@ -12,8 +12,8 @@ use crate::parameters::Parameters;
 use crate::repo::Repos;
 use crate::settlement::day::Day;
 
-/// First rules version in which an instrument's last usable day also applies to surrenders and
-/// carry-overs.
+/// First rules version that rejects surrenders and carry-overs after an instrument's last usable
+/// day. In older versions, that day restricts only pledges.
 const LAST_DAY_BINDS_EVERY_USE: u32 = 2;
 
 /// Everything that a compliance check needs from outside the compliance books: the rules and

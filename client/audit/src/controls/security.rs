@@ -95,7 +95,7 @@ impl Auditor {
         }
         let TradeLine { buyer, buyer_bank, instrument, tonnes, .. } =
             self.day(date)?.trade(trade)?;
-        same("account that the reserve pays for", buyer, account)?;
+        same("account that borrows from the reserve", buyer, account)?;
         same("bank whose reserve pays", u64::from(buyer_bank), bank)?;
         let (from, to) = ((buyer, PositionPart::PendingIn), (buyer, PositionPart::Pledged));
         check_net_postings(event, &passed(instrument, from, to, tonnes))?;

@@ -167,8 +167,8 @@ impl Connection {
         };
         // The CA may come from a different source than the certificate and key. That is safe,
         // because the CA only selects which nodes are trusted, and a wrong CA fails the handshake
-        // before any request is sent. So --ca overrides the CA of any source, and REGISTRY_CA can
-        // be combined with --cert and --key.
+        // before any request is sent. So --ca overrides the CA of a context or of the environment,
+        // and REGISTRY_CA can be combined with --cert and --key.
         let typed = self.typed.ca.clone();
         let caller = match settings.identity {
             Some(identity) => {

@@ -45,8 +45,8 @@ impl PaymentInstructions {
     }
 }
 
-/// Identifies one bank's payments for a settlement day, together with the day's counts of trades.
-/// As long as this value is unchanged, so are the bank's payments for trades.
+/// A settlement day, a bank and the day's counts of trades. If two such values are equal, that
+/// bank's payments for the day's trades have not changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PaymentDay {
     pub date: Date,

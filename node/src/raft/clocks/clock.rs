@@ -244,8 +244,8 @@ pub(in crate::raft) async fn run(consensus: Consensus) {
             was_behind = log_lag_change(clock, was_behind);
         }
         if leads && clock.ahead_ms().is_some() {
-            // Transfer leadership only to a node whose clock is behind this node's clock. Nearby
-            // nodes may use the same wrong time source as this node.
+            // This leader's clock is ahead. Hand over only to a node with an earlier clock, because
+            // a node that agrees with this leader may share its faulty time source.
             consensus.step_down(|id| clock.is_ahead_of(id)).await;
         } else if leads
             && was_behind.is_some()

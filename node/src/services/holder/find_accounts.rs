@@ -81,7 +81,8 @@ impl SearchScope {
     }
 }
 
-/// Returns whether the account has money at the bank or an open pledge to it.
+/// Returns whether the account has a cash balance at the bank, even of zero, or an open pledge to
+/// the bank.
 pub(in crate::services) fn is_customer(ledger: &Ledger, account: AccountId, bank: BankId) -> bool {
     let pledged = PledgeFilter { pledgor: Some(account), pledgee: Some(bank), open_only: true };
     let has_money = |cash: &[(BankId, _)]| cash.iter().any(|(of, _)| *of == bank);

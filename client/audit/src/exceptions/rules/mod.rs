@@ -205,7 +205,7 @@ fn override_description(what: &E) -> Option<&'static str> {
         E::PreviousCloseSet { .. } => "the previous close was set by hand",
         E::TopupsShortened { .. } => "the top-up window was shortened",
         E::PledgeCeilingSet { document, .. } if !document.is_empty() => {
-            "the maximum secured amount of a pledge was changed by an official order"
+            "the maximum secured amount of a pledge was set by an official order"
         }
         E::RestrictionLifted { .. } => "a restriction of the account was lifted",
         E::FreezeLifted { .. } => "a court's freeze was lifted",

@@ -146,7 +146,7 @@ function SetAside({ account }) {
       show=${(/** @type {Row} */ list) => html`<${Table} title=${title} columns=${columns} rows=${[...list.rows].reverse()} />`} />`;
   };
   return [
-    part('locks', t('Locks for a clearing house'), useList('locks', 'locks', { account }, LONG), [
+    part('locks', t('Allowances locked for a clearing house'), useList('locks', 'locks', { account }, LONG), [
       text(t('Number'), 'lock_id', 5), text(t('State'), (of) => named(of.state, 'LOCK_STATE_')), text(t('Account'), (of) => accountLink(of.account_id)),
       text(t('Clearing house'), (of) => accountLink(of.house_account_id)), text(t('Instrument'), 'instrument'), figure(t('Tonnes'), 'quantity_tco2e'),
       figure(t('Taken by the clearing house, t'), 'taken_tco2e', 14), text(t('Document'), 'reference', 14),

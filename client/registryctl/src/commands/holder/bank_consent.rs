@@ -78,7 +78,10 @@ impl ConsentCommand {
         match self {
             // In the request, an empty date would end the consent.
             Self::Give(give) if give.until.is_empty() => {
-                bail!(Usage("--until needs a day; `consent end` ends a consent".to_owned()))
+                bail!(Usage(
+                    "--until must be a date, YYYY-MM-DD; to end a consent now, use `consent end`"
+                        .to_owned()
+                ))
             }
             Self::Give(give) => give.parties.set(global, &give.until).await,
             Self::End(parties) => {

@@ -67,7 +67,7 @@ pub(crate) struct Statement {
     /// Start the period at 00:00 Beijing time on this date, YYYY-MM-DD.
     #[arg(long, group = "from")]
     from_date: Option<Day>,
-    /// Start the period when this settlement day was opened, YYYY-MM-DD.
+    /// Start the period at the opening of this settlement day, YYYY-MM-DD.
     #[arg(long, group = "from")]
     from_day: Option<Day>,
     /// Start the period after the event with this number. 0 starts before the first event.
