@@ -33,7 +33,8 @@ const UNTRANSLATED_MACROS: [&str; 21] = [
 ];
 
 /// The names of the functions and methods that take a field's key as their first argument.
-const GIVEN_KEYS: [&str; 10] = [
+const GIVEN_KEYS: [&str; 11] = [
+    ".with_field_name(",
     ".with(",
     ".with_wide(",
     ".with_words(",

@@ -52,6 +52,8 @@ const NOT_HEARD: &[&str] = &[
     "/help/usage",
     "/console/assets",
     "/console/guard",
+    // Its texts are Chinese already.
+    "/views/event_chinese",
     // Both languages stand in it, and never change.
     "/compliance/document/text",
     // The page of a report is English, like its file.
@@ -216,6 +218,9 @@ fn fields() -> Found {
     }
     for reason in crate::output::HELD_FOR {
         found.insert(reason.to_owned(), "docs/reference/errors.md".to_owned());
+    }
+    for key in crate::views::query::STATEMENT_BALANCES.as_flattened() {
+        found.insert((*key).to_owned(), "client/registryctl/src/views/query.rs".to_owned());
     }
     found_texts::keys_in_folder(&root(), "client/registryctl/src", &mut found);
     found

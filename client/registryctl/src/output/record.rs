@@ -86,6 +86,12 @@ impl Record {
         self.with_words(key, word, told)
     }
 
+    /// Adds a value that is itself the name of a field, such as an event's kind. Chinese tables show
+    /// that field's title.
+    pub(crate) fn with_field_name(self, key: &'static str, name: &str) -> Self {
+        self.with_words(key, name, language::chosen().field(name).unwrap_or(name).to_owned())
+    }
+
     /// Adds a value that tables leave blank, because it is unknown or hidden from the caller.
     pub(crate) fn with_nothing(self, key: impl Into<Key>, value: impl Into<Value>) -> Self {
         self.with_words(key, value, String::new())

@@ -4,6 +4,7 @@ use registry_client::hex;
 use registry_client::proto::{CityRecord, NodeRecord, OneCity, Restoration, Topology, VoterSet};
 
 use super::message::columns;
+use crate::language;
 use crate::output::Record;
 
 pub(crate) fn topology(topology: &Topology) -> Record {
@@ -35,7 +36,7 @@ pub(crate) fn topology_with_unreachable(topology: &Topology, silent: &[&NodeReco
         let told = format!("{} ({taken} of {seats} voters{json_witness}{json_out})", of.city);
         let words =
             format!("{} ({taken} of {seats} voter slots filled{silent}{witness}{out})", of.city);
-        (told, words)
+        (told, language::say(&words).into_owned())
     };
     let (cities, words): (Vec<String>, Vec<String>) = topology.cities.iter().map(city).unzip();
     let overrides: Vec<&str> = topology.overrides.iter().map(|of| of.city.as_str()).collect();
@@ -151,6 +152,7 @@ fn node(node: &NodeRecord, topology: &Topology) -> Record {
         CityPhase::Out => "out",
         CityPhase::Returning => "out, rejoining",
     };
+    let shown = language::chosen().field(shown).unwrap_or(shown);
     columns(node, &["node_id", "node_name", "city"])
         .with_words("standing", node.standing.as_str(), shown.to_owned())
         .with("client_address", node.client_address.as_str())

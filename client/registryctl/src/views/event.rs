@@ -4,7 +4,8 @@ use registry_client::hex;
 use registry_client::proto::{Event, Posting};
 use serde_json::{Map, Value, json};
 
-use super::message;
+use super::{event_chinese, message};
+use crate::language::{self, Language};
 use crate::output::{Record, moment};
 
 /// Returns the record of one event. JSON has its full content and postings, and text output has a
@@ -13,16 +14,25 @@ pub(crate) fn event(event: &Event) -> Record {
     let (kind, content) = what(event);
     // Omit parties that the caller may not see. The node sends their account number as 0.
     let known = content.iter().filter(|(key, value)| !(key.ends_with("_account") && **value == 0));
-    let shown: Vec<String> = known.map(|(key, value)| one(key, value)).collect();
     let postings: Vec<Value> = event.postings.iter().map(posting).collect();
+    let (summary, movements): (String, Vec<String>) = match language::chosen() {
+        Language::En => (
+            known.map(|(key, value)| one(key, value)).collect::<Vec<String>>().join(" "),
+            postings.iter().map(in_words).collect(),
+        ),
+        Language::Zh => (
+            event_chinese::fields(&event_chinese::content(event)),
+            event.postings.iter().map(|of| event_chinese::posting(of, true)).collect(),
+        ),
+    };
     Record::default()
         .with("event", event.event)
         .with_detail("log_index", event.log_index)
         .with("ledger_time_ms", event.ledger_time_ms)
         .with("actor", event.actor.as_str())
-        .with("kind", kind)
-        .with_text(shown.join(" "))
-        .with_text(postings.iter().map(in_words).collect::<Vec<String>>().join("; "))
+        .with_field_name("kind", &kind)
+        .with_text(summary)
+        .with_text(movements.join("; "))
         .with_detail("content", Value::Object(content))
         .with_detail("postings", postings)
         .with_detail("canonical", hex(&event.canonical))
@@ -38,7 +48,9 @@ fn one(key: &str, value: &Value) -> String {
         Value::String(text) if text.contains(|c: char| c.is_whitespace() || c == '"') => {
             format!("{key}={text:?}")
         }
-        Value::String(text) if text.len() == 64 => format!("{key}={}…", &text[..16]),
+        Value::String(text) if text.len() == 64 && text.is_ascii() => {
+            format!("{key}={}…", &text[..16])
+        }
         Value::String(text) => format!("{key}={text}"),
         Value::Array(items) => format!("{key}={}", items.len()),
         other => format!("{key}={other}"),
@@ -98,6 +110,8 @@ mod tests {
         let told = |key: &str, value: &str| one(key, &Value::from(value));
         assert_eq!(told("name", "Firm"), "name=Firm");
         assert_eq!(told("name", "Firm\u{3000}account_id=7"), "name=\"Firm\\u{3000}account_id=7\"");
+        let name = format!("{}a", "浙".repeat(21));
+        assert_eq!(told("name", &name), format!("name={name}"), "64 bytes, but not a hash");
         let at = one("expires_at_ms", &Value::from(1_639_618_200_000_i64));
         assert_eq!(at, "expires_at=\"2021-12-16 09:30:00\"");
     }

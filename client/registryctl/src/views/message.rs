@@ -12,7 +12,7 @@ use prost_reflect::{
 use registry_client::hex;
 use serde_json::{Map, Value};
 
-use crate::language;
+use crate::language::{self, Language};
 use crate::output::Record;
 
 /// The message types whose fields are flattened into the enclosing message.
@@ -41,7 +41,8 @@ pub(crate) fn columns(message: &impl Name, columns: &[&'static str]) -> Record {
     let Some(message) = described(message) else { return Record::default() };
     let column = |record: Record, name: &&'static str| {
         let field = message.descriptor().get_field_by_name(name);
-        let value = field.as_ref().map_or(Value::Null, |field| shown(&message, field));
+        let value =
+            field.as_ref().map_or(Value::Null, |field| shown(&message, field, Language::En));
         let word = field.as_ref().and_then(|field| translated_enum_value(&message, field));
         match (is_absent, word) {
             (true, _) if value == 0 || value == "0" => record.with(*name, Value::Null),
@@ -65,11 +66,29 @@ pub(crate) fn alternative(
     message: &impl Name,
     one_of: &str,
 ) -> Option<(String, Vec<(String, Value)>)> {
+    alternative_in(message, one_of, Language::En)
+}
+
+/// Returns the fields of the variant that is set in a `oneof`, with enum values in the user's
+/// language.
+pub(super) fn translated_alternative(message: &impl Name, one_of: &str) -> Map<String, Value> {
+    let (_, fields) = alternative_in(message, one_of, language::chosen()).unwrap_or_default();
+    Map::from_iter(fields)
+}
+
+fn alternative_in(
+    message: &impl Name,
+    one_of: &str,
+    language: Language,
+) -> Option<(String, Vec<(String, Value)>)> {
     let message = described(message)?;
     let one_of = message.descriptor().oneofs().find(|found| found.name() == one_of)?;
     let field = one_of.fields().find(|field| message.has_field(field))?;
     let value = message.get_field(&field);
-    Some((field.name().to_owned(), value.as_message().map(fields).unwrap_or_default()))
+    Some((
+        field.name().to_owned(),
+        value.as_message().map(|of| fields(of, language)).unwrap_or_default(),
+    ))
 }
 
 /// Returns the name of the `oneof` variant that is set in an encoded message, without decoding the
@@ -90,36 +109,36 @@ fn described<M: Message + Name>(message: &M) -> Option<DynamicMessage> {
     DynamicMessage::decode(descriptor, &*message.encode_to_vec()).ok()
 }
 
-fn fields(message: &DynamicMessage) -> Vec<(String, Value)> {
+fn fields(message: &DynamicMessage, language: Language) -> Vec<(String, Value)> {
     let mut all = Vec::new();
     for field in message.descriptor().fields() {
         let value = message.get_field(&field);
         match (field.kind(), value.as_message()) {
             (Kind::Message(kind), Some(inside)) if FLATTENED_TYPES.contains(&kind.name()) => {
                 if message.has_field(&field) || kind.name() == "RepoTerms" {
-                    all.extend(fields(inside));
+                    all.extend(fields(inside, language));
                 } else if kind.name() == "DailyLimits" {
                     // If the account has no daily limits, output null. A zero would mean a limit of
                     // zero.
                     all.extend(kind.fields().map(|of| (of.name().to_owned(), Value::Null)));
                 }
             }
-            _ => all.push((field.name().to_owned(), shown(message, &field))),
+            _ => all.push((field.name().to_owned(), shown(message, &field, language))),
         }
     }
     all
 }
 
-fn shown(message: &DynamicMessage, field: &FieldDescriptor) -> Value {
+fn shown(message: &DynamicMessage, field: &FieldDescriptor, language: Language) -> Value {
     // Output null for a nested message that is absent, instead of a message whose fields are all
     // zero.
     match field.supports_presence() && !message.has_field(field) {
         true => Value::Null,
-        false => value(field, &message.get_field(field)),
+        false => value(field, &message.get_field(field), language),
     }
 }
 
-fn value(field: &FieldDescriptor, of: &Field) -> Value {
+fn value(field: &FieldDescriptor, of: &Field, language: Language) -> Value {
     match of {
         Field::Bool(value) => (*value).into(),
         Field::I32(number) => (*number).into(),
@@ -131,9 +150,9 @@ fn value(field: &FieldDescriptor, of: &Field) -> Value {
         Field::I64(number) => (*number).into(),
         Field::String(text) => text.as_str().into(),
         Field::Bytes(bytes) => hex(bytes).into(),
-        Field::EnumNumber(number) => word(field, *number).into(),
-        Field::Message(inside) => Map::from_iter(fields(inside)).into(),
-        Field::List(items) => items.iter().map(|item| value(field, item)).collect(),
+        Field::EnumNumber(number) => word(field, *number, language).into(),
+        Field::Message(inside) => Map::from_iter(fields(inside, language)).into(),
+        Field::List(items) => items.iter().map(|item| value(field, item, language)).collect(),
         Field::F32(_) | Field::F64(_) | Field::Map(_) => Value::Null,
     }
 }
@@ -148,13 +167,15 @@ fn translated_enum_value(
     language::chosen().field(value.name())
 }
 
-/// Returns the name of an enum value without the enum's prefix.
-fn word(field: &FieldDescriptor, number: i32) -> String {
+/// Returns an enum value's title in `language`. In English, that is its name without the enum's
+/// prefix.
+fn word(field: &FieldDescriptor, number: i32, language: Language) -> String {
     let Kind::Enum(kind) = field.kind() else { return String::new() };
     // An enum's default value is named `PREFIX_UNSPECIFIED`, which gives the prefix of all its
     // values. The default is also shown in place of a value that only a newer release knows.
     let none = kind.default_value().name().to_owned();
     let value = kind.get_value(number).unwrap_or_else(|| kind.default_value());
     let prefix = none.trim_end_matches("UNSPECIFIED");
-    value.name().strip_prefix(prefix).unwrap_or(value.name()).to_owned()
+    let word = value.name().strip_prefix(prefix).unwrap_or(value.name());
+    language.field(value.name()).unwrap_or(word).to_owned()
 }

@@ -10,6 +10,7 @@ pub(crate) mod compliance;
 mod correction;
 pub(crate) mod day;
 pub(crate) mod event;
+mod event_chinese;
 pub(crate) mod exceptions;
 pub(crate) mod holder;
 pub(crate) mod inclusive;

@@ -12,7 +12,8 @@ use serde_json::Value;
 use super::day::STATUS;
 use super::holder::with_standing;
 use super::message::columns;
-use super::{account, compliance, event, pledge, repo, stamp, word};
+use super::{account, compliance, event, event_chinese, pledge, repo, stamp, word};
+use crate::language::{self, Language};
 use crate::output::{Page, Record, grouped};
 
 /// The columns that a list of holdings and their values keeps when the terminal is too narrow for
@@ -26,6 +27,10 @@ const NARROW_HOLDING: [&str; 7] = [
     "close_yuan",
     "value_yuan",
 ];
+
+/// The keys of a statement's opening and closing balances.
+pub(crate) const STATEMENT_BALANCES: [[&str; 2]; 2] =
+    [["opening_holdings", "opening_cash"], ["closing_holdings", "closing_cash"]];
 
 pub(crate) fn overview(reply: &GetOverviewReply, sees: Visibility) -> Page {
     let found = reply.account.clone().unwrap_or_default();
@@ -159,10 +164,10 @@ pub(crate) fn statement(found: &PeriodStatement, sees: Visibility) -> Page {
             .with("after_event", found.after_event)
             .with("through_event", found.through_event),
     );
-    let page = balances(page, &found.opening, sees, ["opening_holdings", "opening_cash"]);
+    let [opening, closing] = STATEMENT_BALANCES;
+    let page = balances(page, &found.opening, sees, opening);
     let page = page.list("entries", &found.entries, entry);
-    balances(page, &found.closing, sees, ["closing_holdings", "closing_cash"])
-        .stamp(stamp(Some(found.stamp)))
+    balances(page, &found.closing, sees, closing).stamp(stamp(Some(found.stamp)))
 }
 
 fn balances(
@@ -196,23 +201,45 @@ fn entry(entry: &StatementEntry) -> Record {
         }
         None => ("trade".to_owned(), Default::default()),
     };
-    let status = content.get("status").or(content.get("document")).cloned();
+    let note = content.get("status").or(content.get("document")).cloned().unwrap_or(Value::Null);
     let moved = |amount: fn(&str) -> String| {
         let lines = entry.postings.iter().map(|posting| event::posting_line(posting, amount));
         lines.collect::<Vec<String>>().join("; ")
     };
-    columns(entry, &["event", "ledger_time_ms"])
-        .with("kind", kind)
+    let movements = match language::chosen() {
+        Language::En => moved(grouped),
+        Language::Zh => {
+            let lines = entry.postings.iter().map(|of| event_chinese::posting(of, false));
+            lines.collect::<Vec<String>>().join("；")
+        }
+    };
+    let record = columns(entry, &["event", "ledger_time_ms"])
+        .with_field_name("kind", &kind)
         .with("settlement_day", content.get("date").cloned().unwrap_or(Value::Null))
-        .with("trade_number", content.get("trade_number").cloned().unwrap_or(Value::Null))
-        .with("note", status.unwrap_or(Value::Null))
-        .with_words("moved", moved(str::to_owned), moved(grouped))
+        .with("trade_number", content.get("trade_number").cloned().unwrap_or(Value::Null));
+    let record = match translated_status(entry) {
+        Some(words) => record.with_words("note", note, words),
+        None => record.with("note", note),
+    };
+    record
+        .with_words("moved", moved(str::to_owned), movements)
         .with_detail("sequence", entry.sequence)
         .with_detail("log_index", entry.log_index)
         .with_detail("actor", entry.actor.as_str())
         .with_detail("content", Value::Object(content))
         .with_detail("postings", entry.postings.iter().map(event::posting).collect::<Vec<_>>())
         .narrowed_to(&["ledger_time_ms", "kind", "trade_number", "moved"])
+}
+
+/// Returns the status of an entry's trade or event in the user's language, if it has one.
+fn translated_status(entry: &StatementEntry) -> Option<String> {
+    match entry.about.as_ref()? {
+        About::Trade(trade) => Some(dated_trade(trade).words("status")),
+        About::Details(event) => {
+            Some(event_chinese::content(event).get("status")?.as_str()?.into())
+        }
+        About::Amended(_) | About::OpenedDay(_) => None,
+    }
 }
 
 pub(crate) fn balances_at(reply: &GetBalancesAtReply, sees: Visibility) -> Page {
@@ -240,7 +267,12 @@ pub(crate) fn totals(totals: &InstrumentTotals) -> Record {
         .pots
         .iter()
         .map(|pot| (word(GoodsPot::as_str_name(&pot.pot()), "GOODS_POT_"), pot.quantity_tco2e));
-    let (pots, pots_words) = account::pairs("pot", "quantity_tco2e", pots);
+    let (pots, _) = account::pairs("pot", "quantity_tco2e", pots);
+    let titled = totals.pots.iter().map(|pot| {
+        let state = Record::default().with_state("pot", pot.pot().as_str_name(), "GOODS_POT_");
+        (state.words("pot"), pot.quantity_tco2e)
+    });
+    let (_, pots_words) = account::pairs("pot", "quantity_tco2e", titled);
     account::holding(&positions)
         .with("issued_tco2e", totals.issued_tco2e.to_string())
         .with_words("pots_tco2e", pots, pots_words)
@@ -291,6 +323,28 @@ mod tests {
             assert!(bank.get(section).is_some(), "{section}");
         }
         assert!(all.get("proposals").is_some() && firm.get("proposals").is_none());
+    }
+
+    #[test]
+    fn a_chinese_statement_has_no_english_and_the_same_json() {
+        use registry_client::proto::{GoodsPosting, PositionPart, Posting, TradeStatus, posting};
+        let record = TradeRecord { status: TradeStatus::Delivered.into(), ..Default::default() };
+        let trade = AccountTrade { record: Some(record), ..Default::default() };
+        let goods = GoodsPosting {
+            account_id: 1,
+            instrument: "CEA-2020".to_owned(),
+            position: PositionPart::Trading.into(),
+            quantity_tco2e: -2_400,
+        };
+        let postings = vec![Posting { line: Some(posting::Line::Goods(goods)) }];
+        let sale =
+            StatementEntry { about: Some(About::Trade(trade)), postings, ..Default::default() };
+        let english = entry(&sale).into_json();
+        language::reading(Language::Zh, || {
+            let shown = ["kind", "note", "moved"].map(|key| entry(&sale).words(key));
+            assert_eq!(shown, ["成交", "已交收", "CEA-2020 交易可用 -2,400 吨"]);
+            assert_eq!(entry(&sale).into_json(), english);
+        });
     }
 
     #[test]

@@ -229,3 +229,24 @@ fn programs_read_what_they_always_read() {
     }
     assert_eq!(shown.lines().count(), SHOWN.lines().count());
 }
+
+#[test]
+fn no_event_is_shown_in_chinese_with_a_field_name_a_code_or_json() {
+    use crate::language::{Language, reading};
+    for (name, found) in alternatives::<Event>("what") {
+        let (record, kind) = reading(Language::Zh, || {
+            let record = event::event(&found);
+            let kind = record.words("kind");
+            (record, kind)
+        });
+        assert!(!kind.is_ascii(), "{name} has no Chinese title");
+        let text = record.sentences().join(" ");
+        for (before, after) in text.split('=').zip(text.split('=').skip(1)) {
+            let title =
+                before.rsplit([' ', '（']).find(|word| !word.is_empty()).unwrap_or_default();
+            let is_code = after.chars().take(3).all(|letter| letter.is_ascii_uppercase());
+            assert!(!title.contains('_') && !is_code && !after.starts_with('{'), "{name}: {text}");
+        }
+        assert_eq!(record.into_json(), event::event(&found).into_json(), "{name}");
+    }
+}

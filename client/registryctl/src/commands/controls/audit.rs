@@ -202,7 +202,7 @@ fn with_copy_fields(
 fn page(counts: &AuditCounts, record: Record) -> Page {
     let kinds = counts.kinds.iter();
     let kinds = kinds.map(|(kind, events)| {
-        Record::default().with("kind", kind_name(kind)).with("events", *events)
+        Record::default().with_field_name("kind", &kind_name(kind)).with("events", *events)
     });
     Page::default().with_headline(RIGHT.to_owned()).one(record).many("kinds", kinds.collect())
 }
