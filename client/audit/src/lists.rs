@@ -36,7 +36,8 @@ pub(crate) struct Lists {
     instructions: Rows<OffsetInstruction>,
     locks: Rows<Lock>,
     parameters: Rows<Parameter>,
-    /// The last day of each consent that was not withdrawn, by account and bank.
+    /// The last day on which a bank may see a firm's emissions, by account and bank. Withdrawn
+    /// consents are omitted.
     consents: BTreeMap<(u64, u64), Date>,
     /// Number of events from which `consents` was built.
     consents_set: u64,

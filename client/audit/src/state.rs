@@ -139,7 +139,8 @@ impl AuditState {
         self.auditor.event_count()
     }
 
-    /// Returns the checkpoint at the end of the included events, or `None` if there are no events.
+    /// Returns the number and the Merkle root of the events audited so far, or `None` if there are
+    /// no events.
     #[must_use]
     pub fn checkpoint(&self) -> Option<Checkpoint> {
         let (event_count, root_sha256) = (self.auditor.event_count(), self.auditor.root());

@@ -18,7 +18,7 @@ use crate::transport::shared_stream::{
 };
 use crate::transport::ticket::AttemptChannel;
 
-/// Maximum number of concurrent pledge verifications per connector that are sent as separate RPCs.
+/// A connector sends up to this many concurrent pledge verifications as separate RPCs.
 /// Further verifications share one stream, which costs a tenth as much per request.
 const CALLS: usize = 4;
 

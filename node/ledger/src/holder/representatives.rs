@@ -211,8 +211,8 @@ impl Ledger {
         own.or_else(|| self.needs_second_person().then(DailyTotals::default))
     }
 
-    /// Returns the totals that the account will have committed today once this operation is
-    /// included. Rejects the operation if a total would exceed its daily limit.
+    /// Returns today's usage of the account's daily limits, including this operation. Rejects the
+    /// operation if a total would exceed its daily limit.
     fn usage_including(&self, deed: &LimitedOperation) -> Result<DailyTotals, Rejection> {
         let LimitedOperation { account, commits, .. } = *deed;
         let before = self.holder(account).map(|it| it.used_on(self.today())).unwrap_or_default();

@@ -135,7 +135,7 @@ impl Durability {
         }
     }
 
-    /// Like `lacks`, but returns the missing entry's full log id instead of its index.
+    /// If this node is fenced, returns the log id of the entry that it acknowledged and then lost.
     pub(in crate::raft) fn lacked(&self) -> Option<LogId> {
         let state = self.state.lock();
         let is_fenced = matches!(state.no_part, Some(NonVotingReason::Fenced { .. }));

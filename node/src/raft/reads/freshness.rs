@@ -70,7 +70,7 @@ struct FreshnessState {
 pub(in crate::raft) struct LeaderFreshness {
     /// When a majority of each voter set last acknowledged the leader.
     pub(in crate::raft) quorum_at: Instant,
-    /// Every entry that was committed by the time `quorum_at` has at most this index.
+    /// An upper bound on the commit index at the time `quorum_at`.
     pub(in crate::raft) committed_index: Option<u64>,
 }
 

@@ -292,8 +292,8 @@ impl Wipe {
         operator.wipe_node(endpoint, &self.node).await?;
         let what = format!("{} to exit", self.node);
         let ended = awaited(global, &what, async || match operator.status(endpoint, 0).await {
-            // An empty node at this address also counts: the node exited, and its service manager
-            // restarted it.
+            // A node that responds but is not bootstrapped also counts as exited, because its
+            // service manager restarted it without data.
             Ok(status) if status.bootstrapped => Err(format!("{} still responds", self.node)),
             Ok(_) | Err(_) => Ok(()),
         });
