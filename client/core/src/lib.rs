@@ -14,6 +14,7 @@ pub mod error;
 pub mod formats;
 pub mod holder;
 pub mod ids;
+pub mod pem;
 pub mod random;
 pub mod recovery_report;
 pub mod revocation;

@@ -80,8 +80,8 @@ impl PeerAuthority {
     /// `Authority` if the file cannot be read or contains no certificate.
     pub fn from_file(path: &Path) -> Result<Self, SignedError> {
         let name = path.display().to_string();
-        match std::fs::read(path) {
-            Ok(pem) => Self::from_pem(name, &pem),
+        match crate::pem::read(path) {
+            Ok(pem) => Self::from_pem(name, pem.as_bytes()),
             Err(error) => Err(SignedError::Authority { path: name, why: error.to_string() }),
         }
     }

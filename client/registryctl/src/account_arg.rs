@@ -17,13 +17,17 @@ use crate::later;
 /// The length of a credit code. No account number is this long.
 const CODE_LENGTH: usize = 18;
 
+/// The brackets that occur in names. Each opening bracket is followed by its closing bracket.
+const BRACKETS: [char; 14] =
+    ['(', ')', '（', '）', '[', ']', '［', '］', '【', '】', '〔', '〕', '﹙', '﹚'];
+
 /// An account, as given on the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum AccountArg {
     Number(u64),
     /// A complete unified social credit code, in upper case.
     Code(String),
-    /// The holder's exact name. It must match only one account.
+    /// The holder's full name. It must match only one account.
     Name(String),
 }
 
@@ -116,26 +120,57 @@ async fn of_code(global: &Global, code: &str) -> Result<Account> {
 /// Returns the only account with this name. Searches all accounts, because two holders can have the
 /// same name.
 async fn of_name(global: &Global, name: &str) -> Result<u64> {
-    let (reads, mut numbers, mut after_account_id) = (global.reads()?, Vec::new(), 0);
+    let mut found = namesakes(global, name, name).await?;
+    // A node's search treats ( and （ alike, but not 【 or 〔. Search for a part without brackets.
+    let part = name.split(BRACKETS).map(str::trim).max_by_key(|part| part.len()).unwrap_or(name);
+    if found.is_empty() && part != name && !part.is_empty() {
+        found = namesakes(global, part, name).await?;
+    }
+    only_account(&found, name)
+}
+
+/// Searches for `text`, and returns the accounts whose name is a spelling of `name`.
+async fn namesakes(global: &Global, text: &str, name: &str) -> Result<Vec<Account>> {
+    let (reads, name) = (global.reads()?, comparable(name));
+    let (mut found, mut after_account_id) = (Vec::new(), 0);
     loop {
-        let (text, page_size) = (name.to_owned(), 1_000);
+        let (text, page_size) = (text.to_owned(), 1_000);
         let request =
             FindAccountsRequest { text, after_account_id, page_size, ..Default::default() };
         let reply = find(&reads, global, request).await?;
-        numbers.extend(reply.accounts.iter().filter(|of| of.name == name).map(|of| of.account_id));
+        found.extend(reply.accounts.into_iter().filter(|of| comparable(&of.name) == name));
         after_account_id = reply.next_after_account_id;
-        match numbers[..] {
-            [] | [_] if after_account_id != 0 => {}
-            [only] => return Ok(only),
-            [] => bail!(Usage(format!(
-                "no account that you may see has the exact name {name}: use `account find` to \
-                 search by part of the name"
-            ))),
-            [one, other, ..] => bail!(Usage(format!(
-                "accounts {one} and {other} both have the name {name}: give the account number \
-                 instead"
-            ))),
+        if after_account_id == 0 {
+            return Ok(found);
         }
+    }
+}
+
+/// Normalizes a name, so that the style of its brackets, character width, case and spaces do not
+/// matter.
+fn comparable(name: &str) -> String {
+    let letters = name.chars().filter(|letter| !letter.is_whitespace());
+    let plain = letters.map(|letter| match BRACKETS.iter().position(|it| *it == letter) {
+        Some(index) => BRACKETS[index % 2],
+        None => narrow(letter),
+    });
+    plain.flat_map(char::to_lowercase).collect()
+}
+
+/// Selects the account that `name` means. An exact spelling takes precedence over other spellings.
+fn only_account(namesakes: &[Account], name: &str) -> Result<u64> {
+    let has_exact = namesakes.iter().any(|of| of.name == name);
+    let mut numbers =
+        namesakes.iter().filter(|of| !has_exact || of.name == name).map(|of| of.account_id);
+    match (numbers.next(), numbers.next()) {
+        (Some(only), None) => Ok(only),
+        (None, _) => bail!(Usage(format!(
+            "no account that you may see has the exact name {name}: use `account find` to search \
+             by part of the name"
+        ))),
+        (Some(one), Some(other)) => bail!(Usage(format!(
+            "accounts {one} and {other} both have the name {name}: give the account number instead"
+        ))),
     }
 }
 
@@ -187,6 +222,25 @@ mod tests {
             let read = format!(" {name} ").parse::<AccountArg>().expect(name);
             assert_eq!(read, AccountArg::Name(name.to_owned()));
         }
+    }
+
+    #[test]
+    fn a_name_matches_in_any_style_of_brackets_unless_that_is_ambiguous() {
+        let wide = "示例（武汉）发电";
+        for typed in ["示例(武汉)发电", "示例 (武汉） 发电", "示例【武汉】发电", "示例〔武汉〕发电"]
+        {
+            assert_eq!(comparable(typed), comparable(wide), "{typed}");
+        }
+        assert_ne!(comparable("示例武汉发电"), comparable(wide));
+        let both = [(1, wide), (2, "示例(武汉)发电")].map(|(account_id, name)| Account {
+            account_id,
+            name: name.to_owned(),
+            ..Default::default()
+        });
+        assert_eq!(only_account(&both[..1], "示例(武汉)发电").expect("the only one"), 1);
+        assert_eq!(only_account(&both, "示例(武汉)发电").expect("the exact one"), 2);
+        let refused = only_account(&both, "示例[武汉]发电").expect_err("ambiguous");
+        assert!(refused.to_string().starts_with("accounts 1 and 2"), "{refused}");
     }
 
     #[test]

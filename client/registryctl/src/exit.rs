@@ -17,6 +17,7 @@ use tonic::Code;
 use crate::advice::{self, AdviceContext};
 use crate::language::say;
 use crate::output::{self, Format};
+use crate::words::with_readable_times;
 use crate::write_outcome::{Interrupted, RequestOutcome};
 
 /// A usage error, such as flags that contradict each other.
@@ -144,8 +145,8 @@ fn with_reason(error: &anyhow::Error) -> String {
 
 /// Formats the error as text, followed by one line each for its location, outcome, advice and
 /// metadata.
-fn for_people(error: &anyhow::Error, asked: &AdviceContext) -> String {
-    let message = output::lines(&with_reason(error));
+pub(crate) fn for_people(error: &anyhow::Error, asked: &AdviceContext) -> String {
+    let message = output::lines(&with_readable_times(&with_reason(error)));
     let mut lines = vec![format!("{} {message}", output::trouble(&say("error:")))];
     if let Some(place) = error.downcast_ref::<Place>() {
         let place = output::lines(&say(&place.0));

@@ -12,6 +12,7 @@ mod commands;
 mod console;
 mod context;
 mod date;
+mod duration;
 mod exit;
 mod help;
 #[cfg(test)]
@@ -27,6 +28,7 @@ mod pages;
 mod reasons;
 mod task;
 mod views;
+mod warnings;
 mod words;
 mod write_outcome;
 
@@ -46,6 +48,7 @@ fn main() -> ExitCode {
         Err(refusal) => return refusal.report(),
     };
     output::begin(&cli.global);
+    warnings::begin(cli.global.output);
     tracing_subscriber::fmt()
         .with_env_filter(tracing_subscriber::EnvFilter::from_env("REGISTRYCTL_LOG"))
         .with_ansi(output::may_colour_notes())
@@ -64,7 +67,10 @@ fn main() -> ExitCode {
     let asked = AdviceContext { task, role: role.unwrap_or_default() };
     let writes = WriteTracker::default();
     match run(&cli, &asked, &writes) {
-        Ok(()) => ExitCode::SUCCESS,
+        Ok(()) => {
+            warnings::flush();
+            ExitCode::SUCCESS
+        }
         Err(error) => {
             let error = cli.global.explain_cluster_mismatch(error);
             let request_id = cli.global.request_id.as_deref();

@@ -1,5 +1,5 @@
-//! Defaults for `--account` and `--bank`. If the flag is omitted, a firm acts on its own account,
-//! and a bank acts as itself.
+//! Defaults for `--account`, `--bank`, `--province` and `--platform`. If the flag is omitted, the
+//! caller means itself, as named in its TLS certificate.
 
 use anyhow::Result;
 
@@ -32,8 +32,59 @@ pub(crate) fn bank(named: Option<u32>, global: &Global) -> Result<u32> {
         return Ok(named);
     }
     let refused = || Usage("give --bank: only a bank can leave it out".to_owned());
-    let bank = global.holder()?.filter(|holder| holder.role == "bank");
-    Ok(bank.and_then(|bank| bank.name.parse().ok()).ok_or_else(refused)?)
+    Ok(code_in_role("bank", global)?.ok_or_else(refused)?)
+}
+
+/// Returns the given province, or else the calling province.
+pub(crate) fn province(named: Option<u32>, global: &Global) -> Result<u32> {
+    if let Some(named) = named {
+        return Ok(named);
+    }
+    let refused = || Usage("give --province: only a province can leave it out".to_owned());
+    Ok(code_in_role("province", global)?.ok_or_else(refused)?)
+}
+
+/// Returns the account by which a list is filtered. Without a filter (0), a firm gets its own
+/// account, because it may not list other accounts.
+pub(crate) async fn account_filter(named: &AccountArg, global: &Global) -> Result<u64> {
+    account_or_all(Some(named).filter(|named| **named != AccountArg::default()), global).await
+}
+
+/// Returns the bank by which a list is filtered. Without a filter (0), a bank gets its own code.
+pub(crate) fn bank_filter(named: u32, global: &Global) -> Result<u32> {
+    code_filter(named, "bank", global)
+}
+
+/// Returns the province by which a list is filtered. Without a filter (0), a province gets its own
+/// code.
+pub(crate) fn province_filter(named: u32, global: &Global) -> Result<u32> {
+    code_filter(named, "province", global)
+}
+
+/// Returns the platform by which a list is filtered. Without a filter (an empty name), a platform
+/// gets its own name.
+pub(crate) fn platform_filter(named: &str, global: &Global) -> Result<String> {
+    match named {
+        "" => Ok(name_in_role("platform", global)?.unwrap_or_default()),
+        named => Ok(named.to_owned()),
+    }
+}
+
+fn code_filter(named: u32, role: &str, global: &Global) -> Result<u32> {
+    match named {
+        0 => Ok(code_in_role(role, global)?.unwrap_or_default()),
+        named => Ok(named),
+    }
+}
+
+/// Returns the code in the caller's TLS certificate, if the caller has this role.
+fn code_in_role(role: &str, global: &Global) -> Result<Option<u32>> {
+    Ok(name_in_role(role, global)?.and_then(|name| name.parse().ok()))
+}
+
+/// Returns the name in the caller's TLS certificate, if the caller has this role.
+fn name_in_role(role: &str, global: &Global) -> Result<Option<String>> {
+    Ok(global.holder()?.filter(|holder| holder.role == role).map(|holder| holder.name))
 }
 
 #[cfg(test)]
@@ -51,7 +102,9 @@ mod tests {
             .expect("authorities");
         let folder = dir.path().display();
         let cli = |line: String| help::parse(line.split(' ')).expect("a command");
-        let [firm, of_bank] = [("firm", "17-a"), ("bank", "102")].map(|(role, name)| {
+        let callers =
+            [("firm", "17-a"), ("bank", "102"), ("province", "42"), ("platform", "metro")];
+        let [firm, of_bank, of_province, platform] = callers.map(|(role, name)| {
             let line = format!("r pki issue --dir {folder} --role {role} --name {name}");
             let Command::Pki(issue) = cli(line).command else { panic!("no pki") };
             issue.run().expect("a certificate");
@@ -63,5 +116,22 @@ mod tests {
         assert_eq!(bank(Some(105), &of_bank).expect("named"), 105);
         assert_eq!(exit::code(&account(None, &of_bank).await.expect_err("no firm")), 2);
         assert_eq!(exit::code(&bank(None, &firm).expect_err("no bank")), 2);
+        assert_eq!(province(None, &of_province).expect("itself"), 42);
+        assert_eq!(exit::code(&province(None, &of_bank).expect_err("no province")), 2);
+
+        let filters = async |global: &Global| {
+            (
+                account_filter(&AccountArg::default(), global).await.expect("an account"),
+                bank_filter(0, global).expect("a bank"),
+                province_filter(0, global).expect("a province"),
+                platform_filter("", global).expect("a platform"),
+            )
+        };
+        assert_eq!(filters(&firm).await, (17, 0, 0, String::new()));
+        assert_eq!(filters(&of_bank).await, (0, 102, 0, String::new()));
+        assert_eq!(filters(&of_province).await, (0, 0, 42, String::new()));
+        assert_eq!(filters(&platform).await, (0, 0, 0, "metro".to_owned()));
+        assert_eq!(account_filter(&AccountArg::Number(4), &firm).await.expect("named"), 4);
+        assert_eq!(bank_filter(105, &of_bank).expect("named"), 105);
     }
 }

@@ -4,6 +4,7 @@ use registry_client::sample::BEIJING;
 use time::OffsetDateTime;
 use time::macros::format_description;
 
+use crate::language::say;
 use crate::output;
 
 /// The note that follows output with times in it.
@@ -15,6 +16,37 @@ pub(crate) fn moment(unix_ms: i64) -> String {
     let time = OffsetDateTime::from_unix_timestamp(unix_ms.div_euclid(1_000)).ok();
     let time = time.and_then(|time| time.checked_to_offset(BEIJING)?.format(form).ok());
     time.unwrap_or_else(|| unix_ms.to_string())
+}
+
+/// Replaces each timestamp in a message, such as `1639622400000 ms`, with its Beijing time.
+///
+/// The ledger stores its rejections with their text, so a node cannot reword them. The message may
+/// already be translated. A number outside the years 2001 to 2099 is treated as a duration, and is
+/// not replaced.
+pub(crate) fn with_readable_times(message: &str) -> String {
+    const TIMESTAMPS_MS: std::ops::Range<i64> = 1_000_000_000_000..4_102_444_800_000;
+    let (mut readable, mut rest) = (String::new(), message);
+    while let Some(start) = rest.find(|letter: char| letter.is_ascii_digit()) {
+        let after = rest[start..].trim_start_matches(|letter: char| letter.is_ascii_digit());
+        let digits = &rest[start..rest.len() - after.len()];
+        readable += &rest[..start];
+        let timestamp = digits.parse().ok().filter(|ms| TIMESTAMPS_MS.contains(ms));
+        // The unit follows the number, or is part of the field's name before it.
+        let after_unit = (after.strip_prefix(" ms").or_else(|| after.strip_prefix(" 毫秒")))
+            .or_else(|| readable.ends_with("_at_ms ").then_some(after));
+        match timestamp.zip(after_unit) {
+            Some((unix_ms, after_unit)) => {
+                let time = moment(unix_ms);
+                readable += &say(&format!("{time} Beijing time"));
+                rest = after_unit;
+            }
+            None => {
+                readable += digits;
+                rest = after;
+            }
+        }
+    }
+    readable + rest
 }
 
 /// Formats a number with thousands separators: `1,234,567.89`.
@@ -41,6 +73,25 @@ mod tests {
             assert_eq!(grouped(number), expected);
         }
         assert_eq!(grouped(i64::MAX), "9,223,372,036,854,775,807");
+    }
+
+    #[test]
+    fn an_error_shows_a_timestamp_as_beijing_time_in_both_languages() {
+        use crate::language::{Language, reading};
+        let error = anyhow::anyhow!("proposal 7 expired at 1639622400999 ms");
+        let asked =
+            crate::advice::AdviceContext { task: crate::task::Task::Write, role: String::new() };
+        let shown = |language| reading(language, || crate::exit::for_people(&error, &asked));
+        assert!(shown(Language::En).ends_with("7 expired at 2021-12-16 10:40:00 Beijing time"));
+        let chinese = shown(Language::Zh);
+        assert!(chinese.contains("北京时间 2021-12-16 10:40:00"), "{chinese}");
+        assert!(!chinese.contains("毫秒") && !chinese.contains("时间戳"), "{chinese}");
+        assert_eq!(crate::exit::as_json(&error, &asked)["message"], error.to_string());
+        let of_trade = with_readable_times("traded_at_ms 1639622400999 is not on 2021-12-17");
+        assert!(of_trade.contains("2021-12-16 10:40:00"), "{of_trade}");
+        for other in ["no response within 5000 ms", "reference 1639622400999 was used", "7"] {
+            assert_eq!(with_readable_times(other), other);
+        }
     }
 
     #[test]

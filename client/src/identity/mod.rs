@@ -95,6 +95,8 @@ impl Identity {
             ClientError::Setup(format!("{} cannot be used: {why}", crl.display()))
         };
         let bytes = std::fs::read(crl).map_err(|error| unusable(&error))?;
+        let text = crate::pem::decode(&bytes);
+        let bytes = if text.contains("-----BEGIN") { text.into_bytes() } else { bytes };
         let lists = RevocationList::parse_file(&bytes).map_err(|error| unusable(&error))?;
         let authorities: Vec<_> =
             CertificateDer::pem_slice_iter(self.ca_pem.as_bytes()).flatten().collect();
@@ -222,10 +224,13 @@ impl Credentials {
 }
 
 fn read_pem(path: &Path, kind: &str) -> Result<String, ClientError> {
-    let text = std::fs::read_to_string(path)
+    let text = crate::pem::read(path)
         .map_err(|error| ClientError::Setup(format!("cannot read {}: {error}", path.display())))?;
     if !text.contains(&format!("{kind}-----")) {
         return Err(ClientError::Setup(format!("{} contains no PEM {kind}", path.display())));
     }
     Ok(text)
 }
+
+#[cfg(test)]
+mod encoding_tests;

@@ -1,6 +1,5 @@
 //! A CA that issues TLS certificates, each with exactly one URI name.
 
-use std::fs;
 use std::path::Path;
 
 use rcgen::string::Ia5String;
@@ -53,7 +52,7 @@ impl Authority {
     pub(super) fn load(dir: &Path, stem: &str, name: &str) -> Result<Self, PkiError> {
         let read = |extension: &str| {
             let path = dir.join(format!("{stem}.{extension}"));
-            fs::read_to_string(&path).map_err(|cause| PkiError::File { path, cause })
+            crate::pem::read(&path).map_err(|cause| PkiError::File { path, cause })
         };
         let key = KeyPair::from_pem(&read("key")?)?;
         Ok(Self { issuer: Issuer::new(authority_params(name), key), cert_pem: read("pem")? })

@@ -278,7 +278,7 @@ pub(super) fn files(folder: &Path) -> Result<Vec<PathBuf>, PkiError> {
 }
 
 pub(super) fn read(path: &Path) -> Result<String, PkiError> {
-    fs::read_to_string(path).map_err(|cause| PkiError::File { path: path.to_owned(), cause })
+    crate::pem::read(path).map_err(|cause| PkiError::File { path: path.to_owned(), cause })
 }
 
 /// Replaces a file atomically.

@@ -14,8 +14,10 @@ use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::settlement::calendar::closed_return_period;
 use crate::date::Day;
+use crate::duration::{self, Period};
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
+use crate::own;
 use crate::views::{repo, stamp};
 
 /// Repos (碳回购).
@@ -71,11 +73,17 @@ pub(crate) struct Propose {
     /// Return date, YYYY-MM-DD. The return leg is due from 00:00 Beijing time.
     #[arg(long)]
     return_date: Day,
-    /// Grace period after the return date during which the return leg can still settle, in
-    /// milliseconds. Default: 1 day. Maximum: 30 days.
+    /// Grace period after the return date during which the return leg can still settle, such as 2d.
+    /// Default: 1 day. Maximum: 30 days.
+    #[arg(long, value_name = "DURATION", value_parser = duration::positive, conflicts_with = "grace_ms")]
+    grace: Option<Period>,
+    /// The value of --grace as a number of milliseconds.
     #[arg(long, default_value_t = 0, hide_default_value = true, allow_hyphen_values = true)]
     grace_ms: i64,
-    /// Time for the buyer to accept, in milliseconds. Default: 1 day. Maximum: 30 days.
+    /// Time for the buyer to accept, such as 12h or 2d. Default: 1 day. Maximum: 30 days.
+    #[arg(long, value_name = "DURATION", value_parser = duration::positive, conflicts_with = "time_to_live_ms")]
+    time_to_live: Option<Period>,
+    /// The value of --time-to-live as a number of milliseconds.
     #[arg(long, default_value_t = 0, hide_default_value = true, allow_hyphen_values = true)]
     time_to_live_ms: i64,
     #[command(flatten)]
@@ -123,7 +131,7 @@ pub(crate) struct Return {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only repos of this account. A firm must give its own account number.
+    /// Only repos of this account. Default for a firm: its own account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
     /// List only the repos in this state.
@@ -183,6 +191,7 @@ impl RepoCommand {
 
 impl Propose {
     async fn run(&self, global: &Global) -> Result<Page> {
+        let grace_ms = duration::GRACE.ms(self.grace, self.grace_ms);
         let terms = RepoTerms {
             seller_account: self.seller.number(global).await?,
             buyer_account: self.buyer.number(global).await?,
@@ -193,20 +202,19 @@ impl Propose {
             opening_price_yuan: self.opening_price.clone(),
             return_price_yuan: self.return_price.clone(),
             return_date: self.return_date.to_string(),
-            grace_ms: self.grace_ms,
+            grace_ms,
         };
         let seller = terms.seller_account;
         let request = ProposeRepoRequest {
             request_id: self.second.request_id(global),
             terms: Some(terms),
-            time_to_live_ms: self.time_to_live_ms,
+            time_to_live_ms: duration::TIME_TO_LIVE.ms(self.time_to_live, self.time_to_live_ms),
         };
         let page = match self.second.propose {
             true => order::propose(global, seller, Order::Repo(request)).await?,
             false => page(&global.repos()?.propose_repo(request).await?),
         };
-        let warning =
-            closed_return_period(&global.reads()?, &self.return_date, self.grace_ms).await;
+        let warning = closed_return_period(&global.reads()?, &self.return_date, grace_ms).await;
         Ok(warning.into_iter().fold(page, Page::with_warning))
     }
 }
@@ -238,7 +246,7 @@ impl List {
             Some(State::Expired) => RepoState::Expired,
         };
         let request = ListReposRequest {
-            account_id: self.account.number(global).await?,
+            account_id: own::account_filter(&self.account, global).await?,
             state: state.into(),
             after_repo_id: self.after,
             page_size: self.page_size,

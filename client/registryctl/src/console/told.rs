@@ -9,6 +9,7 @@ use crate::exit;
 use crate::language::say;
 use crate::output;
 use crate::task::Task;
+use crate::words::with_readable_times;
 
 /// The JSON keys whose values the console translates, because they are sentences from registryctl
 /// or a node. Values under other keys may be user input, and are not translated.
@@ -27,6 +28,7 @@ pub(super) fn for_people(mut answer: Value) -> Value {
 pub(super) fn fault(error: &anyhow::Error, site: &Site) -> Value {
     let asked = AdviceContext { task: Task::Read, role: site.holder.role.clone() };
     let mut told = exit::as_json(error, &asked);
+    told["message"] = with_readable_times(told["message"].as_str().unwrap_or_default()).into();
     // A wall display must not reveal node addresses or file names.
     if site.menu.is_wall {
         told = ["reason", "hint", "exit_code"]

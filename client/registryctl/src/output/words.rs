@@ -6,6 +6,7 @@ use time::OffsetDateTime;
 use time::macros::format_description;
 
 use crate::language;
+use crate::words::with_readable_times;
 
 /// The suffixes that mark a key as holding a count or a quantity. Only such values get thousands
 /// separators. Ids get none, because users paste them into other commands.
@@ -129,13 +130,14 @@ fn period(ms: i64) -> String {
     match ms % HOUR_MS {
         0 if hours == 1 => language::say("1 hour").into_owned(),
         0 => language::say(&format!("{hours} hours")).into_owned(),
+        _ if ms % 60_000 == 0 => language::say(&format!("{} min", ms / 60_000)).into_owned(),
         _ => language::say(&format!("{ms} ms")).into_owned(),
     }
 }
 
 fn said(value: &Value) -> String {
     match value {
-        Value::String(text) => plain(&language::say(text)),
+        Value::String(text) => plain(&with_readable_times(&language::say(text))),
         Value::Array(values) => values.iter().map(said).collect::<Vec<String>>().join("; "),
         other => text(other),
     }

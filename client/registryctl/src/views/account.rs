@@ -6,6 +6,7 @@ use registry_client::proto::{Account, Bank, CashBalance, Holding, Instrument};
 use serde_json::{Value, json};
 
 use super::message::columns;
+use crate::language::worded;
 use crate::output::{Record, grouped};
 
 pub(crate) fn account(account: &Account) -> Record {
@@ -16,7 +17,19 @@ pub(crate) fn account(account: &Account) -> Record {
 pub(crate) fn account_line(line: &Account) -> Record {
     let held = line.holdings.iter().map(|held| (held.instrument.clone(), held.total_tco2e));
     let (holdings, words) = pairs("instrument", "total_tco2e", held);
-    account(line).with_words("holdings_tco2e", holdings, words).and(money(line))
+    account(line)
+        .with_words("holdings_tco2e", holdings, words)
+        .and(money(line))
+        .followed_by(status(line))
+}
+
+/// Returns whether the account is closed. Tables mark only closed accounts. A node does not report
+/// a closure to banks and provinces, so their lists must not include this value.
+fn status(line: &Account) -> Record {
+    match line.closure {
+        Some(_) => Record::default().with_words("status", "CLOSED", worded("account closed")),
+        None => Record::default().with_nothing("status", "OPEN"),
+    }
 }
 
 /// Returns an account's list row as a bank sees it: with cash, but without holdings of allowances.
@@ -120,6 +133,16 @@ pub(crate) fn instrument(instrument: &Instrument) -> Record {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_list_marks_a_closed_account() {
+        let closed =
+            account_line(&Account { closure: Some(Default::default()), ..Default::default() });
+        assert_eq!(closed.words("status"), "account closed");
+        assert_eq!(closed.into_json()["status"], "CLOSED");
+        assert_eq!(account_line(&Account::default()).into_json()["status"], "OPEN");
+        assert!(!customer_line(&Account::default()).into_json().contains_key("status"));
+    }
 
     #[test]
     fn programs_get_objects_and_people_a_line() {

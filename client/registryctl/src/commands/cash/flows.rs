@@ -25,6 +25,7 @@ use crate::date::Day;
 use crate::later;
 use crate::output::{self};
 use crate::output::{Format, Page, Record};
+use crate::own;
 use crate::views::{account, cash, stamp};
 
 /// An account and an amount at one of its banks.
@@ -80,10 +81,10 @@ pub(crate) struct Reject {
 
 #[derive(Debug, Args)]
 pub(crate) struct Withdrawals {
-    /// List only the entries of this bank. A bank must give its own code.
+    /// List only the entries of this bank. Default for a bank: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
-    /// List only the withdrawals of this account. A firm must give its own account number.
+    /// List only the withdrawals of this account. Default for a firm: its own account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
     /// Show the next page. Give the number that is printed at the end of the previous page.
@@ -286,7 +287,7 @@ pub(crate) struct Report {
 
 #[derive(Debug, Args)]
 pub(crate) struct Reconciliation {
-    /// List only the entries of this bank. A bank must give its own code.
+    /// List only the entries of this bank. Default for a bank: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
 }
@@ -377,8 +378,8 @@ fn withdrawal_page(reply: &WithdrawalReply, status: &'static str) -> Page {
 impl Withdrawals {
     pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListWithdrawalsRequest {
-            bank_id: self.bank,
-            account_id: self.account.number(global).await?,
+            bank_id: own::bank_filter(self.bank, global)?,
+            account_id: own::account_filter(&self.account, global).await?,
             after_withdrawal_id: self.after,
             page_size: self.page_size,
             consistency: global.consistency(),
@@ -593,7 +594,7 @@ impl Report {
 impl Reconciliation {
     pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
         let consistency = global.consistency();
-        let bank_id = self.bank;
+        let bank_id = own::bank_filter(self.bank, global)?;
         let request = GetReconciliationRequest { bank_id, consistency, ..Default::default() };
         let reply = global.reads()?.whole_reconciliation(request).await?;
         Ok(Page::default()

@@ -71,14 +71,14 @@ pub(crate) struct Create {
 pub(crate) struct Verify {
     /// Folder that `backup create` made.
     #[arg(required_unless_present = "archive", requires = "peer_ca")]
-    folder: Option<PathBuf>,
+    pub(in crate::commands) folder: Option<PathBuf>,
     /// PEM file of the nodes' peer CA, `tls.peer_ca` in their configuration.
     #[arg(long, value_name = "FILE", requires = "folder")]
-    peer_ca: Option<PathBuf>,
+    pub(in crate::commands) peer_ca: Option<PathBuf>,
     /// Folder that `backup follow` made. If a backup is also given, the archive must continue it
     /// without a gap.
     #[arg(long, value_name = "FOLDER")]
-    archive: Option<PathBuf>,
+    pub(in crate::commands) archive: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
@@ -257,7 +257,7 @@ struct Chosen {
 }
 
 impl Verify {
-    fn run(&self) -> Result<Page> {
+    pub(in crate::commands) fn run(&self) -> Result<Page> {
         let backup = match (&self.folder, &self.peer_ca) {
             (Some(folder), Some(authority)) => {
                 let authority = self::authority(authority)?;

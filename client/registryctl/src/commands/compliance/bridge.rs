@@ -10,6 +10,7 @@ use registry_client::{BridgeClient, Identity};
 
 use crate::args::Global;
 use crate::commands::common::stop::stop_asked;
+use crate::duration::{self, Period};
 use crate::exit::{self, Alarm};
 use crate::output::{self, Page, Record};
 
@@ -41,20 +42,37 @@ pub(crate) struct Run {
     /// PEM file of the private key for --other-cert.
     #[arg(long, value_name = "FILE", requires = "other_ca")]
     other_key: Option<PathBuf>,
-    /// Timeout for one call to the CCER registry, in milliseconds.
+    /// Timeout for one call to the CCER registry, such as 30s. Default: 10 seconds.
+    #[arg(long, value_name = "DURATION", value_parser = period, conflicts_with = "other_timeout_ms")]
+    other_timeout: Option<Period>,
+    /// The value of --other-timeout as a number of milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 10_000, value_parser = milliseconds())]
-    other_timeout_ms: u64,
-    /// Pause between two rounds of polling and relaying, in milliseconds.
+    other_timeout_ms: i64,
+    /// Pause between two rounds of polling and relaying, such as 1min. Default: 5 seconds.
+    #[arg(long, value_name = "DURATION", value_parser = period, conflicts_with = "pause_ms")]
+    pause: Option<Period>,
+    /// The value of --pause as a number of milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 5_000, value_parser = milliseconds())]
-    pause_ms: u64,
+    pause_ms: i64,
     /// Exit after one round of polling and relaying. The exit code is 4 if a call got no response.
     /// Otherwise it is 3 if a call was rejected.
     #[arg(long)]
     once: bool,
 }
 
-fn milliseconds() -> clap::builder::RangedU64ValueParser {
-    clap::value_parser!(u64).range(10..=600_000)
+/// The allowed range of the timeout and the pause.
+const RANGE_MS: std::ops::RangeInclusive<i64> = 10..=600_000;
+
+fn milliseconds() -> clap::builder::RangedI64ValueParser {
+    clap::value_parser!(i64).range(RANGE_MS)
+}
+
+fn period(text: &str) -> Result<Period, String> {
+    let period: Period = text.parse()?;
+    match RANGE_MS.contains(&period.ms()) {
+        true => Ok(period),
+        false => Err("the duration must be between 10ms and 10min".to_owned()),
+    }
 }
 
 impl BridgeCommand {
@@ -66,7 +84,10 @@ impl BridgeCommand {
 
 impl Run {
     async fn run(&self, global: &Global) -> Result<Page> {
-        let timeout = Duration::from_millis(self.other_timeout_ms);
+        let timeout_ms = duration::OTHER_TIMEOUT.ms(self.other_timeout, self.other_timeout_ms);
+        let pause_ms = duration::PAUSE.ms(self.pause, self.pause_ms);
+        let [timeout, pause] =
+            [timeout_ms, pause_ms].map(|ms| Duration::from_millis(ms.unsigned_abs()));
         let other = OtherRegistry::new(&self.other, self.tls()?.as_ref(), timeout)?;
         let mut bridge = Bridge::new(BridgeClient::new(global.connector()?), other);
         let tell = |notice: &Notice| output::note(&notice.to_string());
@@ -74,7 +95,7 @@ impl Run {
             bridge.round(tell).await?;
         } else {
             tokio::select! {
-                denied = bridge.run(Duration::from_millis(self.pause_ms), tell) => {
+                denied = bridge.run(pause, tell) => {
                     return Err(denied.into());
                 }
                 // If the signal handler cannot be installed, run until the process is killed.

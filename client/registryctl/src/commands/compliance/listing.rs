@@ -10,25 +10,26 @@ use registry_client::proto::{
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::output::{Page, Record};
+use crate::own;
 use crate::views::{account, compliance, next, stamp};
 
 #[derive(Debug, Args)]
 pub(crate) struct Province {
     /// Province code: the first two digits of its administrative division code, such as 42 for
-    /// Hubei.
+    /// Hubei. Default for a province: its own code.
     #[arg(long)]
-    province: u32,
+    province: Option<u32>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Obligation {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// Code of your own province, such as 42. Only provincial authorities must give it.
+    /// Code of your own province, such as 42. Default for a province: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
 }
@@ -38,7 +39,7 @@ pub(crate) struct Shortfall {
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// List only the entries of this province. A province must give its own code.
+    /// List only the entries of this province. Default for a province: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
     /// Also list the firms that have surrendered in full.
@@ -54,10 +55,10 @@ pub(crate) struct Shortfall {
 
 #[derive(Debug, Args)]
 pub(crate) struct EntryList {
-    /// List only the entries of this account. A firm must give its own account number.
+    /// List only the entries of this account. Default for a firm: its own account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// List only the entries of this province. A province must give its own code.
+    /// List only the entries of this province. Default for a province: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
     /// Show the next page. Give the number that is printed at the end of the previous page.
@@ -70,7 +71,7 @@ pub(crate) struct EntryList {
 
 #[derive(Debug, Args)]
 pub(crate) struct CarryOversList {
-    /// List only the entries of this account. A firm must give its own account number.
+    /// List only the entries of this account. Default for a firm: its own account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
     /// Show the next page. Give the number that is printed at the end of the previous page.
@@ -96,8 +97,10 @@ pub(crate) struct CancellationsList {
 
 impl Province {
     pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
-        let request =
-            GetProvinceRequest { province: self.province, consistency: global.consistency() };
+        let request = GetProvinceRequest {
+            province: own::province(self.province, global)?,
+            consistency: global.consistency(),
+        };
         let reply = global.reads()?.get_province(request).await?;
         let record = Record::default()
             .with("province", reply.province)
@@ -113,9 +116,9 @@ impl Province {
 impl Obligation {
     pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
         let request = GetObligationRequest {
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             year: self.year,
-            province: self.province,
+            province: own::province_filter(self.province, global)?,
             consistency: global.consistency(),
         };
         let reply = global.reads()?.get_obligation(request).await?;
@@ -128,7 +131,7 @@ impl Shortfall {
     pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListObligationsRequest {
             year: self.year,
-            province: self.province,
+            province: own::province_filter(self.province, global)?,
             only_short: !self.all,
             after_account_id: self.after,
             page_size: self.page_size,
@@ -145,8 +148,8 @@ impl Shortfall {
 impl EntryList {
     async fn request(&self, global: &Global) -> Result<ListComplianceRequest> {
         Ok(ListComplianceRequest {
-            account_id: self.account.number(global).await?,
-            province: self.province,
+            account_id: own::account_filter(&self.account, global).await?,
+            province: own::province_filter(self.province, global)?,
             after_id: self.after,
             page_size: self.page_size,
             consistency: global.consistency(),
@@ -181,7 +184,7 @@ impl EntryList {
 impl CarryOversList {
     pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListCarryOversRequest {
-            account_id: self.account.number(global).await?,
+            account_id: own::account_filter(&self.account, global).await?,
             after_id: self.after,
             page_size: self.page_size,
             consistency: global.consistency(),

@@ -83,7 +83,7 @@ impl List {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListOffsetsRequest {
             account_id: own::account_or_all(self.account.as_ref(), global).await?,
-            province: self.province,
+            province: own::province_filter(self.province, global)?,
             after_id: self.paging.after,
             page_size: self.paging.page_size,
             consistency: global.consistency(),

@@ -15,10 +15,13 @@ use registry_client::proto::{
     ListPlatformsRequest, ListVouchersRequest, RedeemVoucherRequest, VoucherReply, VoucherStatus,
 };
 
+pub(crate) use self::file::COLUMNS;
 use self::load::Load;
 use super::controls::control;
 use crate::args::Global;
+use crate::duration::{self, Period};
 use crate::output::{Page, Record};
+use crate::own;
 use crate::views::{inclusive, stamp};
 
 /// Personal carbon credits of inclusive platforms (碳普惠).
@@ -98,7 +101,7 @@ pub(crate) struct Accounts {
 
 #[derive(Debug, Args)]
 pub(crate) struct Platforms {
-    /// List only this platform. A platform must give its own name.
+    /// List only this platform. Default for a platform: its own name.
     #[arg(long, default_value = "", hide_default_value = true)]
     platform: String,
 }
@@ -113,7 +116,10 @@ pub(crate) struct Burn {
     /// Grams to exchange, a multiple of 5. Every 5 g are worth 0.01 yuan.
     #[arg(long, allow_hyphen_values = true)]
     grams: i64,
-    /// Validity of the voucher, in milliseconds. Default: 90 days. Maximum: 366 days.
+    /// Validity of the voucher, such as 30d. Default: 90 days. Maximum: 366 days.
+    #[arg(long, value_name = "DURATION", value_parser = duration::positive, conflicts_with = "valid_for_ms")]
+    valid_for: Option<Period>,
+    /// The value of --valid-for as a number of milliseconds.
     #[arg(long, default_value_t = 0, hide_default_value = true, allow_hyphen_values = true)]
     valid_for_ms: i64,
 }
@@ -130,10 +136,10 @@ pub(crate) struct Redeem {
 
 #[derive(Debug, Args)]
 pub(crate) struct Vouchers {
-    /// Only vouchers of this bank. A bank must give its own code.
+    /// Only vouchers of this bank. Default for a bank: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
-    /// Only vouchers of this platform. A platform must give its own name.
+    /// Only vouchers of this platform. Default for a platform: its own name.
     #[arg(long, default_value = "", hide_default_value = true)]
     platform: String,
     /// List only the vouchers with this status.
@@ -216,7 +222,7 @@ impl Accounts {
 impl Platforms {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListPlatformsRequest {
-            platform: self.platform.clone(),
+            platform: own::platform_filter(&self.platform, global)?,
             consistency: global.consistency(),
         };
         let reply = global.reads()?.list_platforms(request).await?;
@@ -234,7 +240,7 @@ impl Burn {
             owner_id: self.person.owner.to_vec().into(),
             bank_id: self.bank,
             quantity_grams: self.grams,
-            valid_for_ms: self.valid_for_ms,
+            valid_for_ms: duration::VALID_FOR.ms(self.valid_for, self.valid_for_ms),
         };
         Ok(voucher_page(&global.platform()?.issue_voucher(request).await?))
     }
@@ -260,8 +266,8 @@ impl Vouchers {
             Some(Status::Expired) => VoucherStatus::Expired,
         };
         let request = ListVouchersRequest {
-            bank_id: self.bank,
-            platform: self.platform.clone(),
+            bank_id: own::bank_filter(self.bank, global)?,
+            platform: own::platform_filter(&self.platform, global)?,
             status: status.into(),
             after_voucher_id: self.after,
             page_size: self.page_size,

@@ -28,12 +28,21 @@ impl Completion {
 fn script(shell: Shell) -> Result<String> {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut help::command(), "registryctl", &mut script);
-    Ok(String::from_utf8(script)?)
+    // The generated bash script splits file names at spaces. If the script offers nothing, bash
+    // completes the file name itself, and quotes it correctly.
+    Ok(String::from_utf8(script)?.replace(r#"=($(compgen -f "${cur}"))"#, "=()"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn bash_completes_file_names_itself_so_that_spaces_do_not_split_them() {
+        let script = script(Shell::Bash).expect("a text");
+        assert!(!script.contains("compgen -f"));
+        assert!(script.contains("-o default registryctl"));
+    }
 
     #[test]
     fn every_shell_is_told_of_commands_and_flags() {

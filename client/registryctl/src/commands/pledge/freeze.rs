@@ -17,6 +17,7 @@ use crate::date::Day;
 use crate::exit::Usage;
 use crate::instrument_arg::instrument;
 use crate::output::Page;
+use crate::own;
 use crate::views::{next, pledge, stamp};
 
 /// Court freezes. Imposing, executing and lifting one requires two registry officers.
@@ -164,7 +165,7 @@ pub(crate) struct Lift {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only freezes of this account. A firm must give its own account number.
+    /// Only freezes of this account. Default for a firm: its own account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
     /// Show the next page. Give the number that is printed at the end of the previous page.
@@ -260,7 +261,7 @@ impl Renew {
 impl List {
     async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListFreezesRequest {
-            account_id: self.account.number(global).await?,
+            account_id: own::account_filter(&self.account, global).await?,
             after_freeze_id: self.after,
             page_size: self.page_size,
             consistency: global.consistency(),

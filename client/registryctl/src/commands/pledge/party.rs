@@ -22,6 +22,7 @@ use crate::commands::controls::effect;
 use crate::commands::holder::account::From;
 use crate::commands::holder::order::{self, SecondPerson};
 use crate::date::Day;
+use crate::duration::{self, Period};
 use crate::instrument_arg::instrument;
 use crate::later;
 use crate::output::{Page, Record};
@@ -63,7 +64,10 @@ pub(super) struct Tonnes {
     /// Position from which the collateral is taken.
     #[arg(long, value_enum)]
     from: From,
-    /// Time for the bank to accept, in milliseconds. Default: 1 day. Maximum: 30 days.
+    /// Time for the bank to accept, such as 12h or 2d. Default: 1 day. Maximum: 30 days.
+    #[arg(long, value_name = "DURATION", value_parser = duration::positive, conflicts_with = "time_to_live_ms")]
+    time_to_live: Option<Period>,
+    /// The value of --time-to-live as a number of milliseconds.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     time_to_live_ms: i64,
 }
@@ -95,9 +99,17 @@ pub(crate) struct Propose {
     #[arg(long)]
     loan_to_value_bp: u32,
     /// Cure period: the time that the firm has to add collateral after a margin call, or to repay
-    /// after the loan is due. In milliseconds: 259200000 is three days. Maximum: 90 days.
+    /// after the loan is due, such as 3d. Maximum: 90 days.
+    #[arg(
+        long,
+        value_name = "DURATION",
+        conflicts_with = "cure_period_ms",
+        required_unless_present = "cure_period_ms"
+    )]
+    cure_period: Option<Period>,
+    /// The value of --cure-period as a number of milliseconds.
     #[arg(long)]
-    cure_period_ms: i64,
+    cure_period_ms: Option<i64>,
     /// Maximum secured amount, in yuan; required under strict controls.
     #[arg(long, value_name = "YUAN", default_value = "", hide_default_value = true)]
     max_secured: String,
@@ -207,9 +219,10 @@ impl Propose {
                 loan_to_value_bp: self.loan_to_value_bp,
                 warning_price_yuan: lines.warning_price.clone(),
                 disposal_price_yuan: lines.disposal_price.clone(),
-                cure_period_ms: self.cure_period_ms,
+                cure_period_ms: duration::CURE_PERIOD
+                    .ms(self.cure_period, self.cure_period_ms.unwrap_or_default()),
             }),
-            time_to_live_ms: tonnes.time_to_live_ms,
+            time_to_live_ms: duration::TIME_TO_LIVE.ms(tonnes.time_to_live, tonnes.time_to_live_ms),
             max_secured_yuan: self.max_secured.clone(),
         };
         if self.second.propose {
@@ -262,7 +275,8 @@ impl Substitute {
                 reference_date: lines.reference_date.to_string(),
                 warning_price_yuan: lines.warning_price.clone(),
                 disposal_price_yuan: lines.disposal_price.clone(),
-                time_to_live_ms: tonnes.time_to_live_ms,
+                time_to_live_ms: duration::TIME_TO_LIVE
+                    .ms(tonnes.time_to_live, tonnes.time_to_live_ms),
             }),
         };
         if self.second.propose {

@@ -52,10 +52,10 @@ pub(crate) struct Verify {
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// Only pledges of this account. A firm must give its own account number.
+    /// Only pledges of this account. Default for a firm: its own account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
-    /// Only pledges to this bank. A bank must give its own code.
+    /// Only pledges to this bank. Default for a bank: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
     /// Only pledges that still hold collateral.
@@ -139,8 +139,8 @@ impl Verify {
 impl List {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListPledgesRequest {
-            pledgor_account: self.account.number(global).await?,
-            pledgee_bank: self.bank,
+            pledgor_account: own::account_filter(&self.account, global).await?,
+            pledgee_bank: own::bank_filter(self.bank, global)?,
             open_only: self.open,
             after_pledge_id: self.after,
             page_size: self.page_size,

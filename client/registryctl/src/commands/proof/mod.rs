@@ -3,6 +3,7 @@
 pub(crate) mod certificate;
 mod claim;
 pub(crate) mod monitor;
+mod node_signed;
 mod paper;
 pub(crate) mod policy;
 pub(crate) mod publish;

@@ -126,3 +126,23 @@ fn an_age_needs_its_unit() {
         assert!(verify::age(text).is_err(), "{text}");
     }
 }
+
+#[test]
+fn a_log_checkpoint_is_verified_only_on_request_and_only_if_it_is_unchanged() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let [file, policy] = ["checkpoint", "policy"].map(|name| dir.path().join(name));
+    std::fs::write(&policy, POLICY).expect("a file");
+    let run = |content: &str, flag: &str| {
+        std::fs::write(&file, content).expect("a file");
+        let line = format!("r verify {} --policy {} {flag}", file.display(), policy.display());
+        let cli = crate::help::parse(line.split_whitespace()).expect("a command");
+        let crate::args::Command::Verify(verify) = cli.command else { panic!("not `verify`") };
+        verify.run().map(|page| page.json()).map_err(|error| crate::exit::code(&error))
+    };
+    let (_, checkpoint) = CERTIFICATE.split_once("\n\n").expect("a checkpoint");
+    let size = checkpoint.lines().nth(1).expect("a size");
+    assert_eq!(run(checkpoint, "--checkpoint").expect("genuine")["events"].to_string(), size);
+    assert_eq!(run(checkpoint, ""), Err(crate::exit::BROKEN));
+    let changed = checkpoint.replacen(&format!("\n{size}\n"), &format!("\n{size}0\n"), 1);
+    assert_eq!(run(&changed, "--checkpoint"), Err(crate::exit::BROKEN));
+}

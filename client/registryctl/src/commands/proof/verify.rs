@@ -1,4 +1,5 @@
-//! `verify`: checks a proof certificate against a policy, offline.
+//! `verify`: checks a proof certificate against a policy, offline. Other signed documents are passed
+//! to their own checks.
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
@@ -7,10 +8,11 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use registry_client::journal::{Event, What};
-use registry_client::proof::{Cosigned, Policy};
+use registry_client::proof::{Cosigned, Policy, SignedCheckpoint};
 use time::OffsetDateTime;
 
 use super::claim::Claim;
+use super::node_signed::NodeSigned;
 use super::policy::follows;
 use super::text;
 use crate::commands::common::files;
@@ -19,19 +21,31 @@ use crate::language::say;
 use crate::output::{Page, Record};
 use crate::words::moment;
 
-/// Check a proof certificate against the registry's policy; works offline.
+/// Verify a proof certificate or another signed document; works offline.
+///
+/// A proof certificate needs --policy. A compliance notice or certificate, a recovery report, a
+/// sealed override, a drill report and a backup folder need --peer-ca.
 ///
 /// Exit code 7 means that the certificate proves nothing, and the message gives the cause.
 /// Otherwise, read the output for the scope of the proof: a genuine certificate may show that a
 /// pledge was released.
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
-    /// File of the proof certificate.
+    /// File of the document, or folder of the backup.
     file: PathBuf,
     /// Policy file (the registry's verification keys). Get it from the registry, never from the
     /// party that gave you the certificate.
-    #[arg(long, value_name = "FILE")]
-    policy: PathBuf,
+    #[arg(
+        long,
+        value_name = "FILE",
+        required_unless_present = "peer_ca",
+        conflicts_with = "peer_ca"
+    )]
+    policy: Option<PathBuf>,
+    /// PEM file of the CA that issues the nodes' certificates (the peer CA). Get it from the
+    /// registry, never from the person who gave you the document.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["max_age", "any_event", "checkpoint", "out"])]
+    peer_ca: Option<PathBuf>,
     /// Reject a proof certificate if the state that it shows is older than this duration, such as
     /// 30m, 24h or 7d.
     #[arg(long, value_name = "AGE", value_parser = age)]
@@ -40,6 +54,9 @@ pub(crate) struct Verify {
     /// certificate.
     #[arg(long)]
     any_event: bool,
+    /// Accept a log checkpoint, as made by `journal publish`. It is not a certificate.
+    #[arg(long, conflicts_with_all = ["max_age", "out"])]
+    checkpoint: bool,
     /// File in which to save the new policy, if the file being verified is the proof of a newer
     /// policy.
     #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
@@ -82,9 +99,46 @@ pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned
 
 impl Verify {
     pub(crate) fn run(&self) -> Result<Page> {
-        let (policy, policy_text) = text::policy(&self.policy)?;
+        if let Some(document) = NodeSigned::recognize(&self.file)? {
+            return document.verify(&self.file, self.peer_ca.as_deref());
+        }
+        let policy = self.policy.as_deref().ok_or_else(|| {
+            Usage(format!(
+                "{} is not a document that --peer-ca can verify; for a proof certificate, give \
+                 --policy",
+                self.file.display()
+            ))
+        })?;
+        self.verify_proof(policy)
+    }
+
+    /// Verifies a log checkpoint, as `journal publish` writes it.
+    fn verify_checkpoint(&self, signed: &SignedCheckpoint, policy: &Policy) -> Result<Page> {
+        // A log checkpoint proves nothing about an account or a pledge. A script that expects a
+        // proof certificate must not succeed with one.
+        if !self.checkpoint {
+            let why = "the file is a log checkpoint, not a proof certificate; use --checkpoint to \
+                 verify its signatures";
+            return Err(refused(&self.file, &why).into());
+        }
+        let cosigned = policy.check(signed).map_err(|why| refused(&self.file, &why))?;
+        let record = Record::default()
+            .with("origin", signed.checkpoint.origin.as_str())
+            .with("events", signed.checkpoint.size)
+            .with("root_sha256", registry_client::hex(&signed.checkpoint.root));
+        let headline = "genuine: a log checkpoint, which is not a proof certificate";
+        let page = Page::default().with_headline(headline.to_owned());
+        Ok(page.one(record).many("cosigned", signers(&cosigned)))
+    }
+
+    fn verify_proof(&self, policy: &Path) -> Result<Page> {
+        let (policy, policy_text) = text::policy(policy)?;
         let refused = |why: String| refused(&self.file, &why);
-        let (event, cosigned) = proven(&text::read(&self.file)?, &policy).map_err(refused)?;
+        let text = text::read(&self.file)?;
+        if let Ok(signed) = text.replace("\r\n", "\n").parse() {
+            return self.verify_checkpoint(&signed, &policy);
+        }
+        let (event, cosigned) = proven(&text, &policy).map_err(refused)?;
         let any = || self.any_event.then(|| Claim::of_any(&event, policy.origin()));
         let mut claim = Claim::of(&event, policy.origin()).or_else(any).ok_or_else(|| {
             refused(

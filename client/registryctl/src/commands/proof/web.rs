@@ -73,7 +73,8 @@ fn connector() -> Result<TlsConnector> {
     let file = std::env::var_os("SSL_CERT_FILE").map(PathBuf::from).or_else(usual);
     let file = file.context("the system's CA certificates were not found: set SSL_CERT_FILE")?;
     let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(CertificateDer::pem_file_iter(file)?.flatten());
+    let text = registry_client::pem::read(&file)?;
+    roots.add_parsable_certificates(CertificateDer::pem_slice_iter(text.as_bytes()).flatten());
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let config =
         ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;

@@ -13,6 +13,7 @@ use crate::args::Global;
 use crate::date::Day;
 use crate::instrument_arg::instrument;
 use crate::output::{self, Lines, Page};
+use crate::own;
 use crate::views::event;
 
 /// The subcommands of `events`, which print one event per line.
@@ -53,7 +54,8 @@ pub(crate) struct Watch {
     after: u64,
 }
 
-/// An optional filter that selects the events of one subject. Without it, all events are shown.
+/// An optional filter that selects the events of one subject. Without it, a firm or a bank gets
+/// its own events, and other roles get all events.
 #[derive(Debug, Args)]
 #[group(multiple = false)]
 pub(crate) struct EventFilterArgs {
@@ -108,8 +110,21 @@ impl EventFilterArgs {
             .or_else(|| self.trade.clone().map(About::Trade))
             .or_else(|| self.platform.map(About::PlatformId))
             .or_else(|| self.repo.map(About::RepoId));
+        let about = match about {
+            Some(about) => Some(about),
+            None => own_subject(global).await?,
+        };
         Ok(about.map(|about| EventFilter { about: Some(about) }))
     }
+}
+
+/// Returns the caller's own account or bank, or `None` if the caller is neither a firm nor a bank.
+async fn own_subject(global: &Global) -> Result<Option<About>> {
+    Ok(match (own::account_or_all(None, global).await?, own::bank_filter(0, global)?) {
+        (0, 0) => None,
+        (0, bank) => Some(About::BankId(bank)),
+        (account, _) => Some(About::AccountId(account)),
+    })
 }
 
 impl EventsCommand {

@@ -54,7 +54,7 @@ pub(crate) struct Account {
     /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
     account: Option<AccountArg>,
-    /// Only the account's money and pledges at this bank. A bank must give its own code.
+    /// Only the account's money and pledges at this bank. Default for a bank: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
 }
@@ -125,8 +125,8 @@ pub(crate) struct Trade {
     /// Number of the trade at the exchange.
     #[arg(long)]
     trade: u64,
-    /// Number of your own account, which must be the trade's buyer or seller. Only firms give this
-    /// option.
+    /// Number of your own account, which must be the trade's buyer or seller. Default for a firm:
+    /// its own account.
     #[arg(long, default_value_t, hide_default_value = true)]
     account: AccountArg,
 }
@@ -175,7 +175,7 @@ impl Account {
     async fn overview(&self, global: &Global) -> Result<Page> {
         let request = GetOverviewRequest {
             account_id: own::account(self.account.as_ref(), global).await?,
-            bank_id: self.bank,
+            bank_id: own::bank_filter(self.bank, global)?,
             consistency: global.consistency(),
         };
         let sees = self.sees(global)?;
@@ -186,7 +186,7 @@ impl Account {
     fn sees(&self, global: &Global) -> Result<Visibility> {
         // If the TLS certificate has no role, let the node reject the request.
         let role = global.own_identity()?.holder().map(|holder| holder.role);
-        Ok(Visibility::of(&role.unwrap_or_default(), self.bank))
+        Ok(Visibility::of(&role.unwrap_or_default(), own::bank_filter(self.bank, global)?))
     }
 }
 
@@ -209,7 +209,7 @@ impl Statement {
         let (to_date, to_day) = (self.to_date.as_ref(), self.to_day.as_ref());
         Ok(GetPeriodStatementRequest {
             account_id: own::account(self.of.account.as_ref(), global).await?,
-            bank_id: self.of.bank,
+            bank_id: own::bank_filter(self.of.bank, global)?,
             from: moment(from_date, from_day, self.after_event, self.after_log_index),
             to: moment(to_date, to_day, self.through_event, self.through_log_index),
             page_size: 1_000,
@@ -230,7 +230,7 @@ impl Balances {
         let Position { event, log_index, day, date } = &self.at;
         let request = GetBalancesAtRequest {
             account_id: own::account(self.of.account.as_ref(), global).await?,
-            bank_id: self.of.bank,
+            bank_id: own::bank_filter(self.of.bank, global)?,
             at: moment(date.as_ref(), day.as_ref(), *event, *log_index),
             consistency: global.consistency(),
         };
@@ -244,7 +244,7 @@ impl Trade {
         let request = GetTradeHistoryRequest {
             date: self.date.date(global).await?,
             trade_number: self.trade,
-            account_id: self.account.number(global).await?,
+            account_id: own::account_filter(&self.account, global).await?,
             consistency: global.consistency(),
         };
         let reply = global.reads()?.get_trade_history(request).await?;

@@ -14,6 +14,7 @@ use crate::commands::common::progress::StageBars;
 use crate::commands::common::row::Cut;
 use crate::commands::common::{dry_run, files};
 use crate::date::Day;
+use crate::duration::{self, Period};
 use crate::output::{Page, Record};
 use crate::views::day;
 
@@ -45,8 +46,11 @@ pub(crate) struct SettleDay {
     /// Maximum number of requests in flight.
     #[arg(long, default_value_t = 8)]
     in_flight: usize,
-    /// Time after the delivery during which the parties to held trades can top up, in milliseconds.
-    /// 0 means two hours. Maximum: seven days.
+    /// Time after the delivery during which the parties to held trades can top up, such as 30min or
+    /// 4h. Default: 2 hours. Maximum: 7 days.
+    #[arg(long, value_name = "DURATION", value_parser = duration::positive, conflicts_with = "topup_window_ms")]
+    topup_window: Option<Period>,
+    /// The value of --topup-window as a number of milliseconds.
     #[arg(long, default_value_t = 0)]
     topup_window_ms: i64,
     /// Top up the missing money and allowances of held trades, then retry them. For trials only.
@@ -67,7 +71,7 @@ impl SettleDay {
         let mut plan = DayPlan::new(&self.date, file.rows, &self.run);
         plan.chunk_trades = self.chunk_trades as usize;
         plan.in_flight = self.in_flight;
-        plan.topup_window_ms = self.topup_window_ms;
+        plan.topup_window_ms = duration::TOPUP_WINDOW.ms(self.topup_window, self.topup_window_ms);
         if self.cover_shortfall {
             plan.topups = TopUps::CoverShortfall;
         }

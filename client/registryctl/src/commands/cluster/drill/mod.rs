@@ -21,7 +21,7 @@ mod running;
 mod session;
 mod settings;
 pub(crate) mod shown;
-mod signature;
+pub(in crate::commands) mod signature;
 mod svg;
 mod target;
 mod watch;
@@ -45,6 +45,7 @@ use self::session::Session;
 pub(crate) use self::session::now_ms;
 use self::target::Target;
 use crate::commands::common::stop::stop_asked;
+use crate::duration::Period;
 use crate::exit::{self, Alarm, Coded, Usage};
 use crate::output::{self, Page, Record};
 
@@ -64,7 +65,10 @@ pub(crate) struct DrillCommand {
     /// Number of times that the drill is repeated, 1 to 1000.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     runs: u32,
-    /// Round-trip time between the cities of the local cluster, in milliseconds.
+    /// Round-trip time between the cities of the local cluster, such as 30ms. Default: 12ms.
+    #[arg(long, value_name = "DURATION", conflicts_with_all = ["rtt_ms", "target"])]
+    rtt: Option<Period>,
+    /// The value of --rtt as a number of milliseconds.
     #[arg(long, default_value_t = 12, conflicts_with = "target")]
     rtt_ms: u64,
     /// File that describes an existing cluster. The drill then runs on that cluster instead of a
@@ -289,7 +293,7 @@ impl DrillCommand {
             Place::Local { layout } => {
                 conditions.target = signature::LOCAL.to_owned();
                 conditions.layout = layout.clone();
-                conditions.rtt_ms = Some(self.rtt_ms);
+                conditions.rtt_ms = Some(self.round_trip_ms());
                 announce(drill, &conditions);
                 self.on_local_clusters(drill, conditions, alerts).await
             }
@@ -340,9 +344,14 @@ impl DrillCommand {
     }
 
     async fn local_cluster(&self, layout: &str) -> Result<(Local, Target)> {
-        let local = Local::start(layout, self.rtt_ms, &self.reports.join("cluster")).await?;
+        let local =
+            Local::start(layout, self.round_trip_ms(), &self.reports.join("cluster")).await?;
         let target = local.target()?;
         Ok((local, target))
+    }
+
+    fn round_trip_ms(&self) -> u64 {
+        self.rtt.map_or(self.rtt_ms, |rtt| rtt.ms().unsigned_abs())
     }
 
     fn verify(&self) -> Result<Page> {

@@ -20,7 +20,7 @@ use super::target::Target;
 /// The JSON key of the signature in a report. All other keys are signed.
 const KEY: &str = "signature";
 /// The target name of temporary local clusters, whose CA is deleted after the drill.
-pub(super) const LOCAL: &str = "local";
+pub(in crate::commands) const LOCAL: &str = "local";
 /// Timeout for one node to sign.
 const SIGNING_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -92,7 +92,10 @@ impl Signature {
 ///
 /// The signer must be certified by the CA `authority`. Without `authority`, and for a local
 /// cluster, the CA included in the report is used.
-pub(super) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result<bool> {
+pub(in crate::commands) fn check(
+    report: &Value,
+    authority: Option<&PeerAuthority>,
+) -> Result<bool> {
     let Some(told) = report.get(KEY) else { return Ok(false) };
     let told: Signature =
         serde_json::from_value(told.clone()).context("parsing the report's signature")?;

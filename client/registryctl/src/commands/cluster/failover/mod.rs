@@ -3,8 +3,8 @@
 
 mod proof;
 mod recover;
-mod report;
-mod sealed;
+pub(in crate::commands) mod report;
+pub(in crate::commands) mod sealed;
 mod switchover;
 
 pub(in crate::commands) use switchover::{check_lines, failed_checks, looked};

@@ -29,10 +29,10 @@ const REPEATED: [&str; 4] =
 #[derive(Debug, Args)]
 pub(crate) struct VerifyReport {
     /// File that `failover recover --report` or `failover report` wrote.
-    file: PathBuf,
+    pub(in crate::commands) file: PathBuf,
     /// PEM file of the peer CA, which is `tls.peer_ca` in the nodes' configuration.
     #[arg(long, value_name = "FILE")]
-    peer_ca: PathBuf,
+    pub(in crate::commands) peer_ca: PathBuf,
 }
 
 /// Writes the report of the last recovery, with fresh signatures from its survivors.
@@ -109,7 +109,7 @@ pub(super) fn write(
 }
 
 impl VerifyReport {
-    pub(super) fn run(&self) -> Result<Page> {
+    pub(in crate::commands) fn run(&self) -> Result<Page> {
         let authority = PeerAuthority::from_file(&self.peer_ca);
         let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
         let text = std::fs::read_to_string(&self.file)

@@ -49,10 +49,10 @@ pub(crate) struct Seal {
 #[derive(Debug, Args)]
 pub(crate) struct VerifyOverride {
     /// Override file that was signed with `failover seal`.
-    file: PathBuf,
+    pub(in crate::commands) file: PathBuf,
     /// PEM file of the peer CA, which is `tls.peer_ca` in the nodes' configuration.
     #[arg(long, value_name = "FILE")]
-    peer_ca: PathBuf,
+    pub(in crate::commands) peer_ca: PathBuf,
 }
 
 impl Override {
@@ -160,7 +160,7 @@ impl Seal {
 }
 
 impl VerifyOverride {
-    pub(super) fn run(&self) -> Result<Page> {
+    pub(in crate::commands) fn run(&self) -> Result<Page> {
         let authority = PeerAuthority::from_file(&self.peer_ca);
         let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
         let sealed = SealedFile::read(&self.file)?;

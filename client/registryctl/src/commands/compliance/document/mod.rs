@@ -24,19 +24,21 @@ use crate::args::Global;
 use crate::exit::{Coded, Usage};
 use crate::later;
 use crate::output::{Page, Record};
+use crate::own;
 use crate::views::message::columns;
 use crate::views::{compliance, stamp};
+pub(in crate::commands) use text::BEGIN;
 use text::Fulfilment;
 
 #[derive(Debug, Args)]
 pub(crate) struct Save {
-    /// Number of the account, as `account list` shows it; a firm finds its own with `whoami`.
+    /// Number of the account, as `account list` shows it. Default for a firm: its own account.
     #[arg(long)]
-    account: AccountArg,
+    account: Option<AccountArg>,
     /// Year of the emissions, such as 2024.
     #[arg(long)]
     year: u32,
-    /// Code of your own province, such as 42. Only provincial authorities must give it.
+    /// Code of your own province, such as 42. Default for a province: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     province: u32,
     /// Text file to create. An existing file is never overwritten.
@@ -47,11 +49,11 @@ pub(crate) struct Save {
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
     /// File that `compliance notice` or `compliance certificate` made.
-    file: PathBuf,
+    pub(in crate::commands) file: PathBuf,
     /// PEM file of the CA that issues the nodes' certificates (the peer CA). Get it from the
     /// registry, never from the person who gave you the document.
     #[arg(long, value_name = "FILE")]
-    peer_ca: PathBuf,
+    pub(in crate::commands) peer_ca: PathBuf,
 }
 
 impl Save {
@@ -65,9 +67,9 @@ impl Save {
 
     async fn run(&self, global: &Global, kind: Kind) -> Result<Page> {
         let request = GetComplianceDocumentRequest {
-            account_id: self.account.number(global).await?,
+            account_id: own::account(self.account.as_ref(), global).await?,
             year: self.year,
-            province: self.province,
+            province: own::province_filter(self.province, global)?,
             kind: kind.into(),
         };
         let reply = global.reads()?.get_compliance_document(request).await;

@@ -217,4 +217,10 @@ fn a_saved_file_stays_and_verifying_it_tells_what_is_signed() {
         (&"CERTIFICATE".into(), &"MET_IN_TIME".into())
     );
     assert_eq!(told["surrendered"][1]["quantity_tco2e"], "65450");
+
+    let (file, peer_ca) = (verify.file.display(), verify.peer_ca.display());
+    let line = format!("r verify {file} --peer-ca {peer_ca}");
+    let cli = crate::help::parse(line.split(' ')).expect("a command");
+    let crate::args::Command::Verify(general) = cli.command else { panic!("not `verify`") };
+    assert_eq!(general.run().expect("genuine").json(), told);
 }

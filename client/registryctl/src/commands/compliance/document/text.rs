@@ -10,7 +10,7 @@ use registry_client::proto::{ComplianceDocumentKind as Kind, ComplianceStatement
 use crate::output::plain;
 use crate::words::{grouped, moment};
 
-pub(super) const BEGIN: &str = "-----BEGIN COMPLIANCE DOCUMENT-----";
+pub(in crate::commands) const BEGIN: &str = "-----BEGIN COMPLIANCE DOCUMENT-----";
 pub(super) const END: &str = "-----END COMPLIANCE DOCUMENT-----";
 
 /// Widths in columns of a row's Chinese title and of its English title.

@@ -16,6 +16,7 @@ use crate::commands::controls::control;
 use crate::commands::controls::officer_order::propose_if_needed;
 use crate::commands::settlement::calendar::skipped_days;
 use crate::date::{Day, DaySelector};
+use crate::duration::{self, Period};
 use crate::lists::item;
 use crate::output::{Page, Record};
 use crate::own;
@@ -26,8 +27,11 @@ pub(crate) struct Open {
     /// Trading day to open, YYYY-MM-DD, no later than today in Beijing.
     #[arg(long)]
     date: Day,
-    /// Time after the delivery during which the parties to held trades can top up, in milliseconds.
-    /// 0 means two hours. Maximum: seven days.
+    /// Time after the delivery during which the parties to held trades can top up, such as 30min or
+    /// 4h. Default: 2 hours. Maximum: 7 days.
+    #[arg(long, value_name = "DURATION", value_parser = duration::positive, conflicts_with = "topup_window_ms")]
+    topup_window: Option<Period>,
+    /// The value of --topup-window as a number of milliseconds.
     #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
     topup_window_ms: i64,
 }
@@ -56,7 +60,7 @@ impl Open {
         let request = OpenDayRequest {
             request_id: global.write_id(),
             date: self.date.to_string(),
-            topup_window_ms: self.topup_window_ms,
+            topup_window_ms: duration::TOPUP_WINDOW.ms(self.topup_window, self.topup_window_ms),
         };
         let reply = global.registry()?.open_day(request.clone()).await;
         if let Some(page) =
