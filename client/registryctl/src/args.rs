@@ -26,6 +26,7 @@ use crate::commands::local::context::ContextCommand;
 use crate::commands::local::explain::Explain;
 use crate::commands::local::man::Man;
 use crate::commands::local::runbook::Runbook;
+use crate::commands::local::template::Template;
 use crate::commands::lock::LockCommand;
 use crate::commands::pledge::{FreezeCommand, PledgeCommand};
 use crate::commands::proof::certificate::CertificateCommand;
@@ -356,6 +357,7 @@ pub(crate) enum Command {
     /// quantities and prices for the whole day. It therefore cannot catch a wrong trade. To have
     /// the trades checked, first enter the published notice with `auction announce`.
     SettleDay(SettleDay),
+    Template(Template),
     Explain(Explain),
     Runbook(Runbook),
     Completion(Completion),

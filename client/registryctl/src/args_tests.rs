@@ -29,6 +29,7 @@ const LINES: &[&str] = &[
     "explain",
     "explain CASH_SHORT",
     "runbook",
+    "template trades --out trades.xlsx",
     "runbook node-replaced",
     "completion bash",
     "man",

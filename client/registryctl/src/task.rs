@@ -66,6 +66,7 @@ impl Task {
             | Command::Context(_)
             | Command::Whoami
             | Command::Console(_)
+            | Command::Template(_)
             | Command::Explain(_)
             | Command::Runbook(_)
             | Command::Completion(_)
@@ -250,6 +251,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Signing(SigningCommand::NewKey(_))
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)
+            | Command::Template(_)
     );
     let writes_a_file = matches!(command, Command::Cash(CashCommand::Instructions(of)) if of.writes_a_file())
         || matches!(command, Command::Exceptions(of) if of.writes_a_file());

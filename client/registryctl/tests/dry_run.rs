@@ -30,3 +30,19 @@ fn every_command_with_a_file_of_trades_shows_it_unsent() {
         assert_eq!(shown["first_rows"][0]["line"], 2, "{line}");
     }
 }
+
+#[test]
+fn a_skipped_line_is_reported_with_json_output() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = format!("{TRADES}制表人：某某\n");
+    std::fs::write(folder.path().join("day.csv"), file).expect("a file");
+    let mut command = isolated::command(env!("CARGO_BIN_EXE_registryctl"));
+    command.current_dir(folder.path()).env("HOME", folder.path());
+    let line = "day submit --trades day.csv --date 2021-12-16 --dry-run --output json";
+    let ended = command.args(line.split(' ')).output().expect("the program");
+    let [result, warning] = [ended.stdout, ended.stderr]
+        .map(|output| serde_json::from_slice::<Value>(&output).expect("JSON"));
+    assert_eq!(result["notes"], json!([warning["note"]]));
+    let note = warning["note"].as_str().expect("a note");
+    assert!(note.starts_with("day.csv: line 3 was not read"), "{note}");
+}

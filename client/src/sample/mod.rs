@@ -48,6 +48,6 @@ pub use population::{DEFAULT_FIRM_COUNT, Firm, Population};
 pub use published::{PublishedDay, read_published_days, write_published_days};
 pub use rules::contradictions;
 pub use trade::{
-    BEIJING, DayTrade, Method, SampleTrade, TradeKind, TradeOf, instrument_on_wire,
-    read_trade_table, read_trades, write_day_trades, write_trades,
+    BEIJING, COLUMNS as TRADE_COLUMNS, DayTrade, Method, SampleTrade, TradeKind, TradeOf,
+    instrument_on_wire, read_trade_table, read_trades, write_day_trades, write_trades,
 };

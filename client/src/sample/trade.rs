@@ -11,7 +11,8 @@ use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time, UtcOffset};
 use super::cells::{SampleFileError, Values as _};
 use super::money::yuan;
 
-const COLUMNS: &[Column] = &[
+/// The columns of a file of trades.
+pub const COLUMNS: &[Column] = &[
     Column::needed("trade_number", &["成交编号", "成交序号", "成交号", "交易编号"], Holds::Id),
     Column::needed("kind", &["交易方式", "交易类型", "成交方式"], Holds::Word(KINDS)),
     Column::needed("instrument", &["交易品种", "品种", "产品", "产品代码"], Holds::Code),

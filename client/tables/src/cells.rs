@@ -4,6 +4,23 @@
 //! the malformed cell `"a" b` as `a b`, and it does not report the starting line of a row that
 //! follows blank lines. The tests compare both parsers on valid input.
 
+use std::rc::Rc;
+
+use crate::workbook::Misleading;
+
+/// A fact about a workbook's cell that its text does not show.
+#[derive(Clone, Debug)]
+pub(crate) enum Mark {
+    /// The cell has this formula, but the file has no result for it.
+    NoResult(String),
+    /// The cell's number format may show another amount than the cell stores.
+    Format(Rc<Misleading>),
+    /// The cell is merged with the cell above it, and repeats that cell's text.
+    MergedDown,
+    /// The cell is merged with the cell to its left, and has no text.
+    MergedAcross,
+}
+
 /// One row as it appears in the file.
 #[derive(Debug, Default)]
 pub(crate) struct Record {
@@ -12,8 +29,8 @@ pub(crate) struct Record {
     /// The text of all cells, concatenated.
     text: String,
     ends: Vec<usize>,
-    /// Formulas that have no stored result, each with the index of its empty cell.
-    formulas: Vec<(usize, String)>,
+    /// The marks of a workbook's cells, each with the index of its cell.
+    marks: Vec<(usize, Mark)>,
 }
 
 impl Record {
@@ -21,7 +38,7 @@ impl Record {
         self.line = line;
         self.text.clear();
         self.ends.clear();
-        self.formulas.clear();
+        self.marks.clear();
     }
 
     pub(crate) fn push(&mut self, cell: &str) {
@@ -29,15 +46,27 @@ impl Record {
         self.ends.push(self.text.len());
     }
 
-    pub(crate) fn push_formula(&mut self, formula: String) {
-        self.formulas.push((self.width(), formula));
-        self.push("");
+    pub(crate) fn push_marked(&mut self, cell: &str, marks: Vec<Mark>) {
+        let place = self.width();
+        self.marks.extend(marks.into_iter().map(|mark| (place, mark)));
+        self.push(cell);
+    }
+
+    pub(crate) fn marks(&self, place: usize) -> impl Iterator<Item = &Mark> {
+        self.marks.iter().filter(move |(of_cell, _)| *of_cell == place).map(|(_, mark)| mark)
+    }
+
+    /// Returns whether any cell repeats the text of a merged cell above it.
+    pub(crate) fn has_repeated_cells(&self) -> bool {
+        self.marks.iter().any(|(_, mark)| matches!(mark, Mark::MergedDown))
     }
 
     /// Returns a cell's formula if the file has no result for it.
     pub(crate) fn formula(&self, place: usize) -> Option<&str> {
-        let formula = self.formulas.iter().find(|(of_cell, _)| *of_cell == place);
-        formula.map(|(_, formula)| formula.as_str())
+        self.marks(place).find_map(|mark| match mark {
+            Mark::NoResult(formula) => Some(formula.as_str()),
+            _ => None,
+        })
     }
 
     /// Returns the number of cells.
@@ -57,7 +86,7 @@ impl Record {
     }
 
     pub(crate) fn is_blank(&self) -> bool {
-        self.formulas.is_empty()
+        !self.marks.iter().any(|(_, mark)| matches!(mark, Mark::NoResult(_)))
             && self.text.trim_start_matches(crate::characters::is_blank).is_empty()
     }
 }

@@ -61,6 +61,11 @@ pub enum Holds {
 }
 
 impl Holds {
+    /// Returns whether the values are quantities or money.
+    pub(crate) fn is_amount(&self) -> bool {
+        matches!(self, Self::Tonnes | Self::Grams | Self::Yuan)
+    }
+
     /// Returns the units that may follow the column's name, with or without brackets.
     pub(crate) fn units(&self) -> &'static [&'static str] {
         match self {

@@ -144,6 +144,18 @@ pub enum Problem {
     /// The file declares a scaled unit, such as `单位：万元`.
     #[error("the file declares a unit larger than yuan, tonnes or grams")]
     Unit,
+    /// A heading states a unit that its column does not accept, such as `金额（万元）`.
+    #[error("this heading states a unit that the column does not accept")]
+    HeadingUnit,
+    /// A cell's number format, such as `0"万吨"`, shows another amount than the cell stores.
+    #[error("the number format {0} shows another unit or scale than the stored number has")]
+    NumberFormat(String),
+    /// An amount is merged over several rows, or a cell is merged over several columns.
+    #[error("this cell is merged with another cell, so its own value is unknown")]
+    Merged,
+    /// The named sheets all have the table's header and rows below it.
+    #[error("several sheets contain rows of this table: {0}")]
+    SeveralSheets(String),
     /// A comma may be a decimal separator, as in `12,5` (unlike `12,500`).
     #[error("the comma may be a decimal separator")]
     DecimalComma,
@@ -285,10 +297,18 @@ impl Problem {
                  computed; or write the value itself"
                     .to_owned()
             }
-            Self::Unit => {
+            Self::Unit | Self::HeadingUnit => {
                 "write all digits, in yuan, tonnes or grams, and remove the other unit from the \
                  file"
                     .to_owned()
+            }
+            Self::NumberFormat(_) => {
+                "set the column's format to General, and write all digits, in yuan, tonnes or grams"
+                    .to_owned()
+            }
+            Self::Merged => "unmerge the cells, and write each cell's own value".to_owned(),
+            Self::SeveralSheets(_) => {
+                "put all rows on one sheet, and remove the other sheets from the file".to_owned()
             }
             Self::DecimalComma => {
                 "write a point before decimals and use no commas, as in 21825.50".to_owned()

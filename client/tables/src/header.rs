@@ -2,7 +2,7 @@
 
 use crate::cells::Record;
 use crate::characters::{is_blank, key};
-use crate::column::Column;
+use crate::column::{Column, Holds};
 use crate::fault::{Fault, Problem, shortened};
 use crate::units;
 
@@ -10,6 +10,9 @@ use crate::units;
 const ROWS_ABOVE: usize = 100;
 /// The cell index of a column that the file omits. No row has a cell at this index.
 pub(crate) const ABSENT: usize = usize::MAX;
+/// Normalized headings of a column that has the dates for a separate column of times.
+const DATE_HEADINGS: [&str; 7] =
+    ["成交日期", "交易日期", "成交日", "交易日", "日期", "date", "tradedate"];
 
 /// The mapping between a row's cells and the table's columns.
 #[derive(Debug)]
@@ -23,6 +26,8 @@ pub(crate) struct Header {
     /// Indexes of the file's unit columns, such as 单位, in which each row states the unit of its
     /// numbers.
     pub(crate) units: Vec<usize>,
+    /// The index of the cell that has the date, if a timestamp's own cell has only a time.
+    pub(crate) date: Option<usize>,
 }
 
 /// Searches for the header row by row.
@@ -68,6 +73,10 @@ impl Search {
     pub(crate) fn begin(&mut self, sheet: &str) {
         (self.rows, self.sheet) = (0, Some(sheet.to_owned()));
         (self.unit, self.unit_of_row) = (None, None);
+        if units::is_multiple(sheet) {
+            let fault = Fault::of_file(Problem::Unit).in_sheet(self.sheet.as_ref());
+            self.unit = Some(fault.finding(sheet));
+        }
     }
 
     fn fault(&self, problem: Problem, line: u64) -> Fault {
@@ -98,6 +107,7 @@ impl Search {
                 Some(none) => *none = Some(place),
             }
         }
+        let other_unit = self.find_other_units(&headings, &mut places);
         let found = places.iter().flatten().count();
         let lacking = self.columns.iter().zip(&places).filter(|(_, place)| place.is_none());
         let missing = names(lacking.map(|(column, _)| column));
@@ -108,6 +118,9 @@ impl Search {
                 let [first, second] = [first, second].map(|place| headings[place].clone());
                 return Err(self.fault(Problem::SameMeaning { first, second }, record.line));
             }
+            if let Some(heading) = other_unit {
+                return Err(self.fault(Problem::HeadingUnit, record.line).finding(heading));
+            }
             if let Some(fault) = self.unit.take() {
                 return Err(fault);
             }
@@ -117,7 +130,8 @@ impl Search {
             let places = places.into_iter().map(|place| place.unwrap_or(ABSENT)).collect();
             let of_units = headings.iter().enumerate().filter(|(_, name)| units::is_heading(name));
             let units = of_units.map(|(place, _)| place).collect();
-            return Ok(Some(Header { places, headings, left_out, units }));
+            let date = self.find_date(&headings);
+            return Ok(Some(Header { places, headings, left_out, units, date }));
         }
         headings.iter().for_each(|heading| self.record_unit(heading, record.line));
         if found > 0 && self.nearest.as_ref().is_none_or(|(most, _)| found > *most) {
@@ -126,6 +140,40 @@ impl Search {
             self.nearest = Some((found, fault));
         }
         Ok(None)
+    }
+
+    /// Finds the missing columns that the file has in another unit, such as 金额（万元）, and adds
+    /// them to `places`. Returns the first such heading.
+    fn find_other_units<'h>(
+        &self,
+        headings: &'h [String],
+        places: &mut [Option<usize>],
+    ) -> Option<&'h str> {
+        let mut first = None;
+        for (place, heading) in headings.iter().enumerate() {
+            let heading_key = key(heading);
+            for (name, column) in &self.names {
+                let is_missing = places[*column].is_none() && !places.contains(&Some(place));
+                if is_missing
+                    && self.columns[*column].holds.is_amount()
+                    && heading_key.strip_prefix(name).is_some_and(units::is_suffix)
+                {
+                    places[*column] = Some(place);
+                    first.get_or_insert(heading.as_str());
+                }
+            }
+        }
+        first
+    }
+
+    /// Finds the file's only column of dates, unless the table reads its dates separately.
+    fn find_date(&self, headings: &[String]) -> Option<usize> {
+        if self.columns.iter().any(|column| matches!(column.holds, Holds::Date)) {
+            return None;
+        }
+        let is_date = |place: &usize| DATE_HEADINGS.contains(&&*key(&headings[*place]));
+        let mut dates = (0..headings.len()).filter(is_date);
+        dates.next().filter(|_| dates.next().is_none())
     }
 
     /// Returns the fault that explains why no header was found.
@@ -145,7 +193,6 @@ fn names<'c>(columns: impl IntoIterator<Item = &'c Column>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::column::Holds;
 
     const COLUMNS: &[Column] = &[
         Column::needed("name", &["名称"], Holds::Name),
@@ -173,8 +220,14 @@ mod tests {
     }
 
     #[test]
-    fn another_unit_is_another_column() {
-        assert!(look(&["name", "金额（万元）"]).expect("no fault").is_none());
+    fn a_column_in_another_unit_is_refused_unless_the_file_also_has_the_right_unit() {
+        for heading in ["金额（万元）", "金额/万", "金额（美元）", "sum_yuan (million yuan)"]
+        {
+            let fault = look(&["name", heading]).expect_err(heading);
+            assert!(matches!(fault.problem, Problem::HeadingUnit), "{fault}");
+            let header = look(&["name", heading, "金额"]).expect("no fault").expect("a header");
+            assert_eq!(header.places, [0, 2]);
+        }
     }
 
     #[test]

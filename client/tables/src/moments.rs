@@ -79,6 +79,23 @@ pub(crate) fn of_workbook(moment: ExcelDateTime) -> String {
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}.{milli:03}")
 }
 
+/// Formats a time without a date, which a workbook stores as a fraction of a day.
+pub(crate) fn time_of_workbook(fraction: f64) -> String {
+    let time = ExcelDateTime::new(fraction, ExcelDateTimeType::DateTime, false);
+    let (_, _, _, hour, minute, second, milli) = time.to_ymd_hms_milli();
+    format!("{hour:02}:{minute:02}:{second:02}.{milli:03}")
+}
+
+/// Returns whether a text is a valid date followed by a valid time.
+pub(crate) fn is_timestamp(text: &str) -> bool {
+    matches!(day(text), Ok(Some((day, rest))) if moment(day, rest).is_some())
+}
+
+/// Returns whether a cell contains a time without a date, such as `9:30:00`.
+pub(crate) fn is_time(cell: &str) -> bool {
+    moment(OffsetDateTime::UNIX_EPOCH.date(), &typed(cell)).is_some()
+}
+
 /// Converts a spreadsheet's serial day number to a timestamp, and returns any other text unchanged.
 ///
 /// This works only for a workbook, because only a workbook says from which date it counts. It is

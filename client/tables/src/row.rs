@@ -2,8 +2,8 @@
 
 use std::cell::Cell;
 
-use crate::cells::Record;
-use crate::characters::key;
+use crate::cells::{Mark, Record};
+use crate::characters::{key, typed};
 use crate::column::{Column, Holds};
 use crate::fault::{Fault, Problem};
 use crate::header::{ABSENT, Header};
@@ -52,6 +52,8 @@ pub(crate) struct NormalizedCells {
     next: Cell<usize>,
     /// Whether the long identifiers in all rows so far look as if a spreadsheet rounded them.
     pub(crate) rounded: Rounded,
+    /// Whether any row so far took a timestamp's date from a separate column.
+    pub(crate) has_joined_date: bool,
 }
 
 /// Tracks whether all long numeric identifiers so far look rounded.
@@ -147,10 +149,11 @@ impl Head {
         let mut lacking = None;
         for (place, column) in self.columns.iter().enumerate() {
             let (begin, of_row) = (cells.text.len(), self.header.places[place]);
-            let spelled = match record.formula(of_row) {
-                Some(_) => Err(Problem::NoResult),
-                None => self.normalize_cell(&column.holds, record.cell(of_row), &mut cells.text),
-            };
+            let joined = self.join_date(record, &column.holds, of_row)?;
+            cells.has_joined_date |= joined.is_some();
+            let cell = joined.as_deref().unwrap_or_else(|| record.cell(of_row));
+            let spelled = check_marks(record, of_row, &column.holds)
+                .and_then(|()| self.normalize_cell(&column.holds, cell, &mut cells.text));
             // If this is a row of totals, report that fact instead of an error about its empty or
             // non-numeric cells.
             if let Err(problem) = spelled {
@@ -177,6 +180,32 @@ impl Head {
             }
             None => Ok(()),
         }
+    }
+
+    /// Returns the whole timestamp if a cell has only its time and another column has its date.
+    fn join_date(
+        &self,
+        record: &Record,
+        holds: &Holds,
+        place: usize,
+    ) -> Result<Option<String>, Fault> {
+        let (Holds::Moment, Some(of_date)) = (holds, self.header.date) else { return Ok(None) };
+        if !moments::is_time(record.cell(place)) {
+            return Ok(None);
+        }
+        let (cell, mut date) = (record.cell(of_date), String::new());
+        let checked = check_marks(record, of_date, &Holds::Date)
+            .and_then(|()| self.normalize_cell(&Holds::Date, cell, &mut date));
+        let joined = format!("{date} {}", typed(record.cell(place)));
+        let problem = match checked {
+            Ok(()) if moments::is_timestamp(&joined) => return Ok(Some(joined)),
+            Ok(()) => {
+                Problem::Value { remedy: "write the year first, as in 2021-07-21".to_owned() }
+            }
+            Err(problem) => problem,
+        };
+        let fault = self.in_row(record, problem).in_column(None, &self.header.headings[of_date]);
+        Err(fault.finding(record.formula(of_date).unwrap_or(cell)))
     }
 
     fn normalize_cell(&self, holds: &Holds, cell: &str, to: &mut String) -> Result<(), Problem> {
@@ -208,9 +237,8 @@ impl Head {
         }
         let is_unit = |cell: &str| units::is_plain(cell) || units::is_multiple(cell);
         let is_filler = |cell: &str| key(cell).is_empty() || units::is_heading(cell);
-        let of_numbers = self.columns.iter().zip(&self.header.places).filter(|(column, _)| {
-            matches!(column.holds, Holds::Tonnes | Holds::Grams | Holds::Yuan)
-        });
+        let columns = self.columns.iter().zip(&self.header.places);
+        let of_numbers = columns.filter(|(column, _)| column.holds.is_amount());
         if !filled().all(|cell| is_filler(cell) || is_unit(cell)) {
             return None;
         }
@@ -226,8 +254,18 @@ impl Head {
     /// Returns a fault if this row is a total of other rows.
     ///
     /// The first non-empty cell must be a word such as 合计. If that cell is in a name column, it
-    /// could be a real name, so the row must also be incomplete.
+    /// could be a real name, so the row must also be incomplete. In a row that is incomplete,
+    /// or that merged cells complete, the word may be in any cell.
     fn total(&self, record: &Record, is_lacking: bool) -> Option<Fault> {
+        if is_lacking || record.has_repeated_cells() {
+            let is_total = |cell: &&str| {
+                let word = key(cell.split(['(', '（', ':', '：']).next().unwrap_or_default());
+                TOTALS.contains(&&*word) || word.ends_with("合计") || word.ends_with("小计")
+            };
+            if let Some(word) = record.cells().find(is_total) {
+                return Some(self.in_row(record, Problem::Total).finding(word));
+            }
+        }
         // Fast path: most rows start with a digit or a long code, and so cannot be a total.
         let first = record.cell(0);
         if first.len() > LONGEST_TOTAL || first.starts_with(|c: char| c.is_ascii_digit()) {
@@ -240,8 +278,7 @@ impl Head {
         }
         let column = self.header.places.iter().position(|of_column| *of_column == place);
         let is_name = column.is_none_or(|column| matches!(self.columns[column].holds, Holds::Name));
-        let fault = || self.in_row(record, Problem::Total).finding(first);
-        (is_lacking || !is_name).then(fault)
+        (!is_name).then(|| self.in_row(record, Problem::Total).finding(first))
     }
 
     /// Checks whether a long identifier looks as if a spreadsheet rounded it, and updates
@@ -270,7 +307,7 @@ impl Head {
         let name = self.columns.get(column).map(|column| column.name);
         let fault = self.in_row(record, problem).in_column(name, self.heading(column));
         match fault.problem {
-            Problem::Empty { .. } => fault,
+            Problem::Empty { .. } | Problem::Merged => fault,
             _ => fault.finding(record.formula(place).unwrap_or_else(|| record.cell(place))),
         }
     }
@@ -278,4 +315,18 @@ impl Head {
     pub(crate) fn in_row(&self, record: &Record, problem: Problem) -> Fault {
         Fault::in_line(problem, record.line).in_sheet(self.sheet.as_ref())
     }
+}
+
+/// Refuses a workbook's cell whose text may not be the value that a person sees in it.
+fn check_marks(record: &Record, place: usize, holds: &Holds) -> Result<(), Problem> {
+    record.marks(place).try_for_each(|mark| match mark {
+        Mark::NoResult(_) => Err(Problem::NoResult),
+        Mark::Format(format) if format.applies_to(holds) => {
+            Err(Problem::NumberFormat(format.code.clone()))
+        }
+        // An amount that is merged over several rows may be their total, or apply to each of them.
+        Mark::MergedDown if holds.is_amount() => Err(Problem::Merged),
+        Mark::MergedAcross => Err(Problem::Merged),
+        Mark::Format(_) | Mark::MergedDown => Ok(()),
+    })
 }

@@ -4,11 +4,12 @@ use std::io::{Cursor, Read};
 
 use crate::cells::Record;
 use crate::column::Column;
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, Problem, shortened};
+use crate::footer::is_footer;
 use crate::lines::Lines;
 use crate::note::Note;
 use crate::row::{Head, NormalizedCells, Rounded, Row};
-use crate::{text_file, workbook};
+use crate::{text_file, units, workbook};
 
 /// The magic bytes of a zip file, and therefore of an xlsx workbook.
 const ZIP: &[u8] = b"PK\x03\x04";
@@ -73,25 +74,49 @@ fn read_any(
     }
 }
 
-/// Passes each non-blank row below the header to `take`.
+/// Passes each non-blank row below the header to `take`, except signatures and remarks.
 pub(crate) fn read_rows(
     head: &Head,
     mut next: impl FnMut(&mut Record) -> Result<bool, Fault>,
     take: Take<'_>,
 ) -> Result<Vec<Note>, Fault> {
     let (mut record, mut cells) = (Record::default(), NormalizedCells::default());
+    let (mut notes, mut is_in_footer) = (Vec::new(), false);
     while next(&mut record)? {
-        if !record.is_blank() {
+        if record.is_blank() {
+            continue;
+        }
+        is_in_footer = is_footer(head, &record, is_in_footer);
+        if is_in_footer {
+            notes.push(footer_note(head, &record)?);
+        } else {
             head.spell(&record, &mut cells)?;
             take(&Row { head, record: &record, cells: &cells })?;
         }
     }
-    let mut notes = Vec::new();
-    if !head.header.left_out.is_empty() {
-        notes.push(Note::LeftOut(head.header.left_out.join(", ")));
+    let date = head.header.date.filter(|_| cells.has_joined_date);
+    let date = date.map(|place| &head.header.headings[place]);
+    let left_out = head.header.left_out.iter().filter(|heading| Some(*heading) != date);
+    let left_out: Vec<&str> = left_out.map(String::as_str).collect();
+    if !left_out.is_empty() {
+        notes.push(Note::LeftOut(left_out.join(", ")));
     }
     if let Rounded::Perhaps(note) = cells.rounded {
         notes.push(note);
     }
     Ok(notes)
+}
+
+/// Returns the note for a signature or a remark. A remark that mentions a scaled unit is refused,
+/// because it may change the meaning of every number above it.
+fn footer_note(head: &Head, record: &Record) -> Result<Note, Fault> {
+    if let Some(fault) = head.no_values(record) {
+        return Err(fault);
+    }
+    let cells: Vec<&str> = record.cells().flat_map(str::split_whitespace).collect();
+    let text = cells.join(" ");
+    match units::mentions_multiple(&text) {
+        true => Err(head.in_row(record, Problem::Unit).finding(&text)),
+        false => Ok(Note::Footer { line: record.line, text: shortened(&text) }),
+    }
 }

@@ -6,6 +6,7 @@ use crate::cells::{Cut, Record, RowParseError, cut, line_ends};
 use crate::column::Column;
 use crate::encoding::Text;
 use crate::fault::{Fault, Problem};
+use crate::footer::is_footer;
 use crate::header::{Header, Search};
 use crate::numbers::Commas;
 use crate::row::Head;
@@ -34,7 +35,9 @@ pub(crate) fn read(
         Ok(None) => Ok(false),
         Ok(Some(cut)) => {
             rows.pass(cut);
-            check_width(&head, rows.separator, cut, record)?;
+            // A signature or a remark may have any number of cells.
+            check_width(&head, rows.separator, cut, record)
+                .or_else(|fault| is_footer(&head, record, false).then_some(()).ok_or(fault))?;
             Ok(true)
         }
         Err(fault) => Err(fault.in_column(&head)),

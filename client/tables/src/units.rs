@@ -49,6 +49,29 @@ const MULTIPLES: [&str; 12] = [
     "公斤",
 ];
 
+/// Units that are not multiples, but that no column or only some columns accept.
+const OTHERS: [&str; 17] = [
+    "吨", "克", "元", "t", "g", "角", "分", "fen", "%", "美元", "欧元", "港元", "港币", "usd",
+    "eur", "hkd", "手",
+];
+
+/// Returns whether the end of a heading, after the column's name, is a unit of any kind.
+pub(crate) fn is_suffix(text: &str) -> bool {
+    let text = text.strip_prefix("单位").unwrap_or(text);
+    OTHERS.contains(&text)
+        || text.starts_with(POWERS)
+        || mentions_multiple(text)
+        || ENGLISH_POWERS
+            .iter()
+            .any(|power| text.strip_prefix(power).is_some_and(|unit| ENGLISH_UNITS.contains(&unit)))
+}
+
+/// Returns whether a sentence mentions a scaled unit anywhere, as in 注：数量按万吨填写.
+pub(crate) fn mentions_multiple(text: &str) -> bool {
+    let mut after_powers = text.split(POWERS).skip(1);
+    is_multiple(text) || after_powers.any(|rest| UNITS.iter().any(|unit| rest.starts_with(unit)))
+}
+
 /// Returns whether a heading names the column that states each row's unit.
 pub(crate) fn is_heading(heading: &str) -> bool {
     HEADINGS.contains(&key(heading).as_str())

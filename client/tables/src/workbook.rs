@@ -1,28 +1,42 @@
-//! Tables in xlsx workbooks.
+//! Finds the sheet of an xlsx workbook that contains a table, and reads it.
+
+mod formats;
+mod layout;
+mod rows;
+#[cfg(test)]
+mod tests;
 
 use std::io::{Cursor, Read};
+use std::rc::Rc;
 
-use calamine::{
-    DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxCellFormulaMetadataRecord,
-    XlsxCellReader, XlsxError, XlsxFormulaMetadata,
-};
+use calamine::{Reader as _, SheetType, SheetVisible, Style, Xlsx, XlsxError};
 
+pub(crate) use self::formats::Misleading;
+use self::layout::Parts;
+use self::rows::Rows;
 use crate::cells::Record;
 use crate::column::Column;
 use crate::fault::{Fault, Problem};
+use crate::footer::is_footer;
 use crate::header::Search;
-use crate::moments::{self, DayCount};
+use crate::moments::DayCount;
 use crate::note::Note;
-use crate::numbers::{self, Commas};
+use crate::numbers::Commas;
 use crate::row::Head;
 use crate::table::{Origin, Take, read_rows};
 use crate::unpacked::{self, MAX_FILE_BYTES, MAX_UNPACKED_BYTES};
 
-type Book = Xlsx<Cursor<Vec<u8>>>;
-/// A cell with its formula. Without the formula, a cell that was never computed would look empty.
-type Cell<'b> = XlsxCellFormulaMetadataRecord<'b>;
+/// The built-in number formats that show the currency of the user's own computer.
+const LOCAL_CURRENCY_FORMATS: [u32; 6] = [5, 6, 7, 8, 42, 44];
 
-/// Reads the table from the first visible sheet that contains its header.
+/// An open workbook, and the columns of the table to find in it.
+struct Book<'f> {
+    values: Xlsx<Cursor<&'f [u8]>>,
+    parts: Parts<'f>,
+    columns: &'static [Column],
+}
+
+/// Reads the table from the only visible sheet that has rows below its header.
 pub(crate) fn read(
     input: &mut dyn Read,
     columns: &'static [Column],
@@ -34,31 +48,94 @@ pub(crate) fn read(
         return Err(Fault::of_file(Problem::LargeWorkbook));
     }
     unpacked::check(&bytes, MAX_UNPACKED_BYTES)?;
-    let mut book: Book = Xlsx::new(Cursor::new(bytes)).map_err(broken)?;
-    let days = Some(DayCount { is_from_1904: book.has_1904_epoch() });
-    let is_seen = |sheet: &&calamine::Sheet| {
-        sheet.typ == SheetType::WorkSheet && sheet.visible == SheetVisible::Visible
-    };
-    let seen = book.sheets_metadata().iter().filter(is_seen);
-    let sheets: Vec<String> = seen.map(|sheet| sheet.name.clone()).collect();
+    let values = Xlsx::new(Cursor::new(bytes.as_slice())).map_err(broken)?;
+    let mut book = Book { values, parts: Parts::open(&bytes)?, columns };
+    let all = book.values.sheets_metadata().iter().filter(|s| s.typ == SheetType::WorkSheet);
+    let has_others = all.clone().count() > 1;
+    let visible = all.filter(|sheet| sheet.visible == SheetVisible::Visible);
+    let sheets = visible.map(|sheet| sheet.name.clone()).collect();
     let mut search = Search::new(columns);
-    for sheet in &sheets {
-        search.begin(sheet);
-        let cells = book.worksheet_cells_reader(sheet).map_err(broken)?;
-        let mut rows = Rows { cells: Some(cells), ahead: None };
-        let mut record = Record::default();
-        while search.goes_on() && rows.next(&mut record)? {
-            let Some(header) = search.look(&record)? else { continue };
-            let (sheet, commas) = (Some(sheet.clone()), Commas::BetweenThousands);
-            let head = Head { columns, header, sheet, commas, days };
-            let mut notes = read_rows(&head, |record| rows.next(record), take)?;
-            if let Some(sheet) = head.sheet.clone().filter(|_| sheets.len() > 1) {
-                notes.insert(0, Note::OneSheet(sheet));
-            }
-            return Ok(Origin { sheet: head.sheet, notes });
+    for sheet in book.candidates(sheets)? {
+        let Some((head, mut rows)) = book.find_header(&sheet, &mut search)? else { continue };
+        let mut notes = read_rows(&head, |record| rows.next(record), take)?;
+        notes.extend(rows.notes(&head.header));
+        if has_others {
+            notes.insert(0, Note::OneSheet(sheet));
         }
+        return Ok(Origin { sheet: head.sheet, notes });
     }
     Err(search.failed())
+}
+
+impl<'f> Book<'f> {
+    /// Returns the sheet that has rows of the table, or all sheets if no sheet has such rows.
+    fn candidates(&mut self, sheets: Vec<String>) -> Result<Vec<String>, Fault> {
+        if sheets.len() < 2 {
+            return Ok(sheets);
+        }
+        let mut filled = Vec::new();
+        for sheet in &sheets {
+            if self.has_table(sheet)? {
+                filled.push(sheet.clone());
+            }
+        }
+        match filled.len() {
+            0 => Ok(sheets),
+            1 => Ok(filled),
+            _ => Err(Fault::of_file(Problem::SeveralSheets(filled.join(", ")))),
+        }
+    }
+
+    fn has_table(&mut self, sheet: &str) -> Result<bool, Fault> {
+        let (head, mut rows) = match self.find_header(sheet, &mut Search::new(self.columns)) {
+            Ok(Some(found)) => found,
+            Ok(None) => return Ok(false),
+            Err(fault) => {
+                return match &fault.problem {
+                    Problem::Unit | Problem::HeadingUnit => Ok(true),
+                    Problem::SameMeaning { .. } => Ok(false),
+                    _ => Err(fault),
+                };
+            }
+        };
+        let mut record = Record::default();
+        while rows.next(&mut record)? {
+            if !record.is_blank() && !is_footer(&head, &record, false) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Searches a sheet for the header. Returns it together with the rows below it.
+    fn find_header(
+        &mut self,
+        sheet: &str,
+        search: &mut Search,
+    ) -> Result<Option<(Head, Rows<'_, 'f>)>, Fault> {
+        let days = Some(DayCount { is_from_1904: self.values.has_1904_epoch() });
+        let cells = self.values.worksheet_cells_reader(sheet).map_err(broken)?;
+        let formats: Vec<_> = cells.styles().iter().map(misleading_format).collect();
+        let layout = self.parts.layout(sheet, &formats)?;
+        let mut rows = Rows::new(cells, layout, self.parts.awaits_computing);
+        let mut record = Record::default();
+        search.begin(sheet);
+        while search.goes_on() && rows.next(&mut record)? {
+            let Some(header) = search.look(&record)? else { continue };
+            let (sheet, commas) = (Some(sheet.to_owned()), Commas::BetweenThousands);
+            rows.begin_values();
+            return Ok(Some((Head { columns: self.columns, header, sheet, commas, days }, rows)));
+        }
+        Ok(None)
+    }
+}
+
+fn misleading_format(style: &Style) -> Option<Rc<Misleading>> {
+    let format = style.number_format.as_ref()?;
+    if format.format_id.is_some_and(|id| LOCAL_CURRENCY_FORMATS.contains(&id)) {
+        return None;
+    }
+    Misleading::find(&format.format_code).map(Rc::new)
 }
 
 fn broken(error: XlsxError) -> Fault {
@@ -66,80 +143,4 @@ fn broken(error: XlsxError) -> Fault {
         XlsxError::Password => Problem::OldWorkbook,
         error => Problem::Workbook(error.to_string()),
     })
-}
-
-/// Iterates over a sheet's rows that have cells.
-struct Rows<'b> {
-    /// The cell reader. It is set to `None` after the last cell, because the reader must not be
-    /// called past its end.
-    cells: Option<XlsxCellReader<'b, Cursor<Vec<u8>>>>,
-    /// The first cell of the next row.
-    ahead: Option<Cell<'b>>,
-}
-
-impl<'b> Rows<'b> {
-    fn next_cell(&mut self) -> Result<Option<Cell<'b>>, Fault> {
-        let Some(cells) = &mut self.cells else { return Ok(None) };
-        let next = cells.next_cell_with_formula_metadata().map_err(broken)?;
-        if next.is_none() {
-            self.cells = None;
-        }
-        Ok(next)
-    }
-
-    fn next(&mut self, record: &mut Record) -> Result<bool, Fault> {
-        let first = match self.ahead.take() {
-            Some(cell) => Some(cell),
-            None => self.next_cell()?,
-        };
-        let Some(mut cell) = first else { return Ok(false) };
-        let row = cell.pos.0;
-        record.begin(u64::from(row) + 1);
-        loop {
-            let place = cell.pos.1 as usize;
-            // The file may omit empty cells.
-            while record.width() < place {
-                record.push("");
-            }
-            match (&cell.value, &cell.formula) {
-                (DataRef::Empty, Some(formula)) => record.push_formula(shown(formula)),
-                (value, _) => record.push(&text(value)),
-            }
-            match self.next_cell()? {
-                Some(next) if next.pos.0 == row => cell = next,
-                next => {
-                    self.ahead = next;
-                    return Ok(true);
-                }
-            }
-        }
-    }
-}
-
-/// Formats a formula as a spreadsheet shows it. A shared formula is stored only with its first
-/// cell, so the other cells get a placeholder.
-fn shown(formula: &XlsxFormulaMetadata) -> String {
-    match formula {
-        XlsxFormulaMetadata::Normal { formula } | XlsxFormulaMetadata::Shared { formula, .. } => {
-            format!("={formula}")
-        }
-        _ => "=…".to_owned(),
-    }
-}
-
-/// Formats a cell's value as it would appear in a text file.
-fn text(value: &DataRef<'_>) -> String {
-    match value {
-        DataRef::Empty => String::new(),
-        DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => {
-            text.clone()
-        }
-        DataRef::SharedString(text) => (*text).to_owned(),
-        DataRef::Int(number) => number.to_string(),
-        DataRef::Float(number) => numbers::of_cell(*number),
-        DataRef::Bool(is_true) => if *is_true { "TRUE" } else { "FALSE" }.to_owned(),
-        DataRef::DateTime(moment) if moment.is_datetime() => moments::of_workbook(*moment),
-        DataRef::DateTime(duration) => duration.as_f64().to_string(),
-        DataRef::Error(error) => error.to_string(),
-    }
 }

@@ -67,6 +67,7 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::GenerateDay(command) => command.run()?,
         Command::LoadPopulation(command) => Box::pin(command.run(global)).await?,
         Command::SettleDay(command) => Box::pin(command.run(global)).await?,
+        Command::Template(command) => command.run()?,
         Command::Explain(command) => command.run()?,
         Command::Runbook(command) => command.run()?,
         Command::Completion(command) => command.run()?,

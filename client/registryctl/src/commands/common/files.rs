@@ -64,7 +64,7 @@ pub(in crate::commands) fn rows<T>(path: &Path, table: Result<Table<T>, Fault>) 
 
 fn told(notes: &[Note], path: &Path) -> Vec<String> {
     let notes = notes.iter().map(|note| format!("{}: {note}", path.display()));
-    notes.inspect(|note| notes::tell(note)).collect()
+    notes.inspect(|note| notes::warn(note)).collect()
 }
 
 /// Returns the name of a file for messages, including the sheet if it is a workbook.

@@ -19,7 +19,16 @@ pub(crate) fn tell(note: &str) {
     }
 }
 
-/// Adds the notes to a record, because machine-readable output has no notes on standard error.
+/// Prints a note on standard error in every output format, because it warns that an input file may
+/// not have been read as intended.
+pub(crate) fn warn(note: &str) {
+    match NOTES_ENABLED.load(Ordering::Relaxed) {
+        true => tell(note),
+        false => crate::warnings::warn(note.to_owned()),
+    }
+}
+
+/// Adds the notes to a record, so that a script finds them in the result.
 pub(crate) fn beside(answer: crate::output::Record, notes: &[String]) -> crate::output::Record {
     match notes {
         [] => answer,

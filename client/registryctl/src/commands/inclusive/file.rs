@@ -7,7 +7,7 @@ use registry_client::{OwnerId, hex, unhex};
 use registry_tables::{Column, Fault, Holds, Row, Table};
 use sha2::{Digest as _, Sha256};
 
-const COLUMNS: &[Column] = &[
+pub(crate) const COLUMNS: &[Column] = &[
     Column::needed("owner_id", &["用户标识", "用户编号", "个人标识"], Holds::Code),
     Column::needed("quantity_grams", &["克数", "减排克数", "减排量克", "grams"], Holds::Grams),
 ];

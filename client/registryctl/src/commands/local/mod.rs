@@ -5,4 +5,5 @@ pub(crate) mod context;
 pub(crate) mod explain;
 pub(crate) mod man;
 pub(crate) mod runbook;
+pub(crate) mod template;
 pub(super) mod whoami;

@@ -33,6 +33,7 @@ use clap::Args;
 
 use self::booking::Booker;
 use self::history::History;
+pub(crate) use self::table::COLUMNS;
 use crate::args::Global;
 use crate::output::Page;
 use crate::own;

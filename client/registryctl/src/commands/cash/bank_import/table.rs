@@ -58,7 +58,7 @@ const fn optional(name: &'static str, also: &'static [&'static str], holds: Hold
 ///
 /// The headings 账号 and `account` are deliberately not recognised. In a bank's export, they mean a
 /// bank account, not a registry account.
-const COLUMNS: &[Column] = &[
+pub(crate) const COLUMNS: &[Column] = &[
     Column::optional(
         "bank_reference",
         &["AcctSvcrRef", "transaction_reference", "银行流水号", "交易流水号", "流水号"],
@@ -347,7 +347,7 @@ impl<'t> Line<'t> {
         let is_written = day.starts_with(|first: char| first.is_ascii_digit());
         let day = day.parse::<Day>().ok().filter(|_| is_beijing_time && is_written);
         let format = format_description!("[year]-[month]-[day]");
-        // A workbook's cell that holds only a time has a date around 1900.
+        // A small number in a cell with a date format has a date around 1900.
         let date = day.and_then(|day| Date::parse(&day, format).ok()).filter(|d| d.year() >= 2000);
         date.ok_or_else(|| {
             self.at(column).refuse(format!("{:?} is not a valid date", excerpt(text)), remedy)

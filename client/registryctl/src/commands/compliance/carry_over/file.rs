@@ -16,7 +16,7 @@ const SECTORS: &[(&str, &[&str])] = &[
     ("aluminium", &["aluminum", "铝冶炼", "电解铝", "铝冶炼行业"]),
 ];
 
-const COLUMNS: &[Column] = &[
+pub(crate) const COLUMNS: &[Column] = &[
     Column::needed("account_id", &["account", "账户", "账号", "账户编号"], Holds::Id),
     Column::needed("sector", &["行业", "所属行业"], Holds::Word(SECTORS)),
     Column::needed("net_sold_tco2e", &["net_sold", "净卖出量", "净卖出配额量"], Holds::Tonnes),

@@ -13,6 +13,7 @@ use registry_client::proto::{
     DeclineCarryOverRequest, ListCarryOverApplicationsRequest,
 };
 
+pub(crate) use self::file::COLUMNS;
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::common::paging::{Paging, paged};

@@ -8,7 +8,7 @@ use registry_client::proto::{AccountKind, OpeningBooks, OpeningCash, OpeningHold
 use registry_client::sample::credit_code;
 use registry_tables::{Column, Fault, Holds, Problem, Row, Table};
 
-const COLUMNS: &[Column] = &[
+pub(crate) const COLUMNS: &[Column] = &[
     Column::needed("uscc", &["统一社会信用代码", "社会信用代码", "信用代码"], Holds::Code),
     Column::needed("name", &["名称", "单位名称", "企业名称", "账户名称", "户名"], Holds::Name),
     Column::needed("kind", &["账户类型", "类型", "主体类型"], Holds::Word(KINDS)),

@@ -12,6 +12,7 @@ use registry_client::amount::format_fen;
 use registry_client::proto::{BookLoading, OpeningBooks, OpeningHolding};
 use registry_client::{ClientError, RejectedError, is_valid_request_id};
 
+pub(crate) use self::file::COLUMNS;
 use self::file::{Account, Books};
 use crate::args::Global;
 use crate::commands::common::{dry_run, files, progress};

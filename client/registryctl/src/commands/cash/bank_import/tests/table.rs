@@ -104,7 +104,7 @@ fn ambiguous_cells_are_refused_with_line_and_column() {
         (CHINESE, ",45.67", ",\"45,67\"", "line 4, column 贷方发生额", "comma"),
         (CHINESE, ",45.67", ",四十五", "line 4, column 贷方发生额", "not a valid amount"),
         (CHINESE, ",45.67", ",1000000000000", "line 4, column 贷方发生额", "not a valid amount"),
-        (CHINESE, "贷方发生额", "贷方发生额（万元）", "line 2, column 借方发生额", "no amount"),
+        (CHINESE, "贷方发生额", "贷方发生额（万元）", "line 1", "states a unit"),
         (CHINESE, "2021-12-16", "12/11/2021", "line 4, column 交易日期", "year"),
         (CHINESE, "2021-12-16", "2021-02-30", "line 4, column 交易日期", "not a valid date"),
         (CHINESE, "2021-12-16", "", "line 4, column 交易日期", "no date"),

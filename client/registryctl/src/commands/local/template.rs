@@ -1,0 +1,121 @@
+//! `template`: an empty workbook for each kind of import.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::{Args, ValueEnum};
+use registry_client::sample::TRADE_COLUMNS;
+use registry_tables::{Column, write_template};
+
+use crate::commands::cash::bank_import;
+use crate::commands::common::files::{self, output_file};
+use crate::commands::compliance::carry_over;
+use crate::commands::holder::books;
+use crate::commands::inclusive;
+use crate::language::{self, Language};
+use crate::output::{Page, Record};
+
+/// The columns of a bank statement that a person fills in. The import recognises further columns,
+/// which are alternatives that banks use in their exports.
+const STATEMENT_COLUMNS: [&str; 8] = [
+    "bank_reference",
+    "date",
+    "credit_yuan",
+    "debit_yuan",
+    "balance_yuan",
+    "registry_account",
+    "counterparty",
+    "remittance",
+];
+
+/// Write an empty workbook with the columns that an import reads.
+///
+/// The headings are in the language that --lang selects. Identifiers are formatted as text, so that
+/// a spreadsheet does not round them.
+#[derive(Debug, Args)]
+pub(crate) struct Template {
+    /// The kind of file to prepare.
+    import: Import,
+    /// New workbook to write. Its name must end in .xlsx.
+    #[arg(long, value_parser = workbook_name)]
+    out: PathBuf,
+}
+
+/// A kind of table that a command imports.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(crate) enum Import {
+    /// A day's trades, for `day submit` and `settle-day`.
+    Trades,
+    /// Opening balances, for `account load`.
+    Accounts,
+    /// A bank statement, for `bank import`.
+    BankStatement,
+    /// The firms that carry over, for `carry-over fix-limits`.
+    CarryOver,
+    /// Individuals' emission reductions, for `inclusive load` and `inclusive credit`.
+    Inclusive,
+}
+
+impl Import {
+    fn columns(self) -> &'static [Column] {
+        match self {
+            Self::Trades => TRADE_COLUMNS,
+            Self::Accounts => books::COLUMNS,
+            Self::BankStatement => bank_import::COLUMNS,
+            Self::CarryOver => carry_over::COLUMNS,
+            Self::Inclusive => inclusive::COLUMNS,
+        }
+    }
+
+    /// Encodes the template as an xlsx workbook.
+    pub(crate) fn workbook(self, language: Language) -> Result<Vec<u8>> {
+        let is_offered = |column: &&Column| {
+            !matches!(self, Self::BankStatement) || STATEMENT_COLUMNS.contains(&column.name)
+        };
+        let columns: Vec<&Column> = self.columns().iter().filter(is_offered).collect();
+        Ok(write_template(&columns, language == Language::Zh)?)
+    }
+}
+
+impl Template {
+    pub(crate) fn run(&self) -> Result<Page> {
+        let book = self.import.workbook(language::chosen())?;
+        output_file::create_new(&self.out, &book, output_file::Audience::Owner)?;
+        Ok(Page::default().one(Record::default().with("file", self.out.display().to_string())))
+    }
+}
+
+fn workbook_name(text: &str) -> Result<PathBuf, String> {
+    let path = PathBuf::from(text);
+    match files::is_called(&path, "xlsx") {
+        true => Ok(path),
+        false => Err("a template is a workbook: choose a name that ends in .xlsx".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_import_recognises_all_headings_of_its_template() {
+        for import in Import::value_variants() {
+            for language in [Language::En, Language::Zh] {
+                let book = import.workbook(language).expect("a workbook");
+                let table = registry_tables::read(&*book, import.columns(), |_| Ok(()));
+                let table = table.expect("a table");
+                assert_eq!((table.rows, table.notes), (vec![], vec![]), "{import:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_template_never_replaces_a_file() {
+        let out = std::env::temp_dir().join(format!("template-{}.xlsx", std::process::id()));
+        std::fs::write(&out, "filled in").expect("a file");
+        assert!(Template { import: Import::Trades, out: out.clone() }.run().is_err());
+        assert_eq!(std::fs::read(&out).expect("a file"), b"filled in");
+        std::fs::remove_file(&out).expect("removed");
+        assert!(workbook_name("trades.csv").is_err());
+    }
+}
