@@ -57,7 +57,46 @@ pub(super) async fn everybody_finds_what_they_may_see(
     let board = firm.get_price_board(GetPriceBoardRequest::default()).await?;
     assert_eq!((&*board.date, board.prices.len()), (days[1], 1));
     assert_eq!(board.prices[0].instrument, INSTRUMENT);
+    own_lists_need_no_flag(cluster).await?;
     on_the_command_line(cluster, days).await
+}
+
+/// A caller that does not name itself gets the same list as a caller that does.
+async fn own_lists_need_no_flag(cluster: &Cluster) -> anyhow::Result<()> {
+    let listed = async |user: &str, line: &str| {
+        let output = cluster.registryctl(user, line.split(' ').chain(["--output", "json"])).await?;
+        let values = serde_json::Deserializer::from_str(&output).into_iter();
+        let mut values: Vec<serde_json::Value> = values.collect::<Result<_, _>>()?;
+        // The metadata differs between two responses.
+        for value in &mut values {
+            value["stamp"].take();
+        }
+        anyhow::Ok(values)
+    };
+    let shared = "pledge list,cash withdrawals,events list";
+    let compliance = "compliance surrenders,compliance emissions,compliance allocations";
+    let bank = bank_of(1);
+    let callers = [
+        (
+            "firm-1".to_owned(),
+            "--account 1".to_owned(),
+            [shared, compliance, "freeze list,repo list"],
+        ),
+        (
+            format!("bank-{bank}"),
+            format!("--bank {bank}"),
+            [shared, "cash reconciliation", "inclusive vouchers"],
+        ),
+    ];
+    for (user, flag, lines) in &callers {
+        for line in lines.iter().flat_map(|lines| lines.split(',')) {
+            let named = listed(user, &format!("{line} {flag}")).await?;
+            assert_eq!(listed(user, line).await?, named, "{user}: {line}");
+        }
+    }
+    let foreign = super::refused(cluster, "firm-1", "pledge list --account 2").await;
+    assert!(foreign.contains("NOT_AUTHORISED"), "{foreign}");
+    Ok(())
 }
 
 async fn on_the_command_line(cluster: &Cluster, days: [&str; 2]) -> anyhow::Result<()> {
@@ -86,6 +125,7 @@ async fn on_the_command_line(cluster: &Cluster, days: [&str; 2]) -> anyhow::Resu
     };
     // Eight names begin so.
     assert!(named("Firm 1").await?.contains(&credit_code(1)));
+    assert!(named("FIRM １").await?.contains(&credit_code(1)));
     assert!(named("Firm 99").await.expect_err("nobody").to_string().contains("`account find`"));
     let denied = run("firm-1", "account list").await.expect_err("not for firms").to_string();
     assert!(denied.contains("these roles may do this: registry, auditor;"), "{denied}");
