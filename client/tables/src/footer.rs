@@ -49,18 +49,28 @@ fn has_label(cell: &str) -> bool {
 
 fn has_values(head: &Head, record: &Record) -> bool {
     head.columns.iter().zip(&head.header.places).any(|(column, place)| {
-        let is_value: fn(char) -> bool = match column.holds {
-            Holds::Code => |c| c.is_ascii_alphanumeric() || c == ' ',
-            Holds::Id | Holds::Tonnes | Holds::Grams | Holds::Yuan => {
-                |c| c.is_ascii_digit() || ",. ".contains(c)
-            }
+        let is_value: fn(&str) -> bool = match column.holds {
+            Holds::Code => is_code,
+            Holds::Id | Holds::Tonnes | Holds::Grams | Holds::Yuan => is_number,
             _ => return false,
         };
-        let is_match = |text: &str| {
-            text.contains(|c: char| c.is_ascii_digit())
-                && text.trim_start_matches(['-', '+']).chars().all(is_value)
-        };
+        let is_match = |text: &str| text.contains(|c: char| c.is_ascii_digit()) && is_value(text);
         let cell = record.cell(*place);
         is_match(cell) || is_match(&typed(cell)) || record.formula(*place).is_some()
     })
+}
+
+/// A hyphen counts only in a code with letters, because 2026-12-25 may be the date of a signature.
+fn is_code(text: &str) -> bool {
+    let has_letters = text.contains(|c: char| c.is_ascii_alphabetic());
+    let is_part = |c: char| c.is_ascii_alphanumeric() || c == ' ' || (has_letters && c == '-');
+    text.trim_start_matches(['-', '+']).chars().all(is_part)
+}
+
+/// Also accepts an amount that is written with its unit, such as ¥5 or 5万吨. Its row must be
+/// refused, not skipped.
+fn is_number(text: &str) -> bool {
+    let bare = text.trim_start_matches(['-', '+', '¥', '￥']);
+    let bare = bare.trim_end_matches(['千', '万', '亿', '吨', '元', '克', 't', 'g']);
+    bare.chars().all(|c| c.is_ascii_digit() || ",. ".contains(c))
 }

@@ -32,6 +32,8 @@ pub(crate) struct Header {
 
 /// Searches for the header row by row.
 pub(crate) struct Search {
+    /// Whether the last row had a heading for every required column, even if it was refused.
+    pub(crate) has_all_columns: bool,
     columns: &'static [Column],
     /// Every accepted heading in normalized form, with the index of its column.
     names: Vec<(String, usize)>,
@@ -59,7 +61,16 @@ impl Search {
         });
         let names = names.collect();
         let (unit, unit_of_row) = (None, None);
-        Self { columns, names, sheet: None, rows: 0, nearest: None, unit, unit_of_row }
+        Self {
+            has_all_columns: false,
+            columns,
+            names,
+            sheet: None,
+            rows: 0,
+            nearest: None,
+            unit,
+            unit_of_row,
+        }
     }
 
     /// Advances to the next row. Returns `false` once the search has passed `ROWS_ABOVE` rows.
@@ -111,6 +122,7 @@ impl Search {
         let found = places.iter().flatten().count();
         let lacking = self.columns.iter().zip(&places).filter(|(_, place)| place.is_none());
         let missing = names(lacking.map(|(column, _)| column));
+        self.has_all_columns = missing.is_empty();
         // Report duplicate headings only if the row matches at least two columns. A title above the
         // header may contain a single column name.
         if missing.is_empty() || (found > 1 && twice.is_some()) {

@@ -87,20 +87,25 @@ impl<'f> Book<'f> {
     }
 
     fn has_table(&mut self, sheet: &str) -> Result<bool, Fault> {
-        let (head, mut rows) = match self.find_header(sheet, &mut Search::new(self.columns)) {
+        let mut search = Search::new(self.columns);
+        let (head, mut rows) = match self.find_header(sheet, &mut search) {
             Ok(Some(found)) => found,
             Ok(None) => return Ok(false),
             Err(fault) => {
                 return match &fault.problem {
                     Problem::Unit | Problem::HeadingUnit => Ok(true),
-                    Problem::SameMeaning { .. } => Ok(false),
+                    Problem::SameMeaning { .. } => Ok(search.has_all_columns),
                     _ => Err(fault),
                 };
             }
         };
-        let mut record = Record::default();
+        let (mut record, mut is_in_footer) = (Record::default(), false);
         while rows.next(&mut record)? {
-            if !record.is_blank() && !is_footer(&head, &record, false) {
+            if record.is_blank() {
+                continue;
+            }
+            is_in_footer = is_footer(&head, &record, is_in_footer);
+            if !is_in_footer {
                 return Ok(true);
             }
         }

@@ -71,7 +71,9 @@ impl<'b> Parts<'b> {
             }
             "calcPr" => {
                 let is_manual = attribute(tag, "calcMode").is_some_and(|mode| mode == "manual");
-                awaits_computing = is_set(tag, "fullCalcOnLoad") || is_manual;
+                // In manual mode, a spreadsheet still computes on saving unless that is turned off.
+                let is_stale = attribute(tag, "calcOnSave").is_some() && !is_set(tag, "calcOnSave");
+                awaits_computing = is_set(tag, "fullCalcOnLoad") || (is_manual && is_stale);
             }
             _ => {}
         })?;

@@ -9,7 +9,7 @@ use super::broken;
 use super::layout::{Layout, Merge};
 use crate::cells::{Mark, Record};
 use crate::characters::is_blank;
-use crate::fault::Fault;
+use crate::fault::{Fault, Problem};
 use crate::header::Header;
 use crate::note::Note;
 use crate::{moments, numbers};
@@ -99,10 +99,13 @@ impl<'b, 'f> Rows<'b, 'f> {
         let Some(row) = self.ahead.as_ref().map(|cell| cell.pos.0) else { return Ok(false) };
         let mut contents = Vec::new();
         while let Some(cell) = self.ahead.take_if(|cell| cell.pos.0 == row) {
+            if cell.pos.1 >= MAX_COLUMNS {
+                return Err(too_wide(row));
+            }
             *slot(&mut contents, cell.pos.1) = self.content(&cell);
             self.ahead = self.next_cell()?;
         }
-        self.merge(row, &mut contents);
+        self.merge(row, &mut contents)?;
         record.begin(u64::from(row) + 1);
         for Content { text, marks } in contents {
             record.push_marked(&text, marks);
@@ -132,12 +135,17 @@ impl<'b, 'f> Rows<'b, 'f> {
     }
 
     /// Replaces the cells that merged ranges cover. A row without content of its own stays blank.
-    fn merge(&mut self, row: u32, contents: &mut Vec<Content>) {
+    fn merge(&mut self, row: u32, contents: &mut Vec<Content>) -> Result<(), Fault> {
         while let Some(merge) = self.layout.merges.pop_front_if(|merge| merge.first.0 <= row) {
             let first = contents.get(merge.first.1 as usize).filter(|_| merge.first.0 == row);
             self.merges.push((merge, first.cloned().unwrap_or_default()));
         }
         self.merges.retain(|(merge, _)| merge.last.0 >= row);
+        // Ranges may not overlap. If thousands did, each row would take gigabytes of memory.
+        let width = |merge: &Merge| u64::from(merge.last.1.saturating_sub(merge.first.1)) + 1;
+        if self.merges.iter().map(|(merge, _)| width(merge)).sum::<u64>() > MAX_COLUMNS.into() {
+            return Err(too_wide(row));
+        }
         let covered = |merge: &Merge| {
             let (first, last) = (merge.first, merge.last.1.min(MAX_COLUMNS));
             (first.1..=last).filter(move |column| (row, *column) != first)
@@ -147,7 +155,7 @@ impl<'b, 'f> Rows<'b, 'f> {
             *slot(contents, column) = Content::default();
         }
         if self.merges.is_empty() || contents.iter().all(Content::is_empty) {
-            return;
+            return Ok(());
         }
         for (merge, first) in self.merges.iter().filter(|(_, first)| !first.is_empty()) {
             for column in covered(merge) {
@@ -160,7 +168,13 @@ impl<'b, 'f> Rows<'b, 'f> {
                 }
             }
         }
+        Ok(())
     }
+}
+
+fn too_wide(row: u32) -> Fault {
+    let cause = "this row's cells or merged ranges are wider than a sheet".to_owned();
+    Fault::in_line(Problem::Workbook(cause), u64::from(row) + 1)
 }
 
 /// Returns a column's cell, and adds the empty cells that the file omits before it.

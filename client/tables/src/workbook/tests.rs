@@ -1,5 +1,7 @@
 //! Workbooks as offices make them are read as they are shown, or refused for the true reason.
 
+use std::io::{Cursor, Write as _, read_to_string};
+
 use rust_xlsxwriter::{Format, Formula, Workbook, Worksheet};
 
 use crate::{Column, Holds, Note, Table, read};
@@ -39,6 +41,22 @@ fn merge(sheet: &mut Worksheet, (top, left): (u32, u16), (bottom, right): (u32, 
 fn write_formatted(sheet: &mut Worksheet, (row, column): (u32, u16), number: f64, code: &str) {
     let format = Format::new().set_num_format(code);
     sheet.write_with_format(row, column, number, &format).expect("a cell");
+}
+
+/// Replaces a text in a workbook's XML, to make files that the writer does not offer.
+fn edited(file: &[u8], from: &str, to: &str) -> Vec<u8> {
+    let mut parts = zip::ZipArchive::new(Cursor::new(file)).expect("a zip");
+    let (mut copy, mut is_found) = (zip::ZipWriter::new(Cursor::new(Vec::new())), false);
+    for index in 0..parts.len() {
+        let part = parts.by_index(index).expect("a part");
+        let name = part.name().expect("a name").to_string();
+        let xml = read_to_string(part).expect("text");
+        is_found |= xml.contains(from);
+        copy.start_file(name, zip::write::SimpleFileOptions::default()).expect("a part");
+        copy.write_all(xml.replace(from, to).as_bytes()).expect("written");
+    }
+    assert!(is_found, "{from}");
+    copy.finish().expect("a zip").into_inner()
 }
 
 fn table(file: &[u8]) -> Result<Table<String>, String> {
@@ -97,12 +115,14 @@ fn rows_on_several_sheets_are_refused_and_a_hidden_sheet_is_noted() {
         fill(book.add_worksheet().set_hidden(is_hidden), second);
         book.save_to_buffer().expect("a workbook")
     };
-    for second in [TWO_ROWS, "name,code,tonnes(万吨)\nz,A3,1"] {
+    let repeated_heading = "code,name,tonnes,tonnes\nA3,z,1,2";
+    for second in [TWO_ROWS, "name,code,tonnes(万吨)\nz,A3,1", repeated_heading] {
         let expected = "several sheets contain rows of this table: Sheet1, Sheet2";
         assert_refused(&file(TWO_ROWS, second, false), expected);
     }
     let (rows, only) = (["A1 x 13", "A2 y 27"], |name: &str| [Note::OneSheet(name.to_owned())]);
     assert_read(&file("code,name\n制表人：", TWO_ROWS, false), &rows, &only("Sheet2"));
+    assert_read(&file(TWO_ROWS, "code,name\n注：一\n二", false), &rows, &only("Sheet1"));
     assert_read(&file(TWO_ROWS, TWO_ROWS, true), &rows, &only("Sheet1"));
 }
 
@@ -156,6 +176,11 @@ fn signatures_and_remarks_are_noted_and_totals_are_refused() {
 fn a_row_with_a_value_is_never_taken_for_a_remark() {
     assert_read("name,code\n备注,A1\n".as_bytes(), &["A1 备注"], &[]);
     assert_refused(&book("name,code,tonnes\n注：,,5", |_| ()), "line 2, column code: the cell is");
+    assert_read("name,code\n备注,A-1\n".as_bytes(), &["A-1 备注"], &[]);
+    for amount in ["5吨", "¥5"] {
+        let file = book(&format!("name,code,tonnes\n注：,,{amount}"), |_| ());
+        assert_refused(&file, "line 2, column ");
+    }
     assert_refused(&book("code,name\n注：一\n,x", |_| ()), "line 3, column code: the cell is");
 }
 
@@ -185,4 +210,24 @@ fn hidden_rows_and_columns_are_read_and_noted() {
     });
     let notes = [Note::HiddenRows { count: 1, line: 3 }, Note::HiddenColumns("tonnes".to_owned())];
     assert_read(&file, &["A1 x 13", "A2 y 27"], &notes);
+}
+
+#[test]
+fn zero_is_a_true_result_if_the_workbook_was_computed_on_saving() {
+    let file = book(TWO_ROWS, |sheet| _ = sheet.write(2, 2, Formula::new("=C2-13")).expect("0"));
+    let with = |settings| edited(&file, r#"fullCalcOnLoad="1""#, settings);
+    assert_read(&with(r#"calcMode="manual""#), &["A1 x 13", "A2 y 0"], &[]);
+    assert_refused(&with(r#"calcMode="manual" calcOnSave="0""#), "line 3, column tonnes: the file");
+}
+
+#[test]
+fn a_row_that_is_wider_than_a_sheet_is_refused() {
+    let file = book(TWO_ROWS, |sheet| merge(sheet, (1, 3), (2, 16_383), "z"));
+    assert_read(&file, &["A1 x 13", "A2 y 27"], &[]);
+    let range = r#"<mergeCell ref="D2:XFD3"/>"#;
+    let far_cell = edited(&book(TWO_ROWS, |_| ()), r#"r="C2""#, r#"r="ZZZZ2""#);
+    for file in [edited(&file, range, &range.repeat(2)), far_cell] {
+        let message = table(&file).expect_err("too wide");
+        assert!(message.contains("not a readable xlsx workbook"), "{message}");
+    }
 }
