@@ -4,6 +4,7 @@ use crate::cells::Record;
 use crate::characters::{half_width, is_blank, key, typed};
 use crate::column::Holds;
 use crate::row::Head;
+use crate::units;
 
 /// The labels with which such a line begins, in normalized form.
 #[rustfmt::skip]
@@ -24,7 +25,8 @@ const SIGNED: [&str; 5] = ["签字", "签名", "签章", "盖章", "公章"];
 /// number or code in any of the table's columns. If the previous row was a signature or a remark
 /// (`follows_footer`), a single text needs no label, because a remark may have several lines.
 pub(crate) fn is_footer(head: &Head, record: &Record, follows_footer: bool) -> bool {
-    if has_values(head, record) {
+    // A remark about another currency changes the meaning of the amounts, so it must not be skipped.
+    if has_values(head, record) || record.cells().any(units::mentions_other_money) {
         return false;
     }
     let mut filled = record.cells().filter(|cell| !cell.trim_matches(is_blank).is_empty());

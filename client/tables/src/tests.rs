@@ -274,6 +274,16 @@ fn units_of_another_size_are_refused_wherever_they_stand() {
 }
 
 #[test]
+fn a_remark_about_another_currency_below_the_table_is_not_skipped() {
+    let file = |remark: &str| format!("code,name,tonnes,price_yuan,date\nA1,x,1,,\n{remark},,,,\n");
+    assert_eq!(rows(file("备注：部分数据").as_bytes()).len(), 1);
+    for remark in ["单位：分", "注：金额以美元计", "Unit: USD"] {
+        let told = refused(&file(remark));
+        assert!(told.starts_with("line 3"), "{remark}: {told}");
+    }
+}
+
+#[test]
 fn what_is_written_is_read_back_the_same() {
     let values = ["=1+1", "@home", "'=x", "-5", "0012", "914403001922038216", "1E5", "a\"b\", c"];
     let header: Vec<&str> = COLUMNS.iter().map(|column| column.name).collect();

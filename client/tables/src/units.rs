@@ -72,6 +72,15 @@ pub(crate) fn mentions_multiple(text: &str) -> bool {
     is_multiple(text) || after_powers.any(|rest| UNITS.iter().any(|unit| rest.starts_with(unit)))
 }
 
+/// Returns whether a sentence mentions a fraction of a yuan or a foreign currency, as in 单位：分.
+pub(crate) fn mentions_other_money(text: &str) -> bool {
+    const CURRENCIES: [&str; 4] = ["美元", "欧元", "港元", "港币"];
+    const WORDS: [&str; 6] = ["角", "分", "fen", "usd", "eur", "hkd"];
+    let text = text.to_lowercase();
+    CURRENCIES.iter().any(|currency| text.contains(currency))
+        || text.split(|c: char| !c.is_alphanumeric()).any(|word| WORDS.contains(&word))
+}
+
 /// Returns whether a heading names the column that states each row's unit.
 pub(crate) fn is_heading(heading: &str) -> bool {
     HEADINGS.contains(&key(heading).as_str())
