@@ -1,11 +1,12 @@
 """Business on the registry, and the check that none of it is ever lost."""
 
 import csv
+from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 
 from checks import require, require_equal
 from cluster import Cluster
-from pages import REPOSITORY, Command, Section
+from pages import REPOSITORY, Command, Section, runbook
 from terminal import Json
 
 DAY = "2021-12-16"
@@ -14,6 +15,7 @@ FIRMS = 60
 OFFICER = "registry-officer-1"
 CHECKER = "registry-officer-2"
 EXIT_REJECTED = 3
+BEIJING = timezone(timedelta(hours=8))
 
 
 class Books:
@@ -48,6 +50,19 @@ class Books:
         self.cluster.approve(self.cluster.office.query(switch.typed_by(OFFICER)), show, approve)
         self.cluster.office.run(self._next_deposit(), EXIT_REJECTED)
         self._depositor = "bank-102"
+        self._enter_calendar()
+
+    def _enter_calendar(self) -> None:
+        """Enters the coming calendar, without which strict controls raise an alarm in December."""
+        today = datetime.now(BEIJING)
+        year = today.year + (today.month > 1)
+        enter, show, approve = runbook("calendar-missing", "Steps").commands(
+            "parameter set", "control show", "control approve"
+        )
+        # The holidays must not have passed yet, even if the test runs in January.
+        enter = enter.filled({"2027": year, "01-01..01-03": "10-01..10-07"}).typed_by(OFFICER)
+        proposal = self.cluster.office.query(enter)
+        self.cluster.approve(proposal, show.typed_by(CHECKER), approve.typed_by(CHECKER))
 
     def _next_deposit(self) -> Command:
         return Command(
