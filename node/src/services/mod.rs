@@ -1,6 +1,6 @@
 //! The client port's gRPC services. They contain no business rules.
 //!
-//! Each service decodes a request, calls the cluster through the [`gateway`] and encodes the
+//! Each service decodes a request, calls the cluster through `rpc::gateway` and encodes the
 //! response. The gate authorises every call before it reaches a service.
 
 mod alarms;
