@@ -82,7 +82,7 @@ pub(super) async fn are_booked_once(cluster: &Cluster) -> anyhow::Result<()> {
     let reused = [&to[..], &["--request-id", "letter-9"]].concat();
     let refused = cluster.registryctl("registry-officer-1", reused).await;
     let told = refused.expect_err("another request's id").to_string();
-    assert!(told.contains("was carried out") && told.contains("`events list`"), "{told}");
+    assert!(told.contains("was applied at log index") && told.contains("`events list`"), "{told}");
     assert_eq!(available(one).await?, booked);
     Ok(())
 }

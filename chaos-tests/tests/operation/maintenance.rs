@@ -35,7 +35,8 @@ async fn a_city_is_taken_out_stopped_and_brought_back_under_load() -> anyhow::Re
     // A second city cannot leave, and nothing else changes meanwhile.
     let both = ["failover", "leave", "--city", "wuhan", "--document", "change 8"];
     let refused = cluster.by_two_operators(&both).await.expect_err("one city is out");
-    assert!(refused.to_string().contains("shanghai is out already"), "{refused}");
+    let refused = refused.to_string();
+    assert!(refused.contains("CITY_OUT") && refused.contains("shanghai is"), "{refused}");
 
     let nodes = cluster.nodes_in("shanghai");
     for id in &nodes {
@@ -114,7 +115,10 @@ async fn a_return_that_waits_for_dead_nodes_is_taken_back_and_others_take_their_
     assert_eq!(voters(&out), [[21, 22, 23]]);
     assert!(out.one_city.is_some_and(|one| !one.returning));
     let told = cluster.registryctl("operator-1", ["cluster", "record"]).await?;
-    assert!(told.contains("durable in wuhan only: shanghai is out (change 7)"), "{told}");
+    assert!(
+        told.contains("durable in wuhan only: shanghai is out of the quorum (change 7)"),
+        "{told}"
+    );
 
     for (new, dead) in [("14", "12"), ("15", "13")] {
         let id = new.parse()?;

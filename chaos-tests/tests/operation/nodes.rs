@@ -44,7 +44,7 @@ async fn a_node_takes_the_place_of_another_also_of_the_leader_under_load() -> an
     // The old one comes back, is refused, and its id is never used again.
     cluster.restart(old).await?;
     let refused = cluster.admit(old, &leader.city).await.expect_err("retired").to_string();
-    assert!(refused.contains("NODE_ID_USED") && refused.contains("never used twice"), "{refused}");
+    assert!(refused.contains("NODE_ID_USED") && refused.contains("cannot be reused"), "{refused}");
     cluster.kill(old)?;
     all_are_well(&cluster).await
 }
@@ -66,7 +66,7 @@ async fn a_node_that_cannot_join_is_refused_and_nothing_changes() -> anyhow::Res
     assert_eq!(digest, before);
     cluster.admit(14, "shanghai").await?;
     let refused = seat(&cluster, "14", "21").await.expect_err("another city").to_string();
-    assert!(refused.contains("a place is taken within a city"), "{refused}");
+    assert!(refused.contains("only replace a voter of its own city"), "{refused}");
     let retired = ["cluster", "retire", "--node-id", "14"];
     cluster.registryctl("operator-1", retired).await?;
     record(&cluster, "the node to be let go", |topology| {

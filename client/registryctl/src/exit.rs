@@ -1,5 +1,6 @@
 //! Exit codes, and how errors are printed.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::process::ExitCode;
 
@@ -15,7 +16,7 @@ use serde_json::{Value, json};
 use tonic::Code;
 
 use crate::advice::{self, AdviceContext};
-use crate::language::say;
+use crate::language::{say, translate};
 use crate::output::{self, Format};
 use crate::words::with_readable_times;
 use crate::write_outcome::{Interrupted, RequestOutcome};
@@ -117,9 +118,14 @@ pub(crate) fn report(error: &anyhow::Error, format: Format, asked: &AdviceContex
     ExitCode::from(code(error))
 }
 
-/// Joins the error and its causes, without the location, advice and outcome. A cause that an outer
-/// error already quotes is not repeated.
-fn message(error: &anyhow::Error) -> String {
+/// Returns the error's message as people read it.
+pub(crate) fn message(error: &anyhow::Error) -> String {
+    joined_causes(error, say)
+}
+
+/// Joins the error and its causes, without the location, advice and outcome, and passes each
+/// through `word`. A cause that an outer error already quotes is not repeated.
+fn joined_causes(error: &anyhow::Error, word: fn(&str) -> Cow<'_, str>) -> String {
     let place = error.downcast_ref::<Place>().map(|place| place.0.as_str());
     let advice = error.downcast_ref::<Advice>().map(|advice| advice.0.as_str());
     let outcome = error.downcast_ref::<RequestOutcome>().map(|outcome| outcome.text.as_str());
@@ -130,7 +136,7 @@ fn message(error: &anyhow::Error) -> String {
             told.push(part);
         }
     }
-    let told: Vec<_> = told.iter().map(|part| say(part)).collect();
+    let told: Vec<_> = told.iter().map(|part| word(part)).collect();
     told.join(": ")
 }
 
@@ -176,7 +182,7 @@ pub(crate) fn as_json(error: &anyhow::Error, asked: &AdviceContext) -> Value {
     let mut object = json!({
         "reason": reason(error),
         "field": "",
-        "message": message(error),
+        "message": joined_causes(error, translate),
         "code": Value::Null,
         "exit_code": code(error),
         "hint": hint(error, asked),

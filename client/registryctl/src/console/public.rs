@@ -121,7 +121,7 @@ impl PublicRequest {
     async fn read(&self, site: &Site) -> Result<PublicResponse> {
         let (answer, next) = match self.form {
             Form::Json => {
-                let json = told::for_people(self.view.json(site, &self.asked).await?);
+                let json = told::for_programs(self.view.json(site, &self.asked).await?);
                 (PublicResponse::json(StatusCode::OK, &json), self.next(&json))
             }
             // A CSV file cannot say that its data is stale, so a quorum must confirm the data.

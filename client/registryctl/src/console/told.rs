@@ -19,7 +19,13 @@ const SENTENCES: [&str; 11] = [
 ];
 
 pub(super) fn for_people(mut answer: Value) -> Value {
-    tell(&mut answer, false);
+    tell(&mut answer, &SENTENCES, false);
+    answer
+}
+
+/// Escapes the invisible characters of a result that programs also read, and rewords nothing.
+pub(super) fn for_programs(mut answer: Value) -> Value {
+    tell(&mut answer, &[], false);
     answer
 }
 
@@ -28,7 +34,7 @@ pub(super) fn for_people(mut answer: Value) -> Value {
 pub(super) fn fault(error: &anyhow::Error, site: &Site) -> Value {
     let asked = AdviceContext { task: Task::Read, role: site.holder.role.clone() };
     let mut told = exit::as_json(error, &asked);
-    told["message"] = with_readable_times(told["message"].as_str().unwrap_or_default()).into();
+    told["message"] = with_readable_times(&exit::message(error)).into();
     // A wall display must not reveal node addresses or file names.
     if site.menu.is_wall {
         told = ["reason", "hint", "exit_code"]
@@ -52,14 +58,16 @@ pub(super) fn date(stamp: &mut Value, asked_at_ms: i64) {
     };
 }
 
-fn tell(value: &mut Value, is_sentence: bool) {
+fn tell(value: &mut Value, sentence_keys: &[&str], is_sentence: bool) {
     match value {
         Value::String(text) if is_sentence => *text = output::visible_lines(&say(text)),
         Value::String(text) => *text = output::visible_lines(text),
-        Value::Array(items) => items.iter_mut().for_each(|item| tell(item, is_sentence)),
+        Value::Array(items) => {
+            items.iter_mut().for_each(|item| tell(item, sentence_keys, is_sentence))
+        }
         Value::Object(fields) => {
             for (key, value) in fields {
-                tell(value, SENTENCES.contains(&key.as_str()));
+                tell(value, sentence_keys, sentence_keys.contains(&key.as_str()));
             }
         }
         Value::Null | Value::Bool(_) | Value::Number(_) => {}
@@ -78,6 +86,14 @@ mod tests {
             date(&mut stamp, 900);
             assert_eq!(stamp["as_of_ms"], as_of_ms);
         }
+    }
+
+    #[test]
+    fn pages_get_plain_english_and_programs_get_the_released_sentence() {
+        let answer = json!({ "does": "end freeze 3 (D-1)", "name": "end freeze 3 (D-1)" });
+        let shown = json!({ "does": "lift freeze 3 (D-1)", "name": "end freeze 3 (D-1)" });
+        assert_eq!(for_people(answer.clone()), shown);
+        assert_eq!(for_programs(answer.clone()), answer);
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! The Chinese catalogue, in gettext's format.
+//! The catalogues, in gettext's format: Chinese translations, and plain English for sentences that
+//! cannot be reworded in the source.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -12,34 +13,44 @@ use super::template::{ENDS, Template};
 /// The Chinese catalogues of sentences. There is one each for help, this program, the client
 /// library, the nodes, `bank import` and the exceptions report.
 ///
-/// The last catalogue has the sentences that only nodes of older releases send. It is edited by
-/// hand.
-pub(super) const SENTENCES: [(&str, &str); 7] = [
+/// The last two catalogues are edited by hand. One has the sentences that only nodes of older
+/// releases send, and the other has the sentences that are composed from single words.
+pub(super) const SENTENCES: [(&str, &str); 8] = [
     ("help.po", include_str!("../../zh/help.po")),
     ("registryctl.po", include_str!("../../zh/registryctl.po")),
     ("client.po", include_str!("../../zh/client.po")),
     ("node.po", include_str!("../../zh/node.po")),
     ("bank-import.po", include_str!("../../zh/bank-import.po")),
     ("exceptions.po", include_str!("../../zh/exceptions.po")),
-    ("older-nodes.po", include_str!("../../zh/older-nodes.po")),
+    (OLDER_NODES, include_str!("../../zh/older-nodes.po")),
+    ("composed.po", include_str!("../../zh/composed.po")),
 ];
+pub(super) const OLDER_NODES: &str = "older-nodes.po";
 /// The titles of fields by key, and the names of enum values by wire name.
 pub(super) const FIELDS: &str = include_str!("../../zh/fields.po");
 /// The catalogue for the console's pages. The pages substitute the arguments themselves, in the
 /// browser.
 pub(super) const PAGES: &str = include_str!("../../zh/console.po");
+/// Plain English for sentences that are also JSON or CSV values, or that the ledger stores.
+pub(super) const RELEASED: &str = include_str!("../../en/released.po");
 
 /// The maximum nesting depth of translated arguments.
 const DEPTH: usize = 6;
 
-static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::load);
+static CHINESE: LazyLock<Catalogue> = LazyLock::new(|| Catalogue {
+    fields: entries(FIELDS).into_iter().collect(),
+    translates_system_errors: true,
+    ..Catalogue::load(&SENTENCES.map(|(_, file)| file))
+});
+static PLAIN_ENGLISH: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::load(&[RELEASED]));
 
 #[derive(Default)]
 struct Catalogue {
     whole: HashMap<String, String>,
-    /// Pairs of English and Chinese templates, with the most specific first.
+    /// Pairs of source and display templates, with the most specific first.
     templates: Vec<(Template, Template)>,
     fields: HashMap<String, String>,
+    translates_system_errors: bool,
 }
 
 /// Parses a catalogue. It skips the source comments, which only translators need.
@@ -48,7 +59,7 @@ pub(super) fn read(text: &str) -> Result<Catalog, POParseError> {
     po_file::parse_from_reader_with_option(text.as_bytes(), &options)
 }
 
-/// Returns the English and Chinese of each translated entry.
+/// Returns the source text and the display text of each translated entry.
 pub(super) fn entries(text: &str) -> Vec<(String, String)> {
     // The catalogues are embedded, and a test fails if one cannot be parsed.
     let Ok(catalog) = read(text) else { return Vec::new() };
@@ -60,9 +71,9 @@ pub(super) fn entries(text: &str) -> Vec<(String, String)> {
 }
 
 impl Catalogue {
-    fn load() -> Self {
+    fn load(files: &[&str]) -> Self {
         let mut all = Self::default();
-        for (_, file) in SENTENCES {
+        for file in files {
             for (en, zh) in entries(file) {
                 match (Template::parse(&en), Template::parse(&zh)) {
                     (Some(en), Some(zh)) if en.has_arguments() => all.templates.push((en, zh)),
@@ -71,7 +82,6 @@ impl Catalogue {
             }
         }
         all.templates.sort_by_key(|(en, _)| std::cmp::Reverse(en.own_bytes()));
-        all.fields.extend(entries(FIELDS));
         all
     }
 
@@ -106,7 +116,9 @@ impl Catalogue {
         if let Some((reason, said)) = after_reason(text) {
             return self.sentence(said, depth).map(|said| format!("{reason}{said}"));
         }
-        if let Some(zh) = system::error(text) {
+        if self.translates_system_errors
+            && let Some(zh) = system::error(text)
+        {
             return Some(zh);
         }
         let inner = |text: &str| self.sentence(text, depth.checked_sub(1)?);
@@ -135,9 +147,13 @@ fn unescaped(text: &str) -> String {
 }
 
 pub(super) fn sentence(text: &str) -> Option<String> {
-    CATALOGUE.sentence(text, DEPTH)
+    CHINESE.sentence(text, DEPTH)
+}
+
+pub(super) fn plain_english(text: &str) -> Option<String> {
+    PLAIN_ENGLISH.sentence(text, DEPTH)
 }
 
 pub(super) fn field(name: &str) -> Option<&'static str> {
-    CATALOGUE.fields.get(name).map(String::as_str)
+    CHINESE.fields.get(name).map(String::as_str)
 }

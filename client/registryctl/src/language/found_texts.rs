@@ -90,7 +90,12 @@ pub(super) fn in_pages(root: &Path, folder: &str, found: &mut Found) {
     });
 }
 
-fn each_source(root: &Path, folder: &str, ending: &str, work: &mut impl FnMut(&str, &str)) {
+pub(super) fn each_source(
+    root: &Path,
+    folder: &str,
+    ending: &str,
+    work: &mut impl FnMut(&str, &str),
+) {
     let mut names: Vec<_> = fs::read_dir(root.join(folder))
         .expect("a folder of the sources")
         .map(|entry| entry.expect("readable").file_name().into_string().expect("UTF-8"))

@@ -4,12 +4,17 @@
 //! `zh/*.po`, which maps each English text, with its arguments in braces, to the Chinese. This also
 //! translates messages from the client library and from nodes of any release. A text that is not in
 //! the catalogue is shown in English. JSON output is always English.
+//!
+//! Some English sentences cannot change, because they are JSON or CSV values or are stored in the
+//! ledger. `en/released.po` maps them to the plain English that people read.
 
 mod catalogue;
 #[cfg(test)]
 mod found_texts;
 #[cfg(test)]
 mod pages_tests;
+#[cfg(test)]
+mod released_tests;
 mod system;
 mod template;
 #[cfg(test)]
@@ -105,12 +110,13 @@ impl Language {
             .unwrap_or_default()
     }
 
-    /// Translates a sentence into this language.
+    /// Returns a sentence as people read it in this language.
     pub(crate) fn say(self, text: &str) -> Cow<'_, str> {
-        match self {
-            Self::En => Cow::Borrowed(text),
-            Self::Zh => catalogue::sentence(text).map_or(Cow::Borrowed(text), Cow::Owned),
-        }
+        let shown = match self {
+            Self::En => catalogue::plain_english(text),
+            Self::Zh => catalogue::sentence(text),
+        };
+        shown.map_or(Cow::Borrowed(text), Cow::Owned)
     }
 
     /// Returns the translated title for a field key or for the full wire name of an enum value.
@@ -122,9 +128,18 @@ impl Language {
     }
 }
 
-/// Translates a sentence into the selected language.
+/// Returns a sentence as people read it in the selected language.
 pub(crate) fn say(text: &str) -> Cow<'_, str> {
     chosen().say(text)
+}
+
+/// Translates a sentence into the selected language, but never rewords English. Use it for text
+/// that also becomes a JSON or CSV value.
+pub(crate) fn translate(text: &str) -> Cow<'_, str> {
+    match chosen() {
+        Language::En => Cow::Borrowed(text),
+        Language::Zh => say(text),
+    }
 }
 
 /// Marks a single word as needing a translation. The test for missing translations finds sentences

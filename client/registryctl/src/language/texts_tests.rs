@@ -195,6 +195,10 @@ fn both_languages_have_the_same_arguments() {
 const STATES: [&str; 8] =
     ["leader", "follower", "candidate", "learner", "aside", "fenced", "voter", "retired"];
 
+/// The roles that a TLS certificate can name.
+const ROLES: &str =
+    "node exchange registry bank firm operator auditor province platform display bridge";
+
 /// The package that callers see.
 const PUBLIC: &str = "registry.v1";
 
@@ -215,6 +219,9 @@ fn fields() -> Found {
     }
     for state in STATES {
         found.insert(state.to_owned(), "proto/registry/v1/cluster.proto".to_owned());
+    }
+    for role in ROLES.split(' ') {
+        found.insert(format!("role_{role}"), "docs/reference/access.md".to_owned());
     }
     for reason in crate::output::HELD_FOR {
         found.insert(reason.to_owned(), "docs/reference/errors.md".to_owned());
@@ -272,6 +279,34 @@ fn composed_texts_are_told_sentence_by_sentence() {
     ];
     for (en, zh) in cases {
         assert_eq!(Language::Zh.say(en), zh);
+    }
+}
+
+#[test]
+fn an_audit_finding_with_a_one_word_label_is_told_in_chinese() {
+    let mut labels = Vec::new();
+    found_texts::each_source(&root(), "client/audit/src", ".rs", &mut |_, source| {
+        let calls = source.split("Violation::new(").skip(1);
+        let quoted = calls.filter_map(|call| call.trim_start().strip_prefix('"')?.split_once('"'));
+        labels.extend(quoted.map(|(label, _)| label.to_owned()).filter(|of| !of.contains(' ')));
+    });
+    assert!(labels.iter().any(|label| label == "pledge"), "{labels:?}");
+    labels.retain(|label| {
+        Language::Zh.say(&format!("event 7: {label}: expected 1, found 2")).contains(label.as_str())
+    });
+    assert_eq!(labels, [""; 0], "add them to composed.po");
+    assert_eq!(Language::Zh.say("platform"), "platform", "a value that users type");
+}
+
+#[test]
+fn every_cluster_change_has_a_chinese_name() {
+    let source = root().join("node/ledger/src/cluster/topology.rs");
+    let source = std::fs::read_to_string(source).expect("the source");
+    let quoted = source.split("=> \"").skip(1).filter_map(|rest| rest.split('"').next());
+    let codes: Vec<&str> = quoted.filter(|code| *code == code.to_uppercase()).collect();
+    assert!(codes.contains(&"RULES_ACTIVATED"), "{codes:?}");
+    for code in codes {
+        assert!(!Language::Zh.say(code).is_ascii(), "add {code} to composed.po");
     }
 }
 

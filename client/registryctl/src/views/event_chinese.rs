@@ -4,6 +4,7 @@ use registry_client::proto::{Event, Posting};
 use serde_json::{Map, Value};
 
 use super::message;
+use crate::language::say;
 use crate::output::{Record, title};
 
 /// Returns the fields of an event, with enum values in the user's language.
@@ -25,6 +26,8 @@ pub(super) fn fields(fields: &Map<String, Value>) -> String {
             Value::String(text) if text.len() == 64 && text.is_ascii() => {
                 format!("{}…", &text[..16])
             }
+            // The kind of a cluster change is a code in a text field, not an enum value.
+            Value::String(code) if key == "change" => say(code).into_owned(),
             _ => Record::default().with(key.clone(), value.clone()).words(key),
         };
         (!text.is_empty()).then(|| format!("{}={text}", title(key)))
@@ -54,4 +57,17 @@ pub(super) fn posting(posting: &Posting, with_account: bool) -> String {
         (!text.is_empty()).then(|| format!("{before}{text}{after}"))
     });
     parts.collect::<Vec<String>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::language::{Language, reading};
+
+    #[test]
+    fn a_cluster_change_is_named_in_chinese() {
+        let content = Map::from_iter([("change".to_owned(), "RULES_ACTIVATED".into())]);
+        let shown = reading(Language::Zh, || fields(&content));
+        assert!(shown.ends_with("=启用规则版本"), "{shown}");
+    }
 }

@@ -4,7 +4,7 @@ use registry_client::amount::format_fen;
 use registry_client::journal::exceptions::{Controls, Exception, Level, Report};
 use serde_json::Value;
 
-use crate::language::{self, say};
+use crate::language::{self, translate};
 use crate::output::{Page, Record, moment, title};
 
 /// The keys of the values that are printed below the description of an entry in the exceptions
@@ -73,7 +73,7 @@ fn with_paragraph(line: &Exception) -> Record {
 /// in the user's language.
 fn record(line: Option<&Exception>) -> Record {
     let text = |field: fn(&Exception) -> &str| line.map_or("", field);
-    let kind_title = say(text(|line| line.kind.title())).into_owned();
+    let kind_title = translate(text(|line| line.kind.title())).into_owned();
     let level = line.map_or("", |line| level_title(line.kind.level())).to_owned();
     let operation = text(|line| &line.operation);
     let operation_title = language::chosen().field(operation).unwrap_or(operation).to_owned();
@@ -91,7 +91,7 @@ fn record(line: Option<&Exception>) -> Record {
         .with("instrument", line.and_then(|line| line.instrument).map(|code| code.to_string()))
         .with_words("operation", operation, operation_title)
         .with_words("level", text(|line| line.kind.level().code()), level)
-        .with("description", say(text(|line| &line.description)).into_owned())
+        .with("description", translate(text(|line| &line.description)).into_owned())
         .with("document", text(|line| &line.document))
         .with_detail("kind_title", kind_title)
         .with_detail("beijing_time", moment("ledger_time_ms", &time))

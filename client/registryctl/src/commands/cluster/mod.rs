@@ -46,8 +46,8 @@ pub(crate) enum ClusterCommand {
     /// responds), `NO LEADER` (no responding node is the leader of the newest term) and `THE LEADER
     /// HEARS NO QUORUM` (the nodes may respond to this host, but not to the leader).
     ///
-    /// `NOTHING HAS BEEN COMMITTED IN THE LAST SECONDS`: see `registryctl runbook commits-stall`.
-    /// `MEMBERSHIP IS NOT AS THE LAYOUT DEMANDS` or `THE CLUSTER IS SPLIT`: see `registryctl
+    /// `NOTHING HAS BEEN COMMITTED RECENTLY`: see `registryctl runbook commits-stall`.
+    /// `THE VOTERS DO NOT MATCH THE LAYOUT` or `THE CLUSTER IS SPLIT`: see `registryctl
     /// runbook membership-wrong`. `NOT BOOTSTRAPPED`: form the cluster with `cluster bootstrap`.
     ///
     /// The command queries the endpoints and the members that they report. It detects hung disks

@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::account_arg::own_account;
 use crate::args::Global;
 use crate::context::{Caller, Source};
-use crate::language::titled;
+use crate::language::{self, titled};
 use crate::output::{Page, Record};
 
 pub(crate) fn run(global: &Global) -> Result<Page> {
@@ -44,8 +44,11 @@ pub(in crate::commands) fn whose(identity: &Identity) -> Result<Record> {
     let holder = identity.holder()?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
     let expired = u128::try_from(holder.expires_at_ms).is_ok_and(|end| end < now.as_millis());
+    // Show the role's English name too, because users type it.
+    let title = language::chosen().field(&format!("role_{}", holder.role));
+    let role = title.map_or(holder.role.clone(), |title| format!("{title}（{}）", holder.role));
     Ok(Record::default()
-        .with("role", holder.role)
+        .with_words("role", holder.role, role)
         .with("name", holder.name)
         .with("issuer", holder.issuer)
         .with("expires_at_ms", holder.expires_at_ms)
@@ -96,5 +99,10 @@ mod tests {
         let global = cli(format!("registryctl whoami --identity {folder}/firm-17-a")).global;
         let told = run(&global).expect("an answer").json();
         assert_eq!((&told["name"], &told["account_id"]), (&"17-a".into(), &17.into()));
+
+        let identity = global.connection.caller().expect("a caller").1.identity().expect("files");
+        let shown = language::reading(language::Language::Zh, || whose(&identity)).expect("read");
+        assert_eq!(shown.words("role"), "企业（firm）");
+        assert_eq!(shown.into_json()["role"], "firm");
     }
 }
