@@ -10,8 +10,11 @@
 //!   This stops other users of the machine. A cookie would also be sent to servers on other ports.
 //! - The browser is opened through a file that only its user can read, because other users can read
 //!   command lines.
-//! - Only GET and HEAD are served, without CORS headers, on fixed routes with fixed parameters.
-//!   This stops writes, cross-site reads, and flags such as `--out`.
+//! - Routes and their parameters are fixed, and responses have no CORS headers. This stops
+//!   cross-site reads, and flags such as `--out`.
+//! - Only GET and HEAD are served, except that a console with forms accepts POST below `/api/`. A
+//!   POST needs the key, and an `Origin` that is the console's own (otherwise 403). This stops
+//!   another site from submitting a form even if it has learned the key.
 //! - Responses carry a content security policy with trusted types, `no-store`, `nosniff`,
 //!   `no-referrer`, COOP and CORP. This stops markup in names, external resources and framing.
 //! - Invisible and bidirectional characters are shown as escape codes, so that one name cannot pass
@@ -81,16 +84,22 @@ pub(super) struct Guard {
     /// the browser already rejects the certificate under any other host name.
     hosts: Option<[String; 2]>,
     key: Option<Key>,
+    accepts_writes: bool,
 }
 
 impl Guard {
     pub(super) fn on_loopback(port: u16, key: Key) -> Self {
         let hosts = ["127.0.0.1", "localhost"].map(|host| format!("{host}:{port}"));
-        Self { hosts: Some(hosts), key: Some(key) }
+        Self { hosts: Some(hosts), key: Some(key), accepts_writes: false }
+    }
+
+    /// Also accepts POST requests from the console's own pages.
+    pub(super) fn with_writes(self) -> Self {
+        Self { accepts_writes: self.hosts.is_some(), ..self }
     }
 
     pub(super) fn behind_tls(key: Option<Key>) -> Self {
-        Self { hosts: None, key }
+        Self { hosts: None, key, accepts_writes: false }
     }
 
     fn refusal(&self, request: &Request) -> Option<Response> {
@@ -101,14 +110,26 @@ impl Guard {
         if !self.hosts.as_ref().is_none_or(is_ours) {
             return Some(StatusCode::MISDIRECTED_REQUEST.into_response());
         }
-        if ![Method::GET, Method::HEAD].contains(request.method()) {
+        let is_data = request.uri().path().starts_with("/api/");
+        let is_write = self.accepts_writes && is_data && request.method() == Method::POST;
+        if is_write && !is_same_origin(headers) {
+            return Some(StatusCode::FORBIDDEN.into_response());
+        }
+        if !is_write && ![Method::GET, Method::HEAD].contains(request.method()) {
             let allowed = [(header::ALLOW, "GET, HEAD")];
             return Some((StatusCode::METHOD_NOT_ALLOWED, allowed).into_response());
         }
-        let is_data = request.uri().path().starts_with("/api/");
         let lacks_key = self.key.as_ref().is_some_and(|key| !key.is_in(headers));
         (is_data && lacks_key).then(|| StatusCode::UNAUTHORIZED.into_response())
     }
+}
+
+/// Returns whether the request has exactly one `Origin`, which names the host that it was sent to.
+fn is_same_origin(headers: &HeaderMap) -> bool {
+    let origins: Vec<&HeaderValue> = headers.get_all(header::ORIGIN).iter().collect();
+    let [origin] = origins[..] else { return false };
+    let host = origin.as_bytes().strip_prefix(b"http://");
+    host.is_some() && host == headers.get(header::HOST).map(HeaderValue::as_bytes)
 }
 
 pub(super) async fn check(
