@@ -19,6 +19,7 @@ use crate::commands::controls::exceptions::Exceptions;
 use crate::commands::controls::parameter::ParameterCommand;
 use crate::commands::holder::account::AccountCommand;
 use crate::commands::holder::bank_consent::ConsentCommand;
+use crate::commands::inbox::Inbox;
 use crate::commands::inclusive::InclusiveCommand;
 use crate::commands::instrument::InstrumentCommand;
 use crate::commands::local::completion::Completion;
@@ -138,6 +139,7 @@ pub(crate) enum Command {
     ///
     /// It also shows the source of each connection setting. No node is contacted.
     Whoami,
+    Inbox(Inbox),
     /// View the registry in a browser, or on wall displays.
     ///
     /// By default the pages are served only to this machine. They read with your own certificate

@@ -24,6 +24,7 @@ const LINES: &[&str] = &[
     "pki issue --dir pki --role node --name sh-4 --id 14",
     "pki renew --dir pki --role node --name sh-4 --days 90 --new-key",
     "whoami",
+    "inbox --days 90 --limit 100",
     "console --port 7181 --no-browser --reports drills --published-days days.csv",
     "console --wall settlement --listen 0.0.0.0:7443 --tls-cert w.pem --tls-key w.key --wall-key k",
     "explain",

@@ -65,6 +65,7 @@ impl Task {
             | Command::Signing(SigningCommand::NewKey(_) | SigningCommand::List)
             | Command::Context(_)
             | Command::Whoami
+            | Command::Inbox(_)
             | Command::Console(_)
             | Command::Template(_)
             | Command::Explain(_)

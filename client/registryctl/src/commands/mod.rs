@@ -6,6 +6,7 @@ pub(crate) mod common;
 pub(crate) mod compliance;
 pub(crate) mod controls;
 pub(crate) mod holder;
+pub(crate) mod inbox;
 pub(crate) mod inclusive;
 pub(crate) mod instrument;
 pub(crate) mod local;
@@ -30,6 +31,7 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::Pki(command) => command.run()?,
         Command::Context(command) => command.run(global)?,
         Command::Whoami => local::whoami::run(global)?,
+        Command::Inbox(command) => Box::pin(command.run(global)).await?,
         Command::Console(command) => Box::pin(command.run(cli)).await?,
         Command::Cluster(command) => Box::pin(command.run(global)).await?,
         Command::Failover(command) => Box::pin(command.run(global)).await?,

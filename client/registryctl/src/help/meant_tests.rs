@@ -35,7 +35,7 @@ fn a_command_that_does_not_exist_is_taken_for_the_one_that_is_meant() {
         ("今日价格", "price show, price list"),
         ("查余额", "account get, query overview"),
         ("查询 持仓", "account get, query overview"),
-        ("待办", "control list"),
+        ("待办", "inbox"),
         ("清缴", "compliance apply, compliance surrenders"),
         ("切换", "failover switchover"),
         ("K线", "query candles"),

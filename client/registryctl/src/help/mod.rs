@@ -28,8 +28,9 @@ const WIDTH: usize = 100;
 
 /// The order in which help lists the command groups: business commands first, then commands for
 /// infrastructure.
-const ORDER: [&str; 31] = [
+const ORDER: [&str; 32] = [
     "console",
+    "inbox",
     "account",
     "query",
     "price",

@@ -90,7 +90,7 @@ fn is_of_a_firm(maker: &str) -> bool {
 }
 
 /// Returns the role that may approve the command, or `None` if no role may.
-fn approver(command: &Command, maker: &str) -> Option<&'static str> {
+pub(crate) fn approver(command: &Command, maker: &str) -> Option<&'static str> {
     match command {
         Command::CityLeave(_)
         | Command::CityReturn(_)
