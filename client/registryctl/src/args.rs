@@ -109,6 +109,19 @@ pub(crate) struct Global {
     /// An open connection to the cluster that is reused across commands. The console sets it.
     #[arg(skip)]
     pub(crate) held: Option<Connector>,
+    #[arg(skip)]
+    pub(crate) origin: Origin,
+}
+
+/// Where a command was entered.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Origin {
+    #[default]
+    CommandLine,
+    /// A form of the console, which the person has not confirmed yet.
+    FormPreview,
+    /// A form of the console, which the person has confirmed.
+    Form,
 }
 
 fn request_id(text: &str) -> Result<String, String> {
@@ -140,10 +153,10 @@ pub(crate) enum Command {
     /// It also shows the source of each connection setting. No node is contacted.
     Whoami,
     Inbox(Inbox),
-    /// View the registry in a browser, or on wall displays.
+    /// Work with the registry in a browser, or show it on wall displays.
     ///
-    /// By default the pages are served only to this machine. They read with your own certificate
-    /// and change nothing: where an action is possible, they show the command for it.
+    /// By default the pages are served only to this machine, and act with your own certificate.
+    /// Each routine operation has a form, which shows its effect before you confirm it.
     Console(Console),
     /// Show the cluster's status and leader, and manage its nodes (operator).
     #[command(subcommand)]

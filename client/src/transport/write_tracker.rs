@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::Poll;
 
 use crate::error::{ClientError, is_decided_by_log};
 
@@ -32,12 +33,29 @@ pub struct WriteTracker(Arc<Mutex<State>>);
 struct State {
     summary: WriteSummary,
     is_stopped: bool,
+    /// Whether a write was held back because the tracker is stopped.
+    has_blocked_write: bool,
 }
 
 impl WriteTracker {
     /// Runs a job and records its writes. Writes of tasks that the job spawns are not recorded.
     pub fn track<F: Future>(&self, job: F) -> impl Future<Output = F::Output> + use<F> {
         CURRENT.scope(self.clone(), job)
+    }
+
+    /// Runs a job until it is about to send its first write with a request id, and then drops it.
+    /// Returns the job's result if it ends without such a write.
+    ///
+    /// A program can use this to check its input before a person confirms the write.
+    pub async fn until_first_write<F: Future>(job: F) -> Option<F::Output> {
+        let tracker = Self::default();
+        tracker.state().is_stopped = true;
+        let mut job = std::pin::pin!(tracker.track(job));
+        std::future::poll_fn(|context| match job.as_mut().poll(context) {
+            Poll::Pending if tracker.state().has_blocked_write => Poll::Ready(None),
+            polled => polled.map(Some),
+        })
+        .await
     }
 
     /// Returns the outcomes of the writes so far.
@@ -61,6 +79,7 @@ impl WriteTracker {
         if !state.is_stopped {
             state.summary.unresolved.insert(request_id.to_owned());
         }
+        state.has_blocked_write = state.is_stopped;
         !state.is_stopped
     }
 

@@ -4,6 +4,7 @@ import * as browser from './browser.js';
 import * as cluster from './cluster.js';
 import { drills } from './drills.js';
 import { exceptions } from './exceptions.js';
+import { forms } from './forms/all.js';
 import { guards } from './guards.js';
 import { live } from './live.js';
 import { furnish } from './market.js';
@@ -12,6 +13,8 @@ import { publicWall } from './public.js';
 import { setAside } from './set-aside.js';
 import { truth } from './truth.js';
 import { walls } from './walls.js';
+
+cluster.removePictures();
 
 describe('registryctl console', () => {
   before(async () => {
@@ -32,3 +35,5 @@ describe('registryctl console', () => {
   describe('drills', drills);
   describe('truth', truth);
 });
+
+describe('forms', forms);

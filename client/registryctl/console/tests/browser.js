@@ -39,6 +39,8 @@ function atEnd(t, end) {
   ends.get(t).unshift(end);
 }
 
+export const READ_ONLY = ['--port', '0', '--no-browser', '--read-only'];
+
 /** Runs until the test ends. */
 export async function serve(t, who, flags = ['--port', '0', '--no-browser'], more = {}) {
   const reports = ['--reports', join(OUT, 'drills')];

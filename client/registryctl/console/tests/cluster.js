@@ -15,6 +15,7 @@ export const program = (name) => join(process.env.REGISTRY_PROGRAMS, name);
 export const env = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^REGISTRY_(ENDPOINTS|IDENTITY|CA|CERT|KEY|CLUSTER_ID)$/.test(name))),
   REGISTRYCTL_CONFIG: join(OUT, 'contexts.toml'),
+  XDG_STATE_HOME: join(OUT, 'state'),
   LC_ALL: 'C.UTF-8',
 };
 export const run = (name, args) => promisify(execFile)(name, args, { env, cwd: WORK, maxBuffer: 1 << 28 });
@@ -22,10 +23,12 @@ export const run = (name, args) => promisify(execFile)(name, args, { env, cwd: W
 /** What `first-hour.env` says: a free day, a price, a seller, a buyer, their banks. */
 export const market = {};
 
+export const removePictures = () => rmSync(join(OUT, 'pictures'), { recursive: true, force: true });
+
 export async function start(historyDays) {
   mkdirSync(WORK, { recursive: true });
   await stop();
-  for (const old of ['contexts.toml', 'pictures', 'drills']) rmSync(join(OUT, old), { recursive: true, force: true });
+  for (const old of ['contexts.toml', 'state', 'drills']) rmSync(join(OUT, old), { recursive: true, force: true });
   await run(program('demo'), ['--keep', '--free-ports', '--firms', '400', '--history-days', String(historyDays), '--work-dir', WORK]);
   readMarket();
 }

@@ -7,16 +7,16 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { it } from 'node:test';
-import { look, sees, serve, turn } from './browser.js';
+import { READ_ONLY, look, sees, serve, turn } from './browser.js';
 import { WORK, market, officer, until } from './cluster.js';
 import { MARKUP } from './market.js';
 
-async function ask(site, path, { method = 'GET', ...headers } = {}) {
-  const [reply] = await once(request({ host: '127.0.0.1', port: site.port, path, method, headers, agent: false }).end(), 'response');
+export async function ask(site, path, { method = 'GET', body, ...headers } = {}) {
+  const [reply] = await once(request({ host: '127.0.0.1', port: site.port, path, method, headers, agent: false }).end(body), 'response');
   return { status: reply.statusCode, headers: reply.headers, body: await text(reply) };
 }
 
-const keyOf = (site) => ({ authorization: `Bearer ${site.key}` });
+export const keyOf = (site) => ({ authorization: `Bearer ${site.key}` });
 
 export function guards() {
   it('listens on 127.0.0.1 alone, and answers only under its own names', async (t) => {
@@ -59,8 +59,8 @@ export function guards() {
     assert.ok(!existsSync(file));
   });
 
-  it('only reads, lets no other site read, and has its policy on every answer', async (t) => {
-    const site = await serve(t, 'bank-102');
+  it('only reads with --read-only, lets no other site read, and has its policy on every answer', async (t) => {
+    const site = await serve(t, 'bank-102', READ_ONLY);
     const origin = 'https://other.example';
     const answers = [await ask(site, '/', { method: 'HEAD' }), await ask(site, '/api/now', { origin, ...keyOf(site) }), await ask(site, '/api/now'), await ask(site, '/none')];
     assert.deepEqual(answers.map((of) => of.status), [200, 200, 401, 404]);

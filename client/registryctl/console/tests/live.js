@@ -1,7 +1,7 @@
 // What happens shows without a reload, also in eight tabs and in long lists.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { axe, fits, look, measured, picture, sees, seesRow, serve, took, turn } from './browser.js';
+import { READ_ONLY, axe, fits, look, measured, picture, sees, seesRow, serve, took, turn } from './browser.js';
 import { byTwo, ctl, exchange, market, officer, serving } from './cluster.js';
 import { BUSY_BANK, INSTRUMENT, offerMany, prepareDay } from './market.js';
 
@@ -70,7 +70,7 @@ async function showsTonnesOwed(t) {
 
 export function live() {
   it('follows a day from its opening to its end, held trades first', async (t) => {
-    const site = await serve(t, 'registry-officer-1');
+    const site = await serve(t, 'registry-officer-1', READ_ONLY);
     const page = await look(t, site, 'settlement');
     await sees(page, '.when', 'has not opened a settlement day for today');
     const { DAY, BUYER, SELLER_BANK } = market;

@@ -4,7 +4,7 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { DESK, PHONE, axe, isRead, look, measured, overflows, picture, sees, serve, turn } from './browser.js';
+import { DESK, PHONE, READ_ONLY, axe, isRead, look, measured, overflows, picture, sees, serve, turn } from './browser.js';
 import { ROOT, ctl, issue, market, officer } from './cluster.js';
 import { INSTRUMENT, offer } from './market.js';
 
@@ -13,12 +13,14 @@ const RECORD_DAY = '2021-12-16';
 /** Who looks at which page, and something that it must show in English and in Chinese. */
 const shown = () => ({
   'registry-officer-2': [
+    ['inbox', /Waiting for you.*Approve a proposal/s, /待我办理.*复核通过/s],
+    ['forms', 'Enter a court freeze', '办理司法冻结'],
     ['prices', 'Daily candles', '日 K 线'],
     [`settlement?date=${RECORD_DAY}&trade=7`, /817.22 million CNY.*accepted as number 7/s, /8.17 亿元.*账户 \d+/s],
     [`pledges?pledge=${market.PLEDGE}`, /In force in both cities.*priority over other creditors is not assured/s, /质押登记已生效（上海、武汉互认）.*不保证优先于其他债权人/s],
     [`account?account=${market.SELLER}`, /Daily limit for one person.*7,000,000.*Pending in.*Restrictions.*inquiry/s, /单人每日限额.*7,000,000.*待入账.*账户限制.*inquiry/s],
     ['compliance', /Firms with a shortfall.*2021-12-31, in arrears.*the surrender deadline/s, /有缺口的单位.*2021-12-31，欠缴.*清缴截止日/s],
-    ['approvals', `--sha256 ${market.PROPOSAL.content_sha256.slice(0, 16)}`, '内容哈希'],
+    ['approvals', new RegExp(`${market.PROPOSAL.content_sha256}.*Approve a proposal`, 's'), '内容哈希'],
     ['events', 'The latest event is number', '最新事件'],
     ['cluster', 'Serving', '正常服务'],
   ],
@@ -26,13 +28,13 @@ const shown = () => ({
 });
 
 const menus = () => [
-  ['registry-officer-1', 'settlement', 'prices settlement pledges account compliance approvals events exceptions cluster drills'],
-  ['auditor-1', 'settlement', 'prices settlement pledges account compliance approvals events exceptions cluster drills'],
-  ['exchange-sh', 'settlement', 'prices settlement approvals cluster drills'],
-  ['bank-102', 'pledges', 'prices bank pledges account events'],
-  [`firm-${market.SELLER}`, 'account', 'prices pledges account compliance approvals events'],
-  [`province-${market.PROVINCE}`, 'compliance', 'prices compliance approvals'],
-  ['operator-1', 'cluster', 'approvals cluster drills'],
+  ['registry-officer-1', 'settlement', 'inbox forms requests prices settlement pledges account compliance approvals events exceptions cluster drills'],
+  ['auditor-1', 'settlement', 'inbox forms requests prices settlement pledges account compliance approvals events exceptions cluster drills'],
+  ['exchange-sh', 'settlement', 'inbox forms requests prices settlement approvals cluster drills'],
+  ['bank-102', 'pledges', 'inbox forms requests prices bank pledges account events'],
+  [`firm-${market.SELLER}`, 'account', 'inbox forms requests prices pledges account compliance approvals events'],
+  [`province-${market.PROVINCE}`, 'compliance', 'inbox forms requests prices compliance approvals'],
+  ['operator-1', 'cluster', 'inbox approvals cluster drills'],
 ];
 
 export function pages() {
@@ -97,8 +99,8 @@ export function pages() {
     await sees(page, '.headline .tag', 'generated');
   });
 
-  it('verifies a pledge with keys alone, and offers commands that work', async (t) => {
-    const page = await look(t, await serve(t, 'bank-102'));
+  it('verifies a pledge with keys alone, and offers commands that work if it is read-only', async (t) => {
+    const page = await look(t, await serve(t, 'bank-102', READ_ONLY));
     await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
     await page.locator('.asking input').waitFor();
     for (let tabs = 0; await page.evaluate(() => document.activeElement.tagName !== 'INPUT'); tabs += 1) {
@@ -117,7 +119,7 @@ export function pages() {
     await sees(page, '.verdict', /Not in force.*accepted/);
 
     const province = `province-${market.PROVINCE}`;
-    const compliance = await look(t, await serve(t, province));
+    const compliance = await look(t, await serve(t, province, READ_ONLY));
     await ctl(province, (await compliance.locator('.command code').first().innerText()).replace('registryctl ', ''));
     await compliance.locator('.command').first().waitFor({ state: 'detached' });
   });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { MOMENT, fits, look, sees, seesRow, serve, turn } from './browser.js';
+import { READ_ONLY, MOMENT, fits, look, sees, seesRow, serve, turn } from './browser.js';
 import { WORK, approve, byTwo, ctl, issue, market, officer } from './cluster.js';
 import { INSTRUMENT, MARKUP, holder, newCode, withService } from './market.js';
 
@@ -79,7 +79,7 @@ export function setAside() {
     for (const [name, site, options, words, obligation] of [
       ['firm-en', firm, {}, en, ofFirm],
       ['firm-zh', firm, { locale: 'zh', colorScheme: 'dark' }, zh, ofFirm],
-      ['province-en', await serve(t, province), {}, en, ofProvince],
+      ['province-en', await serve(t, province, READ_ONLY), {}, en, ofProvince],
     ]) {
       const page = await look(t, site, 'compliance', options);
       await seesRow(page, '.surrenders', row(words.confirming, words));

@@ -2,10 +2,11 @@
 import { html } from './vendor/ui.js';
 import { moment } from './format.js';
 import { useLine } from './line.js';
+import { link } from './route.js';
 import { t } from './words.js';
 
 /** @import { Line, Now } from './line.js' */
-/** @typedef {{ kind: string, says: string, more: string }} Band */
+/** @typedef {{ kind: string, says: string, more: unknown }} Band */
 
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 
@@ -49,9 +50,16 @@ function ofCertificate({ expires_at_ms: end }) {
   return { kind: 'certificate', says, more: t('Have the certificate renewed. The console loads the new certificate file automatically.') };
 }
 
+/** @param {Now} now @returns {Band | undefined} */
+function ofRequests({ unknown_outcomes: count }) {
+  if (!count) return undefined;
+  const says = t('Requests whose outcome is unknown: {count}. Do not enter them again.', { count });
+  return { kind: 'unknown-outcome', says, more: html`<a href=${link('requests')}>${t('My requests')}</a>` };
+}
+
 export function Bands() {
   const line = useLine((of) => of);
-  const bands = [ofLine(line), line.now && ofCities(line.now), line.now && ofCertificate(line.now)];
+  const bands = [ofLine(line), line.now && ofCities(line.now), line.now && ofCertificate(line.now), line.now && ofRequests(line.now)];
   return html`<div class="bands" role="alert">${bands.map((band) => band && html`
     <p class="band" data-kind=${band.kind}><strong>${band.says}</strong> ${band.more}</p>`)}
   </div>`;

@@ -10,6 +10,9 @@ import { city, isChinese, nodeState, otherLanguage, t } from './words.js';
 
 /** @returns {Record<string, string>} */
 export const titles = () => ({
+  inbox: t('Inbox'),
+  forms: t('Forms'),
+  requests: t('My requests'),
   prices: t('Prices'),
   settlement: t('Settlement'),
   bank: t('Bank'),

@@ -20,6 +20,7 @@ import { language } from './words.js';
  * @property {number} changes a counter that changes whenever the ledger changes
  * @property {Row | null} stamp
  * @property {Row | null} error the error if no node responds
+ * @property {number} unknown_outcomes the number of this person's requests whose outcome is unknown
  * @property {Row[] | null} nodes
  * @property {string | null} one_city
  */
@@ -49,14 +50,18 @@ const listeners = new Set();
  * @param {string} view
  * @param {Asked} asked
  * @param {AbortSignal} [signal]
+ * @param {object} [body] makes the request a POST
  */
-export async function ask(view, asked, signal) {
+export async function ask(view, asked, signal, body) {
   const query = new URLSearchParams({ lang: language() });
   for (const [name, value] of Object.entries(asked)) {
     if (value !== undefined && value !== '') query.set(name, String(value));
   }
   const headers = { authorization: `Bearer ${localStorage.getItem(KEY_ITEM) ?? ''}` };
-  const reply = await fetch(`api/${view}?${query}`, { headers, signal });
+  // Under the page's own referrer policy, some browsers would send `Origin: null`, which the console refuses.
+  /** @type {RequestInit} */
+  const write = body ? { method: 'POST', body: JSON.stringify(body), referrerPolicy: 'same-origin' } : {};
+  const reply = await fetch(`api/${view}?${query}`, { headers, signal, ...write });
   if (reply.status === 401) throw new Refused();
   if (!reply.ok) throw new Error(`${view}: ${reply.status}`);
   return reply;

@@ -23,7 +23,7 @@ export function Stamp({ stamp }) {
 export function Fault({ fault }) {
   if (!fault) return null;
   const message = fault.message?.replace(/^[A-Z_]+( \(\w+\))?: /, '') ?? t('The data could not be loaded.');
-  return html`<p class="fault"><strong>${message}</strong> ${fault.hint} <small>${fault.reason}</small></p>`;
+  return html`<p class="fault"><strong>${message}</strong> ${fault.where && `${fault.where}. `}${fault.hint} <small>${fault.reason}</small></p>`;
 }
 
 /**
@@ -63,7 +63,7 @@ export function Facts({ facts, large }) {
 export const State = ({ word, needsPerson }) =>
   html`<span class="state ${needsPerson ? 'attention' : ''}">${word}</span>`;
 
-/** Shows a command to copy. The console itself is read-only. @param {{ line: string }} props */
+/** Shows a command to copy. @param {{ line: string }} props */
 export function Command({ line }) {
   const [copied, setCopied] = useState('');
   const copy = () => navigator.clipboard.writeText(line).then(() => setCopied(line), () => setCopied(''));
@@ -126,6 +126,13 @@ export function DayChoice({ date, days, onChosen }) {
     <${Ask} label=${t('Another day')} action=${t('Show')} hint="2021-12-16" onTyped=${onChosen} />`;
 }
 
+/** @param {Blob} content @param {string} name */
+export function saveAs(content, name) {
+  const href = URL.createObjectURL(content);
+  Object.assign(document.createElement('a'), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
 /** Saves a list as `--output csv` prints it. @param {{ view: string, list: string, asked: Asked, name: string }} props */
 export function Save({ view, list, asked, name }) {
   const [fault, setFault] = useState('');
@@ -135,9 +142,7 @@ export function Save({ view, list, asked, name }) {
       setFault((await reply?.json())?.error.message ?? t('The console is not responding.'));
       return;
     }
-    const href = URL.createObjectURL(await reply.blob());
-    Object.assign(document.createElement('a'), { href, download: `${name}.csv` }).click();
-    URL.revokeObjectURL(href);
+    saveAs(await reply.blob(), `${name}.csv`);
     setFault('');
   };
   return html`<button onClick=${save}>${t('Save CSV')}</button>

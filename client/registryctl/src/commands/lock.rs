@@ -167,7 +167,7 @@ impl Take {
             let (tonnes, to) = (grouped(quantity), self.to.unwrap_or(house_account_id));
             let effect =
                 format!("{tonnes} t are taken from lock {lock_id} and transferred to account {to}");
-            confirmation::ask(&[effect], &quantity.to_string())?;
+            confirmation::ask(global, &[effect], &quantity.to_string())?;
         }
         let request = TakeLockRequest {
             request_id: global.write_id(),

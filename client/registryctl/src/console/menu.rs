@@ -5,6 +5,7 @@
 
 use anyhow::{Result, bail};
 
+use super::forms;
 use super::wall::WallKind;
 use crate::exit::Usage;
 
@@ -29,6 +30,13 @@ const PRICES: Entry = Entry {
 
 /// All pages, in menu order.
 pub(super) const PAGES: &[Entry] = &[
+    Entry {
+        name: "inbox",
+        roles: &[
+            "registry", "exchange", "auditor", "operator", "bank", "firm", "province", "clearing",
+        ],
+        views: &["inbox"],
+    },
     PRICES,
     Entry {
         name: "settlement",
@@ -71,6 +79,12 @@ pub(super) const PAGES: &[Entry] = &[
     Entry { name: "drills", roles: STAFF, views: &["drills", "drill", "drill-running"] },
 ];
 
+/// The pages of a console that can write. The catalogue of forms decides which roles have them.
+pub(super) const FORM_PAGES: &[Entry] = &[
+    Entry { name: "forms", roles: &[], views: &["accounts"] },
+    Entry { name: "requests", roles: &[], views: &[] },
+];
+
 /// The settlement page for a wall display. It omits delivered trades, holdings and bank balances.
 const SETTLEMENT_WALL: Entry =
     Entry { name: "settlement", roles: &[], views: &["days", "day", "held", "clearing"] };
@@ -90,8 +104,13 @@ pub(super) struct Menu {
 }
 
 impl Menu {
-    pub(super) fn of_role(role: &str) -> Result<Self> {
-        let pages: Vec<&Entry> = PAGES.iter().filter(|page| page.roles.contains(&role)).collect();
+    pub(super) fn of_role(role: &str, may_write: bool) -> Result<Self> {
+        let mut pages: Vec<&Entry> =
+            PAGES.iter().filter(|page| page.roles.contains(&role)).collect();
+        if may_write && forms::exist_for(role) {
+            // The forms follow the inbox, which is the first page.
+            pages.splice(1..1, FORM_PAGES);
+        }
         if pages.is_empty() {
             bail!(Usage(format!("the console has no page for the role {role}")));
         }
@@ -117,6 +136,10 @@ impl Menu {
 
     pub(super) fn is_public(&self) -> bool {
         self.names() == [PUBLIC_WALL.name]
+    }
+
+    pub(super) fn has_forms(&self) -> bool {
+        self.names().contains(&FORM_PAGES[0].name)
     }
 
     pub(super) fn names(&self) -> Vec<&'static str> {

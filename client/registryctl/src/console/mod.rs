@@ -1,4 +1,4 @@
-//! `console`: serves read-only pages that query the registry with the user's own certificate. See
+//! `console`: serves pages and forms that call the registry with the user's own certificate. See
 //! `docs/guides/console.md`, and decision 14 for the design.
 //!
 //! Related files, with paths relative to `client/registryctl`:
@@ -9,6 +9,8 @@
 //!   display under a path.
 //! - `console/web/public`: the public wall's pages. `public.rs` has its routes, and `kept.rs` its
 //!   cache.
+//! - `src/console/forms`: the forms, which are the only routes that write. `zh/forms.po` has their
+//!   Chinese.
 //! - `zh/console.po`: the pages' Chinese. `WRITE_TEXTS=1 cargo test -p registryctl` adds entries
 //!   for new texts.
 //! - `console/web/vendor`: Preact, htm, Lightweight Charts and the font for figures, with their
@@ -18,10 +20,12 @@
 //!   Timings are only printed, unless `BUDGETS=1` enforces their limits.
 
 mod assets;
+mod forms;
 mod guard;
 mod kept;
 mod listen;
 mod menu;
+mod parser;
 mod public;
 mod pulse;
 mod renewal;
@@ -44,6 +48,9 @@ use registry_client::Holder;
 use tempfile::NamedTempFile;
 use tokio::net::TcpListener;
 
+use self::forms::Forms;
+#[cfg(test)]
+pub(crate) use self::forms::texts as form_texts;
 use self::guard::{Guard, Key};
 use self::menu::Menu;
 use self::pulse::StatusPoller;
@@ -70,6 +77,13 @@ pub(crate) struct Console {
     /// Print the link without opening a browser.
     #[arg(long)]
     no_browser: bool,
+    /// Serve no forms, so that nothing can be changed from the browser.
+    #[arg(long, conflicts_with = "wall")]
+    read_only: bool,
+    /// Folder in which forms store each request before they send it. Default: `registryctl/requests`
+    /// in `$XDG_STATE_HOME` or `~/.local/state`, and on Windows in `%LOCALAPPDATA%`.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["wall", "read_only"])]
+    requests: Option<PathBuf>,
     /// Folder in which `drill` stores its reports.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]
     reports: PathBuf,
@@ -87,6 +101,8 @@ struct Site {
     global: Global,
     holder: Holder,
     menu: Menu,
+    /// `None` for a wall display, a read-only console, and a role without forms.
+    forms: Option<Arc<Forms>>,
     pulse: StatusPoller,
     reports: PathBuf,
     published_days: Option<PathBuf>,
@@ -121,7 +137,9 @@ impl Console {
         let is_opened = tls.is_none() && !self.no_browser;
         // The redirect file is deleted when the console stops.
         let _redirect = is_opened.then(|| open_browser(&door.link)).transpose()?;
-        let router = routes::router(Arc::clone(&site), door.guard);
+        site.forms.iter().for_each(|forms| forms.resume(&site));
+        let guard = if site.forms.is_some() { door.guard.with_writes() } else { door.guard };
+        let router = routes::router(Arc::clone(&site), guard);
         tokio::select! {
             never = listen::serve(door.listener, tls, router) => match never {},
             never = Box::pin(renewal::watch(&site, identity, door.certificate)) => match never {},
@@ -134,8 +152,10 @@ impl Console {
     fn site(&self, global: &Global, holder: Holder) -> Result<Site> {
         let menu = match self.wall.shown() {
             Some(wall) => Menu::of_wall(wall, &holder.role)?,
-            None => Menu::of_role(&holder.role)?,
+            None => Menu::of_role(&holder.role, !self.read_only)?,
         };
+        let forms =
+            menu.has_forms().then(|| Forms::new(self.requests.clone(), global)).transpose()?;
         let published_days = self.published_days.clone().or(global.connection.published_days()?);
         // Read the file now, so that an error appears in the terminal and not only on a page.
         published_days.as_deref().map(views::published_days).transpose()?;
@@ -145,6 +165,7 @@ impl Console {
             pulse: StatusPoller::new(holder.expires_at_ms),
             holder,
             menu,
+            forms: forms.map(Arc::new),
             reports: self.reports.clone(),
             published_days,
             language: global.lang.or(is_chinese.then_some(Language::Zh)),

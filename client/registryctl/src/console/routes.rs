@@ -15,7 +15,7 @@ use tokio::sync::Semaphore;
 
 use super::guard::{self, Guard};
 use super::views::{QueryParams, VIEWS, View};
-use super::{Site, assets, public, told};
+use super::{Site, assets, forms, public, told};
 use crate::account_arg::own_account;
 use crate::language::{self, Language};
 
@@ -25,6 +25,9 @@ pub(super) static READ_PERMITS: Semaphore = Semaphore::const_new(32);
 pub(super) fn router(site: Arc<Site>, guard: Guard) -> Router {
     let views = VIEWS.iter().filter(|view| site.menu.has_view(view.name));
     let mut router = if site.menu.is_public() { public::routes(views) } else { api(views) };
+    if let Some(forms) = &site.forms {
+        router = router.merge(forms::routes(forms));
+    }
     for (path, kind, bytes) in assets::of(&site) {
         let file = move || std::future::ready(([(header::CONTENT_TYPE, kind)], bytes.clone()));
         router = router.route(&path, get(file));
@@ -59,23 +62,34 @@ async fn now(State(site): State<Arc<Site>>, Query(mut asked): Query<QueryParams>
             "changes": beat.changes,
             "stamp": beat.stamp,
             "error": fault.map(|mut fault| fault["error"].take()),
+            "unknown_outcomes": site.forms.as_ref().map_or(0, |forms| forms.overdue_count()),
             "nodes": nodes,
             "one_city": cluster["one_city"],
         }))
     })
 }
 
-/// Reads a view's data on a blocking thread, because a command may block its thread and the
-/// language is set per thread.
-async fn read(view: &'static View, site: Arc<Site>, mut asked: QueryParams) -> Response {
+async fn read(view: &'static View, site: Arc<Site>, asked: QueryParams) -> Response {
+    on_blocking_thread(site, asked, move |site, asked| {
+        Handle::current().block_on(Box::pin(answer(view, site, asked)))
+    })
+    .await
+}
+
+/// Handles a request on a blocking thread, because a command may block its thread and the language
+/// is set per thread.
+pub(super) async fn on_blocking_thread(
+    site: Arc<Site>,
+    mut asked: QueryParams,
+    handle: impl FnOnce(&Arc<Site>, QueryParams) -> Result<Response> + Send + 'static,
+) -> Response {
     let turn = READ_PERMITS.acquire().await;
     let answered = tokio::task::spawn_blocking(move || {
-        // Keep the semaphore permit on this thread, because the read continues even if the browser
+        // Keep the semaphore permit on this thread, because the work continues even if the browser
         // disconnects.
         let _turn = turn;
         language::reading(language_of(&mut asked), || {
-            let answer = Handle::current().block_on(Box::pin(answer(view, &site, asked)));
-            answer.unwrap_or_else(|error| json(told::fault(&error, &site)))
+            handle(&site, asked).unwrap_or_else(|error| json(told::fault(&error, &site)))
         })
     });
     answered.await.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())
@@ -94,7 +108,7 @@ fn language_of(asked: &mut QueryParams) -> Language {
     Language::of_locale(&asked.remove("lang").unwrap_or_default())
 }
 
-fn json(answer: Value) -> Response {
+pub(super) fn json(answer: Value) -> Response {
     let text = told::for_people(answer).to_string();
     ([(header::CONTENT_TYPE, "application/json")], text).into_response()
 }

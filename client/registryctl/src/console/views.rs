@@ -3,16 +3,14 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{LazyLock, Mutex, PoisonError};
 
 use anyhow::{Result, bail};
-use clap::{FromArgMatches as _, Subcommand as _};
 use registry_client::proto::event_filter::About;
 use registry_client::proto::{EventFilter, ListEventsRequest};
 use registry_client::{ClientError, Holder, sample};
 use serde_json::{Value, json};
 
-use super::{Site, told};
+use super::{Site, parser, told};
 use crate::account_arg::own_account;
 use crate::args::{Cli, Command, Global};
 use crate::commands;
@@ -61,6 +59,7 @@ const BANK: &[&str] = &["bank"];
 const PARTY: &[&str] = &["bank", "account"];
 
 pub(super) const VIEWS: &[View] = &[
+    command("inbox", &["inbox", "--limit=100"]).never_stale(),
     command("instruments", &["query", "instruments"]),
     command("board", &["price", "show"]),
     command("prices", &["price", "list", FULL_PAGE]).asks(&["instrument", "from"]),
@@ -110,12 +109,6 @@ pub(super) const VIEWS: &[View] = &[
     of("drill", Source::Here(report)).asks(&["sha256"]),
     of("drill-running", Source::Here(|site, _| Ok(drill::shown::running(&site.reports)))),
 ];
-
-/// The parser for the commands that views run. It has no connection flags, so that a browser
-/// request cannot change the cluster or the identity.
-static COMMANDS: LazyLock<Mutex<clap::Command>> = LazyLock::new(|| {
-    Mutex::new(Command::augment_subcommands(clap::Command::new("view").no_binary_name(true)))
-});
 
 impl View {
     const fn asks(self, asks: &'static [&'static str]) -> Self {
@@ -199,12 +192,7 @@ impl View {
         let mut line: Vec<String> = words.iter().map(ToString::to_string).collect();
         line.extend(flags.iter().map(|(flag, value)| format!("--{flag}={value}")));
         line.extend(text.into_iter().flat_map(|text| ["--".to_owned(), text]));
-        let mut commands = COMMANDS.lock().unwrap_or_else(PoisonError::into_inner);
-        let matches = commands.try_get_matches_from_mut(line);
-        matches.and_then(|matches| Command::from_arg_matches(&matches)).map_err(|error| {
-            let cause = std::error::Error::source(&error).map(ToString::to_string);
-            Usage(cause.unwrap_or_else(|| error.kind().to_string())).into()
-        })
+        parser::parse(&line).map_err(|error| Usage(parser::cause(&error)).into())
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::super::menu::{PAGES, PUBLIC_WALL};
+use super::super::menu::{FORM_PAGES, PAGES, PUBLIC_WALL};
 use super::*;
 use crate::task::Task;
 
@@ -60,7 +60,7 @@ fn a_firm_names_itself_whatever_its_page_says() {
 
 #[test]
 fn pages_read_the_views_that_there_are() {
-    let pages = PAGES.iter().chain([&PUBLIC_WALL]);
+    let pages = PAGES.iter().chain(FORM_PAGES).chain([&PUBLIC_WALL]);
     let read: BTreeSet<&str> = pages.flat_map(|page| page.views.iter().copied()).collect();
     assert_eq!(read, VIEWS.iter().map(|view| view.name).collect());
 }

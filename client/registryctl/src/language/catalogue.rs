@@ -34,6 +34,9 @@ pub(super) const PAGES: &str = include_str!("../../zh/console.po");
 /// Plain English for sentences that are also JSON or CSV values, or that the ledger stores.
 pub(super) const RELEASED: &str = include_str!("../../en/released.po");
 
+/// The catalogue for the texts that describe the console's forms.
+pub(super) const FORMS: &str = include_str!("../../zh/forms.po");
+
 /// The maximum nesting depth of translated arguments.
 const DEPTH: usize = 6;
 

@@ -29,7 +29,17 @@ use std::sync::OnceLock;
 use crate::context;
 
 /// The language of messages and tables.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Deserialize, clap::ValueEnum)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    serde::Deserialize,
+    serde::Serialize,
+    clap::ValueEnum,
+)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Language {
     /// English.
@@ -66,6 +76,11 @@ pub(crate) fn reading<T>(language: Language, work: impl FnOnce() -> T) -> T {
 /// and the second translates the names of fields and states.
 pub(crate) fn for_pages() -> [BTreeMap<String, String>; 2] {
     [catalogue::PAGES, catalogue::FIELDS].map(|file| catalogue::entries(file).into_iter().collect())
+}
+
+/// Returns the Chinese for the titles, labels and effects of the console's forms.
+pub(crate) fn for_forms() -> BTreeMap<String, String> {
+    catalogue::entries(catalogue::FORMS).into_iter().collect()
 }
 
 impl Language {

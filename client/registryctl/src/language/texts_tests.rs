@@ -12,7 +12,7 @@ use polib::metadata::CatalogMetadata;
 use polib::po_file;
 use prost_reflect::DescriptorPool;
 
-use super::catalogue::{FIELDS, PAGES, SENTENCES};
+use super::catalogue::{FIELDS, FORMS, PAGES, SENTENCES};
 use super::found_texts::{self, Found};
 use super::template::Template;
 use super::*;
@@ -52,6 +52,8 @@ const NOT_HEARD: &[&str] = &[
     "/help/usage",
     "/console/assets",
     "/console/guard",
+    // The forms have a catalogue of their own.
+    "/console/forms/catalogue",
     // Its texts are Chinese already.
     "/views/event_chinese",
     // Both languages stand in it, and never change.
@@ -176,6 +178,17 @@ fn whatever_a_page_of_the_console_says_has_a_chinese_text() {
     let mut found = Found::new();
     found_texts::in_pages(&root(), "client/registryctl/console/web", &mut found);
     assert_translated(&[("console.po", found, PAGES)]);
+}
+
+#[test]
+fn whatever_a_page_with_a_form_says_has_a_chinese_text() {
+    let source = "client/registryctl/src/console/forms/catalogue";
+    let texts = crate::console::form_texts().into_iter();
+    assert_translated(&[(
+        "forms.po",
+        texts.map(|text| (text.to_owned(), source.to_owned())).collect(),
+        FORMS,
+    )]);
 }
 
 #[test]

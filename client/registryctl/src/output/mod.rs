@@ -5,6 +5,7 @@
 //! parsers.
 
 mod answer;
+mod browser;
 mod columns;
 mod grid;
 mod json;
@@ -23,6 +24,7 @@ mod tables;
 mod words;
 
 pub(crate) use answer::answer;
+pub(crate) use browser::period;
 pub(crate) use lines::{Lines, stale_end};
 pub(crate) use look::{Colour, Look};
 pub(crate) use notes::{ask, begin, may_colour_notes, note, tell, trouble};

@@ -125,7 +125,7 @@ pub(crate) fn moment(key: &str, value: &Value) -> Option<String> {
     beijing(value.as_i64().filter(|_| is_moment(key))?)
 }
 
-fn period(ms: i64) -> String {
+pub(super) fn period(ms: i64) -> String {
     let hours = ms / HOUR_MS;
     match ms % HOUR_MS {
         0 if hours == 1 => language::say("1 hour").into_owned(),

@@ -1,5 +1,6 @@
 // The approvals page: proposals that await a checker, each described in one sentence.
 import { html } from '../vendor/ui.js';
+import { Buttons, hasForms } from '../actions.js';
 import { moment } from '../format.js';
 import { Command, Empty, Facts, PledgeNotice, Section, State } from '../parts.js';
 import { useList } from '../read.js';
@@ -9,6 +10,12 @@ import { t } from '../words.js';
 
 /** The maximum number of proposals shown, oldest first. Newer proposals appear once older ones are decided. */
 const SHOWN = 100;
+
+/** Returns what the caller may do with a proposal. @param {Row} proposal */
+function actions({ proposal_id: id, next_command: next }) {
+  const commands = next?.startsWith('registryctl control approve') ? ['control approve', 'control decline'] : next ? ['control withdraw'] : [];
+  return commands.map((command) => ({ command, values: { proposal: String(id) } }));
+}
 
 /** @param {{ of: Row }} props */
 const Proposal = ({ of }) => html`<li>
@@ -20,8 +27,9 @@ const Proposal = ({ of }) => html`<li>
     [t('Content hash'), html`<code>${of.content_sha256}</code>`],
   ]} /></div>
   ${of.about_pledge && html`<${PledgeNotice} />`}
-  <${Command} line=${`registryctl control show --proposal ${of.proposal_id}`} />
-  ${of.next_command && html`<${Command} line=${of.next_command} />`}
+  ${hasForms() ? html`<${Buttons} actions=${actions(of)} />` : html`
+    <${Command} line=${`registryctl control show --proposal ${of.proposal_id}`} />
+    ${of.next_command && html`<${Command} line=${of.next_command} />`}`}
 </li>`;
 
 export function Page() {

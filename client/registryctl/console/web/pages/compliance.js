@@ -1,7 +1,8 @@
 // The compliance page: a year's obligations and shortfalls, pending surrenders, and the parameters in force.
 import { html, useMemo, useState } from '../vendor/ui.js';
+import { Actions } from '../actions.js';
 import { dateOf, grouped, moment, narrow, tonnesHeadline } from '../format.js';
-import { Ask, Command, Facts, Filter, Section, State, accountLink } from '../parts.js';
+import { Ask, Facts, Filter, Section, State, accountLink } from '../parts.js';
 import { useList, useView } from '../read.js';
 import { go } from '../route.js';
 import { Count, Table, figure, matching, text } from '../table.js';
@@ -134,20 +135,18 @@ function Surrenders({ got, now }) {
   const values = (of) => ({ account: of.account_id, helper: of.helper_account_id, tonnes: grouped(of.quantity_tco2e), instrument: of.instrument, year: of.year });
   /** @param {Row} of */
   const decision = (of) => {
-    const which = `--province ${now.name} --surrender ${of.surrender_id}`;
+    const which = { province: now.name, surrender: String(of.surrender_id) };
     const told = of.helper_account_id
       ? t('Account {helper} would provide {tonnes} t of {instrument} towards the {year} obligation of account {account}.', values(of))
       : t('Account {account} applies to surrender {tonnes} t of {instrument} for {year}.', values(of));
     return html`<div class="told"><p>${told}</p>
-      <${Command} line=${`registryctl compliance approve ${which}`} />
-      <${Command} line=${`registryctl compliance decline ${which} --reason REASON`} /></div>`;
+      <${Actions} actions=${[{ command: 'compliance approve', values: which }, { command: 'compliance decline', values: which, rest: '--reason REASON' }]} /></div>`;
   };
   /** @param {Row} of */
   const help = (of) => {
-    const which = `--account ${now.account} --surrender ${of.surrender_id}`;
+    const which = { account: now.account, surrender: String(of.surrender_id) };
     return html`<div class="told"><p>${t('Account {account} asks you for {tonnes} t of {instrument} towards its {year} obligation.', values(of))}</p>
-      <${Command} line=${`registryctl compliance give-help ${which}`} />
-      <${Command} line=${`registryctl compliance decline-help ${which} --reason REASON`} /></div>`;
+      <${Actions} actions=${[{ command: 'compliance give-help', values: which }, { command: 'compliance decline-help', values: which, rest: '--reason REASON' }]} /></div>`;
   };
   const show = () => html`<${Table} title=${t('Surrenders')} columns=${columns} rows=${rows} empty=${t('Nothing is pending')} />
     ${confirming.length > 0 && html`<p class="note">${t('Confirming means that the province has approved the surrender. The obligation is reduced once the CCER registry has cancelled the offsets.')}</p>`}

@@ -1,6 +1,7 @@
 // The settlement page: a day's progress, its held trades, and the reconciliation of the banks.
 import { html } from '../vendor/ui.js';
 import settings from '../settings.js';
+import { Actions } from '../actions.js';
 import { fen, grouped, moment, tonnesHeadline, yuanHeadline } from '../format.js';
 import { isBroken, today, useLine } from '../line.js';
 import { Command, DayChoice, Empty, Facts, Section, Told } from '../parts.js';
@@ -104,7 +105,7 @@ function Held({ day, role }) {
       ${shortages.length > SHORTAGES_SHOWN && html`<div class="told"><p>${t('More accounts have a shortage. To list them, run:')}</p>
         <${Command} line=${`registryctl day held --date ${date}`} /></div>`}
       ${role === 'registry' && numbers.length > 0 && html`<div class="told"><p>${t('After a top-up, retry the held trades:')}</p>
-        <${Command} line=${`registryctl day retry-held --date ${date} --trades ${numbers.join(',')}`} /></div>`}`;
+        <${Actions} actions=${[{ command: 'day retry-held', values: { date, trades: numbers.join(',') } }]} /></div>`}`;
   };
   const got = count > 0 ? held : { data: { rows: [], stamp: day.stamp } };
   return html`<${Section} name="held" title=${t('Held trades')} got=${got} show=${show} />`;

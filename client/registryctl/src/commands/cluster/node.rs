@@ -174,7 +174,7 @@ impl Retire {
             // For an unknown node or a voter, skip the prompt and let the registry reject the
             // request.
             if let Some(node) = node.filter(|node| node.standing == "learner") {
-                confirmation::ask(&[retired(node)], &node.node_name)?;
+                confirmation::ask(global, &[retired(node)], &node.node_name)?;
             }
         }
         let request = RetireNodeRequest { request_id: global.write_id(), node_id: self.node_id };

@@ -5,20 +5,28 @@ use std::io::{self, BufRead, IsTerminal as _, Write};
 
 use anyhow::{Result, bail};
 
-use crate::args::Global;
+use super::preview;
+use crate::args::{Global, Origin};
+use crate::commands::controls::effect;
 use crate::language::say;
-use crate::output::Format;
+use crate::output::{Format, Page};
 
 /// Returns whether to ask for confirmation: only at a terminal, with table output and without
-/// `--yes`.
+/// `--yes`. A form of the console shows the effects in its preview instead.
 pub(in crate::commands) fn is_asked(global: &Global) -> bool {
+    if global.origin != Origin::CommandLine {
+        return preview::is_wanted(global);
+    }
     let is_there = io::stdin().is_terminal() && io::stderr().is_terminal();
     is_there && !global.yes && global.output == Format::Table
 }
 
 /// Prints the effects and fails unless the user types `word`. Does not ask if there are no effects,
 /// because the registry will then reject the request.
-pub(in crate::commands) fn ask(effects: &[String], word: &str) -> Result<()> {
+pub(in crate::commands) fn ask(global: &Global, effects: &[String], word: &str) -> Result<()> {
+    if preview::is_wanted(global) {
+        return preview::end_with(effect::listing(Page::default(), effects.to_vec()));
+    }
     if effects.is_empty() {
         return Ok(());
     }

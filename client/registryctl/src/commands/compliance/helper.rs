@@ -96,7 +96,7 @@ impl GiveHelp {
         if confirmation::is_asked(global)
             && let Some((effects, quantity)) = effect::helped(global, account_id, id).await?
         {
-            confirmation::ask(&effects, &quantity.to_string())?;
+            confirmation::ask(global, &effects, &quantity.to_string())?;
         }
         let reply =
             global.firm()?.give_help(request).await.map_err(later::call_of(global, &["firm"]))?;

@@ -573,7 +573,7 @@ impl Cancel {
         if confirmation::is_asked(global) {
             let Tonnes { instrument, quantity } = &self.tonnes;
             let effects = effect::cancelled(global, account_id, instrument, *quantity).await?;
-            confirmation::ask(&effects, &quantity.to_string())?;
+            confirmation::ask(global, &effects, &quantity.to_string())?;
         }
         let reply = global.registry()?.cancel_units(request).await?;
         let entry = compliance::cancellation(&reply.cancellation.unwrap_or_default());

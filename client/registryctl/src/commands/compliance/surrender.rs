@@ -110,7 +110,7 @@ impl Decision {
     pub(in crate::commands) async fn approve(&self, global: &Global) -> Result<Page> {
         if confirmation::is_asked(global) {
             let effects = effect::surrendered(global, self.province, self.surrender).await?;
-            confirmation::ask(&effects, &self.surrender.to_string())?;
+            confirmation::ask(global, &effects, &self.surrender.to_string())?;
         }
         let request = ApproveSurrenderRequest {
             request_id: global.write_id(),

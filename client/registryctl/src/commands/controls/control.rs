@@ -19,7 +19,8 @@ use registry_client::{
 use sha2::{Digest as _, Sha256};
 
 use super::effect::{present_name, with_effects};
-use crate::args::Global;
+use crate::args::{Global, Origin};
+use crate::commands::common::preview;
 use crate::commands::controls::correction;
 use crate::exit::{Advice, Usage};
 use crate::interrupt;
@@ -205,6 +206,10 @@ async fn propose_and_show(
     let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
     let does = proposal_words::does_to(&command, name.as_deref());
     let command = ControlledCommand { command: Some(command) };
+    if preview::is_wanted(global) {
+        let page = Page::default().with_headline(once_approved(&does));
+        return preview::end_with(with_effects_of(page, global, &command).await);
+    }
     let (reply, record) = send(global, &command, open, request_id).await?;
     let headline = match is_firm {
         true => format!(
@@ -228,7 +233,10 @@ pub(in crate::commands) async fn propose_each(
 ) -> Result<Page> {
     const RESUME: &str = "run the same command again: it submits only the proposals that are not yet waiting in \
          `control list`";
-    if orders.len() > 1 && global.request_id.is_some() {
+    if preview::is_wanted(global) {
+        return preview::end_with(page);
+    }
+    if orders.len() > 1 && global.request_id.is_some() && global.origin == Origin::CommandLine {
         bail!(Usage(
             "--request-id cannot be used here: this command creates several proposals".to_owned()
         ));
@@ -239,9 +247,14 @@ pub(in crate::commands) async fn propose_each(
         interrupt::set_resume_advice(RESUME.to_owned());
         open = OpenProposals::read(global).await?;
     }
-    for order in orders {
+    for (index, order) in orders.into_iter().enumerate() {
         let command = ControlledCommand { command: Some(order) };
-        let (reply, record) = match send(global, &command, &open, global.write_id()).await {
+        // A form has one request id, from which each further proposal derives its own.
+        let request_id = match &global.request_id {
+            Some(id) if index > 0 => hex(&Sha256::digest(format!("{id}:{index}"))),
+            _ => global.write_id(),
+        };
+        let (reply, record) = match send(global, &command, &open, request_id).await {
             Err(error) if count > 1 => return Err(error.context(Advice(RESUME.to_owned()))),
             sent => sent?,
         };
@@ -285,32 +298,34 @@ fn with_notice(page: Page, command: &Command) -> Page {
     if pledge::concerns_pledge(command) { page.with_notice(pledge::NOTICE) } else { page }
 }
 
+fn once_approved(does: &str) -> String {
+    format!("once a second person approves this order, it would {does}")
+}
+
+/// Returns the page with a proposal's full content and its effects.
+async fn shown(global: &Global, found: &Proposal) -> Result<Page> {
+    let command = proposal::command(found);
+    let page = Page::default().one(proposal::line(found));
+    let page = match &command {
+        Some(order @ Command::FirmOrder(_)) => {
+            page.with_headline(once_approved(&proposal_words::does(order)))
+        }
+        _ => page,
+    };
+    let page = page.one(proposal::content(found)?);
+    let page = match &command {
+        Some(Command::CarryOverLimits(of)) => page.list("firms", &of.firms, carry_over::figures),
+        _ => page,
+    };
+    let command = ControlledCommand::decode(&found.content[..])?;
+    Ok(with_effects_of(page, global, &command).await)
+}
+
 impl ControlCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
             Self::List(list) => list.run(global).await,
-            Self::Show(which) => {
-                let found = find(global, which.proposal).await?;
-                let page = Page::default().one(proposal::line(&found));
-                let page = match proposal::command(&found) {
-                    Some(order @ Command::FirmOrder(_)) => {
-                        let does = proposal_words::does(&order);
-                        page.with_headline(format!(
-                            "once a second person approves this order, it would {does}"
-                        ))
-                    }
-                    _ => page,
-                };
-                let page = page.one(proposal::content(&found)?);
-                let page = match proposal::command(&found) {
-                    Some(Command::CarryOverLimits(of)) => {
-                        page.list("firms", &of.firms, carry_over::figures)
-                    }
-                    _ => page,
-                };
-                let command = ControlledCommand::decode(&found.content[..])?;
-                Ok(with_effects_of(page, global, &command).await)
-            }
+            Self::Show(which) => shown(global, &find(global, which.proposal).await?).await,
             Self::Person(person) => person.propose(global).await,
             Self::Approve(approve) => approve.run(global).await,
             Self::Decline(decline) => {
@@ -385,6 +400,13 @@ impl Approve {
                 self.proposal,
                 hex(&content_sha256)
             )));
+        }
+        if preview::is_wanted(global) {
+            let page = shown(global, &found).await?;
+            let does = proposal::command(&found).map(|command| proposal_words::does(&command));
+            return preview::end_with(
+                does.iter().map(|does| once_approved(does)).fold(page, Page::with_headline),
+            );
         }
         let request_id = global.request_id.clone().map_or_else(new_request_id, Ok)?;
         // A retry needs the full hash, because an approved proposal can no longer be read to

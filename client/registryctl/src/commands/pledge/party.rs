@@ -315,7 +315,7 @@ impl Default {
             .with_context(|| format!("cannot read {}", self.evidence.display()))?;
         if confirmation::is_asked(global) {
             let effects = effect::defaulted(global, self.seen.pledge, &self.claim).await?;
-            confirmation::ask(&effects, &self.claim)?;
+            confirmation::ask(global, &effects, &self.claim)?;
         }
         let request = DeclareDefaultRequest {
             request_id: global.write_id(),

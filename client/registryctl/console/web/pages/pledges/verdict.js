@@ -1,9 +1,10 @@
 // The verification result that a bank relies on before lending. It is shown only while it is current: a quorum
 // confirmed it within the last seconds, and the connection has not been interrupted since.
 import { html } from '../../vendor/ui.js';
+import { Actions, hasForms } from '../../actions.js';
 import { grouped, hundredths, moment } from '../../format.js';
 import { isBroken, useLine } from '../../line.js';
-import { Command, Facts, Fault, Stamp, Told } from '../../parts.js';
+import { Facts, Fault, Stamp, Told } from '../../parts.js';
 import { useView } from '../../read.js';
 import { named, t } from '../../words.js';
 
@@ -45,7 +46,7 @@ export function Verdict({ pledge, now }) {
     <//>
     <div aria-live="off">
       <${Terms} of=${data} />
-      ${commands(data, now).map((command) => html`<${Command} line=${command} />`)}
+      <${Actions} actions=${actions(data, now)} />
       ${story.data?.steps && html`<ol class="story">${story.data.steps.map((/** @type {Row} */ step) => html`<li><${Told} told=${step.told} /></li>`)}</ol>`}
     </div>`;
 }
@@ -72,12 +73,13 @@ function Terms({ of }) {
 }
 
 /**
- * Returns the commands that the pledgee can run next, for the displayed version of the pledge.
+ * Returns what the user can do next with the displayed version of the pledge.
  * @param {Row} pledge
  * @param {Now} now
  */
-function commands(pledge, { role, name }) {
-  if (role !== 'bank' || name !== String(pledge.pledgee_bank)) return [];
+function actions(pledge, { role, name }) {
+  const isPledgee = role === 'bank' && name === String(pledge.pledgee_bank);
   const steps = pledge.status === 'PROPOSED' ? ['accept', 'decline'] : ['ACTIVE', 'MARGIN_CALL'].includes(pledge.status) ? ['release'] : [];
-  return steps.map((step) => `registryctl pledge ${step} --pledge ${pledge.pledge_id} --version ${pledge.version}`);
+  return [...(isPledgee ? steps : []), ...(hasForms() ? ['certificate'] : [])]
+    .map((step) => ({ command: `pledge ${step}`, values: { pledge: String(pledge.pledge_id) }, rest: `--version ${pledge.version}` }));
 }

@@ -116,7 +116,11 @@ impl Recover {
                 None => {}
             }
             if confirmation::is_asked(global) {
-                confirmation::ask(&[vec![abandonment_warning(&plan)], risks].concat(), &self.lost)?;
+                confirmation::ask(
+                    global,
+                    &[vec![abandonment_warning(&plan)], risks].concat(),
+                    &self.lost,
+                )?;
             }
             match self.begin(global, &operator, &survey, &plan, sealed.as_ref()).await {
                 Ok(approved_at) => break (survey, plan, proof, page, approved_at - began),
@@ -267,6 +271,7 @@ impl Approve {
         }
         if confirmation::is_asked(global) {
             confirmation::ask(
+                global,
                 &[vec![abandonment_warning(&plan)], risks(&plan, &survey)].concat(),
                 &self.lost,
             )?;

@@ -12,7 +12,9 @@ use registry_client::proto::{
 use super::{Date, QueryDate};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::common::preview;
 use crate::commands::controls::control;
+use crate::commands::controls::effect;
 use crate::commands::controls::officer_order::propose_if_needed;
 use crate::commands::settlement::calendar::skipped_days;
 use crate::date::{Day, DaySelector};
@@ -62,6 +64,10 @@ impl Open {
             date: self.date.to_string(),
             topup_window_ms: duration::TOPUP_WINDOW.ms(self.topup_window, self.topup_window_ms),
         };
+        if preview::is_wanted(global) {
+            let warning = skipped_days(&global.reads()?, &self.date).await;
+            return preview::end_with(effect::listing(Page::default(), Vec::from_iter(warning)));
+        }
         let reply = global.registry()?.open_day(request.clone()).await;
         if let Some(page) =
             propose_if_needed(global, &reply, OfficersOrder::DayOpening(request)).await?

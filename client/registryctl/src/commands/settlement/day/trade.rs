@@ -117,7 +117,7 @@ impl Amend {
         // trade cannot be restored.
         if replacement.is_none() && confirmation::is_asked(global) {
             let effects = effect::voided(global, &self.date, self.trade).await?;
-            confirmation::ask(&effects, &self.trade.to_string())?;
+            confirmation::ask(global, &effects, &self.trade.to_string())?;
         }
         let request = AmendTradeRequest {
             request_id: global.write_id(),

@@ -1,0 +1,65 @@
+//! The forms for accounts, their allowances and their representatives' limits.
+
+use super::input::{
+    ACCOUNT, ANY_BANK, DOCUMENT, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, POSITION, QUANTITY,
+    REASON, input, lookup,
+};
+use super::{EXCHANGE, FIRM, Input, OFFICER, Operation, Unit, form};
+
+const CREDIT_CODE: Input = input("uscc", "Unified social credit code");
+const NAME: Input = input("name", "Legal name");
+const UNCHANGED: &str = "Leave it empty if it does not change.";
+const CONSENTS: &str = "consent list --page-size=1000";
+
+pub(super) const OPERATIONS: &[Operation] = &[
+    form("account move", &[FIRM, OFFICER], "Move allowances between positions")
+        .inputs(&[ACCOUNT, HOLDING, POSITION, QUANTITY])
+        .effect("{quantity} of {instrument} move to the account's other position immediately. Sales use the trading position, and surrenders use the registered position."),
+    form("consent give", &[FIRM], "Let a bank see your compliance figures")
+        .inputs(&[ACCOUNT, ANY_BANK, input("until", "Last day of the consent")])
+        .effect("{bank} can see your emissions, surrenders and shortfall until {until}."),
+    form("consent end", &[FIRM], "End a bank's access to your compliance figures")
+        .inputs(&[ACCOUNT, ANY_BANK.chosen(lookup(CONSENTS, "consents", "bank_id").details(&["until_date"]))])
+        .effect("Your consent to {bank} ends immediately."),
+    form("account open", &[OFFICER], "Open an account")
+        .inputs(&[CREDIT_CODE, NAME, input("kind", "Type of holder")])
+        .effect("An empty account is opened for {name}."),
+    form("account change", &[OFFICER], "Change a holder's name or credit code")
+        .inputs(&[ACCOUNT, NAME.hint(UNCHANGED), CREDIT_CODE.hint(UNCHANGED), DOCUMENT])
+        .effect("The details of {account} change once a second officer approves."),
+    form("compliance assign-province", &[OFFICER], "Assign an account to a province")
+        .inputs(&[ACCOUNT, OWN_PROVINCE, DOCUMENT])
+        .effect("Province {province} can then allocate allowances to {account} and decide its surrenders."),
+    form("account sectors", &[OFFICER], "Record an emitter's sectors")
+        .inputs(&[ACCOUNT, input("sectors", "Sectors").hint("One or more of power, steel, cement and aluminium, separated by commas."), DOCUMENT])
+        .effect("These sectors replace the recorded sectors of {account} once a second officer approves."),
+    form("account limits", &[OFFICER], "Set the daily limits of a firm's representatives")
+        .inputs(&[
+            ACCOUNT,
+            QUANTITY.named("tonnes", "Daily limit for allowances"),
+            input("yuan", "Daily limit for money").unit(Unit::Yuan),
+            input("none", "Remove the limits instead"),
+            DOCUMENT,
+        ])
+        .effect("The limits of {account} change once a second officer approves. Above them, the firm needs two representatives."),
+    form("account restrict", &[OFFICER, EXCHANGE], "Restrict the use of an account")
+        .inputs(&[ACCOUNT, input("scope", "Scope"), REASON, DOCUMENT])
+        .effect("The use of {account} is restricted once an officer approves."),
+    form("account lift", &[OFFICER, EXCHANGE], "Lift a restriction")
+        .inputs(&[
+            ACCOUNT,
+            input("restriction", "Restriction").chosen(lookup(OVERVIEW, "restrictions", "restriction_id").details(&["scope", "reason"])),
+            input("by-exchange", "The exchange imposed the restriction").only_for(&[OFFICER]),
+            DOCUMENT,
+        ])
+        .effect("Restriction {restriction} on {account} ends once an officer approves."),
+    form("account close", &[OFFICER], "Close an account")
+        .inputs(&[ACCOUNT, input("successor", "Legal successor's account"), DOCUMENT])
+        .effect("{account} is closed permanently once a second officer approves."),
+    form("instrument register", &[OFFICER], "Register an instrument")
+        .inputs(&[input("instrument", "Instrument"), input("reference-price", "First reference price").unit(Unit::YuanPerTonne)])
+        .effect("{instrument} can then be issued and traded."),
+    form("instrument issue", &[OFFICER], "Issue allowances")
+        .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY, DOCUMENT])
+        .effect("{quantity} of {instrument} are created for {account} once a second officer approves."),
+];

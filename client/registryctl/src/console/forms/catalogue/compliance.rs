@@ -1,0 +1,107 @@
+//! The forms for emissions, allocations, surrenders, offsets and carry-over.
+
+use super::input::{
+    ACCOUNT, DOCUMENT, EVIDENCE, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, QUANTITY, REASON,
+    SECOND_PERSON, YEAR, input, lookup,
+};
+use super::{FIRM, Input, Lookup, OFFICER, Operation, PROVINCE, form};
+
+const OBLIGATION: &str = "compliance obligation --account={account} --year={year}";
+/// A year for which the form's account has an obligation.
+pub(super) const YEAR_OWED: Input = YEAR
+    .chosen(lookup(OVERVIEW, "obligations", "year").details(&["shortfall_tco2e", "deadline_date"]));
+pub(super) const SURRENDERS: Lookup =
+    lookup("compliance surrenders --page-size=1000", "surrenders", "surrender_id").details(&[
+        "account_id",
+        "year",
+        "instrument",
+        "quantity_tco2e",
+    ]);
+pub(super) const SURRENDER: Input =
+    input("surrender", "Application to surrender").chosen(SURRENDERS.only("state", &["PENDING"]));
+const HELP_REQUEST: Input = SURRENDER.chosen(SURRENDERS.only("state", &["ASKED"]));
+const OFFSET: Input = input("offset", "Offset").chosen(
+    lookup("offset list --account={account} --page-size=1000", "offsets", "offset_id")
+        .details(&["project", "left_tco2e"]),
+);
+const TARGET: Input = INSTRUMENT.named("to", "Carry over to");
+
+pub(super) const OPERATIONS: &[Operation] = &[
+    form("compliance apply", &[FIRM, OFFICER], "Surrender allowances or offsets")
+        .inputs(&[ACCOUNT, YEAR_OWED, HOLDING, OFFSET.hint("Choose either an instrument or an offset."), QUANTITY, SECOND_PERSON])
+        .effect("{quantity} are set aside to cover the emissions of {year}. They are surrendered permanently when the province approves.")
+        .showing(&[OBLIGATION]),
+    form("offset release", &[FIRM, OFFICER], "Release an unused offset")
+        .inputs(&[ACCOUNT, OFFSET, QUANTITY])
+        .effect("{quantity} of offset {offset} are released to the CCER registry, and can no longer be surrendered here."),
+    form("compliance ask-help", &[FIRM], "Ask another holder to surrender for you")
+        .inputs(&[ACCOUNT, input("helper", "The other holder's account number"), YEAR_OWED, INSTRUMENT, QUANTITY])
+        .effect("{helper} is asked to provide {quantity} of {instrument} for your obligation of {year}."),
+    form("compliance give-help", &[FIRM], "Surrender for another firm")
+        .inputs(&[ACCOUNT, HELP_REQUEST, SECOND_PERSON])
+        .effect("Your own allowances are set aside for the other firm's application {surrender}. You lose them when its province approves."),
+    form("compliance decline-help", &[FIRM], "Decline or withdraw a request to surrender")
+        .inputs(&[ACCOUNT, HELP_REQUEST, REASON])
+        .effect("The request for help with application {surrender} ends."),
+    form("compliance cancel", &[FIRM, OFFICER], "Cancel allowances voluntarily")
+        .inputs(&[ACCOUNT, HOLDING, QUANTITY, input("beneficiary", "Beneficiary"), REASON, SECOND_PERSON])
+        .effect("{quantity} of {instrument} are cancelled permanently, and the cancellation is published. It does not count towards any obligation."),
+    form("carry-over apply", &[FIRM, OFFICER], "Apply to carry allowances over")
+        .inputs(&[ACCOUNT, HOLDING.named("from", "Carry over from"), TARGET, QUANTITY])
+        .effect("{quantity} of {from} are set aside. They become {to} when the registry processes the application.")
+        .showing(&["carry-over limit --account={account} --to={to}"]),
+    form("carry-over decline", &[FIRM, OFFICER], "Withdraw or decline a carry-over")
+        .inputs(&[
+            ACCOUNT,
+            input("application", "Application").chosen(
+                lookup("carry-over applications --account={account} --page-size=1000", "applications", "application_id")
+                    .details(&["from_instrument", "to_instrument", "quantity_tco2e"])
+                    .only("state", &["PENDING"]),
+            ),
+            REASON,
+        ])
+        .effect("Application {application} ends, and its allowances are free again."),
+    form("compliance record-emissions", &[PROVINCE, OFFICER], "Record verified emissions")
+        .inputs(&[OWN_PROVINCE.only_for(&[PROVINCE]), ACCOUNT, YEAR, QUANTITY.named("tonnes", "Verified emissions"), EVIDENCE.named("file", "Verification report")])
+        .effect("{account} must then surrender {tonnes} for {year}. Only two registry officers can correct this figure."),
+    form("compliance allocate", &[PROVINCE, OFFICER], "Allocate allowances")
+        .inputs(&[OWN_PROVINCE, ACCOUNT, input("kind", "Kind of allocation"), INSTRUMENT, QUANTITY, DOCUMENT])
+        .effect("{quantity} of {instrument} move from the province's account to {account} once a registry officer approves.")
+        .showing(&["compliance province --province={province}"]),
+    form("compliance approve", &[PROVINCE], "Approve a surrender")
+        .inputs(&[OWN_PROVINCE, SURRENDER])
+        .effect("The allowances of application {surrender} are surrendered. This cannot be undone."),
+    form("compliance decline", &[PROVINCE], "Decline a surrender")
+        .inputs(&[OWN_PROVINCE, SURRENDER, REASON])
+        .effect("The allowances of application {surrender} return to their holder."),
+    form("compliance entrust", &[PROVINCE, OFFICER], "Surrender a firm's withheld allocation")
+        .inputs(&[OWN_PROVINCE, ACCOUNT, YEAR, INSTRUMENT, QUANTITY, DOCUMENT])
+        .effect("{quantity} of {instrument} from the province's account are surrendered for {account} and {year} once a registry officer approves."),
+    form("compliance transfer", &[PROVINCE, OFFICER], "Transfer allowances without a trade")
+        .inputs(&[
+            input("cause", "Cause"),
+            input("from", "From account"),
+            input("to", "To account"),
+            INSTRUMENT.hint("Leave it empty to transfer the whole registered position of every instrument."),
+            QUANTITY,
+            input("liable", "Account that is liable for unmet obligations"),
+            OWN_PROVINCE.only_for(&[PROVINCE]),
+            DOCUMENT,
+            EVIDENCE,
+        ])
+        .effect("The allowances pass from {from} to {to} once a registry officer approves."),
+    form("compliance recall", &[OFFICER], "Recall allowances")
+        .inputs(&[ACCOUNT, HOLDING, QUANTITY, DOCUMENT])
+        .effect("{quantity} of {instrument} are recalled from {account} once a second officer approves."),
+    form("carry-over fix-limits", &[OFFICER], "Set carry-over limits from a file")
+        .inputs(&[input("file", "File of the firms"), TARGET, DOCUMENT])
+        .effect("The firms' limits for carrying over to {to} are set once a second officer approves.")
+        .template("carry-over"),
+    form("carry-over process", &[OFFICER], "Process carry-over applications")
+        .inputs(&[
+            input("applications", "Application numbers").hint("Separate several with commas."),
+            input("applied-until", "Or all applications made by this day"),
+            DOCUMENT,
+        ])
+        .effect("The applications are carried out once a second officer approves."),
+];

@@ -1,0 +1,53 @@
+//! The forms that issue, save and verify documents.
+
+use super::compliance::{SURRENDER, SURRENDERS, YEAR_OWED};
+use super::input::{ACCOUNT, ANY_BANK, input, lookup};
+use super::pledges::PLEDGE;
+use super::settlement::DAY;
+use super::{
+    AUDITOR, BANK, EXCHANGE, FIRM, Input, OFFICER, Operation, PRINTABLE, PROVINCE, Source, form,
+};
+
+const EVERYBODY: &[&str] = &[FIRM, BANK, PROVINCE, OFFICER, EXCHANGE, AUDITOR];
+const FIRST_DAY: Input = input("from-date", "First day");
+const LAST_DAY: Input = input("to-date", "Last day");
+
+const fn output(flag: &'static str, name: &'static str) -> Input {
+    input(flag, "").from(Source::Output(name))
+}
+
+const PROOF: Input = output("out", "certificate.tlog-proof");
+const PRINTED: Input = output("html", PRINTABLE);
+const ISSUES: &str = "The nodes of both cities sign a proof certificate, which you can save and print. The journal records its issue, and no balance changes.";
+
+pub(super) const OPERATIONS: &[Operation] = &[
+    form("pledge certificate", &[FIRM, BANK, OFFICER], "Issue a pledge certificate")
+        .inputs(&[PLEDGE.chosen(lookup("pledge list --page-size=1000", "pledges", "pledge_id").details(&["status", "instrument", "quantity_tco2e"])), PROOF, PRINTED])
+        .effect(ISSUES),
+    form("certificate compliance", &[FIRM, OFFICER], "Issue a certificate of compliance")
+        .inputs(&[ACCOUNT, YEAR_OWED, PROOF, PRINTED])
+        .effect(ISSUES),
+    form("certificate surrender", &[FIRM, OFFICER], "Issue a surrender certificate")
+        .inputs(&[ACCOUNT, SURRENDER.chosen(SURRENDERS.only("state", &["APPROVED"])), PROOF, PRINTED])
+        .effect(ISSUES),
+    form("certificate cancellation", &[FIRM, OFFICER], "Issue a cancellation certificate")
+        .inputs(&[
+            ACCOUNT,
+            input("cancellation", "Cancellation").chosen(
+                lookup("compliance cancellations --account={account} --page-size=1000", "cancellations", "cancellation_id").details(&["instrument", "quantity_tco2e", "beneficiary"]),
+            ),
+            PROOF,
+            PRINTED,
+        ])
+        .effect(ISSUES),
+    form("certificate statement", &[FIRM, OFFICER], "Issue a certified statement")
+        .inputs(&[ACCOUNT, FIRST_DAY, LAST_DAY, PROOF, PRINTED])
+        .effect(ISSUES),
+    form("verify", EVERYBODY, "Verify a certificate").inputs(&[
+        input("file", "Certificate file"),
+        input("policy", "").from(Source::Policy),
+        input("peer-ca", "CA file of the nodes").hint("Only for a notice or a certificate that a single node signed. Get this file from the registry."),
+    ]),
+    form("cash instructions", &[BANK, OFFICER], "Save a day's payment instructions")
+        .inputs(&[ANY_BANK, DAY, output("out", "payments.xlsx")]),
+];

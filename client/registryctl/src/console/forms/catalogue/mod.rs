@@ -1,0 +1,109 @@
+//! The operations that the console offers as forms.
+//!
+//! An operation is a `registryctl` command. The command's own definition decides which fields
+//! exist, their types, their choices and which of them are required, and its parser validates them.
+//! This catalogue adds only what a form needs: titles, units, the values that the registry already
+//! knows, and a sentence about the effect. The Chinese is in `zh/forms.po`.
+
+mod accounts;
+mod compliance;
+mod controls;
+mod documents;
+mod input;
+mod money;
+mod pledges;
+mod settlement;
+#[cfg(test)]
+mod tests;
+
+pub(super) use self::input::{Input, Lookup, Source, Unit};
+#[cfg(test)]
+pub(crate) use self::tests::texts;
+
+const FIRM: &str = "firm";
+const BANK: &str = "bank";
+const PROVINCE: &str = "province";
+const OFFICER: &str = "registry";
+const EXCHANGE: &str = "exchange";
+const AUDITOR: &str = "auditor";
+const CLEARING_HOUSE: &str = "clearing";
+
+/// The name of the output file that the console can show for printing.
+pub(super) const PRINTABLE: &str = "certificate.html";
+
+/// A command that has a form.
+pub(super) struct Operation {
+    /// The words of the command, such as `pledge propose`.
+    pub(super) command: &'static str,
+    /// The roles that see the form. The nodes decide what a role may do.
+    pub(super) roles: &'static [&'static str],
+    pub(super) title: &'static str,
+    /// The fields, in the order in which the form shows them. A lookup may use only earlier fields.
+    pub(super) inputs: &'static [Input],
+    /// What confirming the form does. A flag's name in braces stands for its value. It is empty for
+    /// a command that only reads, which needs no confirmation.
+    pub(super) effect: &'static str,
+    /// Read-only commands whose results are shown before the confirmation.
+    pub(super) context: &'static [&'static str],
+    /// The argument of `registryctl template` for the table that the form uploads.
+    pub(super) template: Option<&'static str>,
+}
+
+/// Starts the description of an operation.
+const fn form(
+    command: &'static str,
+    roles: &'static [&'static str],
+    title: &'static str,
+) -> Operation {
+    Operation { command, roles, title, inputs: &[], effect: "", context: &[], template: None }
+}
+
+impl Operation {
+    const fn inputs(self, inputs: &'static [Input]) -> Self {
+        Self { inputs, ..self }
+    }
+
+    const fn effect(self, effect: &'static str) -> Self {
+        Self { effect, ..self }
+    }
+
+    const fn showing(self, context: &'static [&'static str]) -> Self {
+        Self { context, ..self }
+    }
+
+    const fn template(self, template: &'static str) -> Self {
+        Self { template: Some(template), ..self }
+    }
+
+    pub(super) fn is_read(&self) -> bool {
+        self.effect.is_empty()
+    }
+
+    /// Returns the fields that this role's form has.
+    pub(super) fn inputs_of(&self, role: &str) -> impl Iterator<Item = &'static Input> {
+        self.inputs.iter().filter(move |input| input.roles.is_none_or(|only| only.contains(&role)))
+    }
+}
+
+/// The operations under their headings, in the order of the console's list.
+pub(super) const GROUPS: [(&str, &[Operation]); 10] = [
+    ("Accounts and allowances", accounts::OPERATIONS),
+    ("Money", money::OPERATIONS),
+    ("Pledges", pledges::PLEDGES),
+    ("Repos and locks", pledges::REPOS_AND_LOCKS),
+    ("Compliance", compliance::OPERATIONS),
+    ("Settlement day", settlement::OPERATIONS),
+    ("Proposals", controls::PROPOSALS),
+    ("Court orders", controls::COURT_ORDERS),
+    ("Corrections and parameters", controls::CORRECTIONS),
+    ("Certificates and statements", documents::OPERATIONS),
+];
+
+pub(super) fn all() -> impl Iterator<Item = &'static Operation> {
+    GROUPS.iter().flat_map(|(_, operations)| operations.iter())
+}
+
+/// Returns the operation with these command words, if the role has its form.
+pub(super) fn find(command: &str, role: &str) -> Option<&'static Operation> {
+    all().find(|operation| operation.command == command && operation.roles.contains(&role))
+}

@@ -1,0 +1,68 @@
+//! The forms for deposits, withdrawals, fees and the reserve.
+
+use super::input::{
+    ACCOUNT, ACCOUNTS_BANK, AMOUNT, ANY_BANK, DOCUMENT, INSTRUMENT, QUANTITY, REASON,
+    SECOND_PERSON, input, lookup,
+};
+use super::{BANK, FIRM, Input, OFFICER, Operation, form};
+
+/// The forms require it, because it keeps two persons from booking the same payment.
+const BANK_REFERENCE: Input = input("bank-reference", "Bank reference")
+    .hint("The payment's reference in the bank's statement. Each reference is booked only once.")
+    .required();
+const WITHDRAWAL: Input = input("withdrawal", "Withdrawal").chosen(
+    lookup("cash withdrawals --page-size=1000", "withdrawals", "withdrawal_id").details(&[
+        "account_id",
+        "amount_yuan",
+        "requested_at_ms",
+        "account_frozen",
+    ]),
+);
+
+pub(super) const OPERATIONS: &[Operation] = &[
+    form("cash withdraw", &[FIRM, OFFICER], "Withdraw money")
+        .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT, SECOND_PERSON])
+        .effect("{amount} of {account} are set aside, and {bank} is asked to pay them out."),
+    form("cash confirm-withdrawal", &[BANK], "Confirm that a withdrawal was paid")
+        .inputs(&[ANY_BANK, WITHDRAWAL])
+        .effect("Withdrawal {withdrawal} is recorded as paid, and the money leaves the registry's books. This cannot be undone."),
+    form("cash reject-withdrawal", &[BANK], "Reject a withdrawal")
+        .inputs(&[ANY_BANK, WITHDRAWAL, REASON])
+        .effect("The money of withdrawal {withdrawal} becomes available to the account again."),
+    form("bank import", &[BANK, OFFICER], "Import a bank statement")
+        .inputs(&[
+            ANY_BANK,
+            input("files", "Statements").hint("One or more files: CSV, xlsx or camt XML."),
+            input("skip", "Bank references to leave out").hint("Separate several with commas."),
+            input("accept-gap", "Import even if the opening balance does not continue the last statement"),
+        ])
+        .effect("The incoming payments in the statements are booked at {bank}. A payment that is already booked is not booked again.")
+        .template("bank-statement"),
+    form("cash deposit", &[BANK, OFFICER], "Book a deposit")
+        .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE])
+        .effect("{amount} at {bank} are credited to {account}."),
+    form("cash suspense deposit", &[BANK, OFFICER], "Book money whose owner is unknown")
+        .inputs(&[ANY_BANK, AMOUNT, input("reference", "Sender or remittance text"), BANK_REFERENCE])
+        .effect("{amount} at {bank} are held in suspense until their owner is known."),
+    form("cash suspense allocate", &[OFFICER], "Allocate money in suspense")
+        .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
+        .effect("{amount} at {bank} move from suspense to {account}."),
+    form("cash suspense return", &[OFFICER], "Return money in suspense")
+        .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
+        .effect("{amount} in suspense at {bank} are recorded as returned to their sender."),
+    form("cash report", &[BANK, OFFICER], "Report a bank's balance")
+        .inputs(&[ANY_BANK, input("date", "Date"), AMOUNT.named("balance", "Balance at the end of that day")])
+        .effect("The balance of {balance} on {date} is recorded for {bank}, and compared with the registry's books."),
+    form("cash fee", &[OFFICER], "Charge a fee")
+        .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT, DOCUMENT])
+        .effect("{account} pays a fee of {amount} at {bank}."),
+    form("cash reserve fund", &[BANK, OFFICER], "Pay into the reserve")
+        .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
+        .effect("{amount} are credited to the settlement risk reserve at {bank}."),
+    form("cash reserve repay", &[FIRM, OFFICER], "Repay money to the reserve")
+        .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT])
+        .effect("{account} pays {amount} towards its debt to the reserve at {bank}."),
+    form("cash return-tonnes", &[FIRM, OFFICER], "Return allowances to the reserve")
+        .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY])
+        .effect("{account} returns {quantity} of {instrument} to the reserve."),
+];

@@ -1,0 +1,98 @@
+//! The forms for the steps of a settlement day.
+
+use super::input::{ACCOUNT, DOCUMENT, INSTRUMENT, OWN_PROVINCE, QUANTITY, REASON, input, lookup};
+use super::{EXCHANGE, FIRM, Input, Lookup, OFFICER, Operation, PROVINCE, Source, Unit, form};
+
+const SHOW: &str = "day show --date={date}";
+const CLEARING: &str = "day clearing --date={date}";
+const HELD: &str = "day held --date={date}";
+const READ_TRADES: &str = "day submit --dry-run --date={date} --trades={trades}";
+const DAYS: Lookup = lookup("day list --page-size=60", "days", "date").details(&["state"]);
+pub(super) const DAY: Input = input("date", "Settlement day").chosen(DAYS);
+
+const fn day_that_is(states: &'static [&'static str]) -> Input {
+    DAY.chosen(DAYS.only("state", states))
+}
+
+const DELIVERED_DAY: Input = day_that_is(&["DELIVERED"]);
+const TRADES: Input = input("trades", "File of the day's trades").hint("CSV or xlsx.").required();
+const HELD_TRADES: Input = input("trades", "Trade numbers")
+    .hint("Separate several with commas.")
+    .from(Source::AllOf(lookup(HELD, "held_trades", "trade_number")));
+pub(super) const TRADE: Input = input("trade", "Trade number");
+
+pub(super) const OPERATIONS: &[Operation] = &[
+    form("day open", &[OFFICER], "Open a settlement day")
+        .inputs(&[input("date", "Trading day"), input("topup-window", "Time to top up held trades").hint("Two hours if you leave it empty, and at most 7 days.")])
+        .effect("The exchange can then send the trades of {date}. An earlier trading day that was not opened can no longer be settled."),
+    form("auction announce", &[EXCHANGE, PROVINCE], "Announce an auction")
+        .inputs(&[
+            OWN_PROVINCE.only_for(&[PROVINCE]),
+            input("date", "Trading day"),
+            ACCOUNT.named("account", "Applicant's account number"),
+            input("side", "Side"),
+            INSTRUMENT,
+            QUANTITY,
+            input("lowest-price", "Lowest price").unit(Unit::YuanPerTonne),
+            input("highest-price", "Highest price").unit(Unit::YuanPerTonne),
+            input("hours", "Hours").hint("Beijing time, such as 10:00-11:00. The whole day if you leave it empty."),
+            input("reference", "Number of the notice"),
+        ])
+        .effect("An auction of {quantity} of {instrument} on {date} is registered. Its trades must keep to these terms."),
+    form("day submit", &[EXCHANGE], "Upload a day's trades")
+        .inputs(&[day_that_is(&["OPEN"]), TRADES])
+        .effect("The trades below are sent for {date}. An accepted trade cannot be withdrawn, and no trade is accepted twice.")
+        .template("trades"),
+    form("day manifest", &[EXCHANGE], "Declare that all trades are sent")
+        .inputs(&[day_that_is(&["OPEN", "DISPUTED"]), TRADES, input("any-order", "The file lists the trades in another order")])
+        .effect("{date} is closed with the trades of this file, and no further trade can be added.")
+        .showing(&[READ_TRADES]),
+    form("day clear", &[OFFICER], "Run the clearing")
+        .inputs(&[day_that_is(&["CLOSED"])])
+        .effect("The receipts and payments of {date} are computed, for the exchange to confirm. Nothing is delivered yet.")
+        .showing(&[SHOW]),
+    form("day confirm", &[EXCHANGE], "Confirm or dispute the clearing")
+        .inputs(&[day_that_is(&["CLEARED"]), TRADES, input("dispute", "Dispute the clearing, because this file is right and the registry's trades are wrong")])
+        .effect("The clearing of {date} is compared with your file. A confirmation allows the delivery. A dispute stops the day for all participants.")
+        .showing(&[CLEARING]),
+    form("day amend", &[EXCHANGE], "Replace or void a disputed trade")
+        .inputs(&[day_that_is(&["DISPUTED"]), TRADE, input("replacement", "File with the corrected trade"), input("void", "Void the trade instead"), REASON])
+        .effect("Trade {trade} of {date} is replaced or voided. This cannot be undone.")
+        .template("trades"),
+    form("day deliver", &[OFFICER, EXCHANGE], "Deliver a day's trades")
+        .inputs(&[day_that_is(&["CONFIRMED"])])
+        .effect("The allowances of {date} are delivered against payment. A trade that is short of allowances or money is held. This cannot be undone.")
+        .showing(&[SHOW, CLEARING]),
+    form("day retry-held", &[OFFICER], "Retry held trades")
+        .inputs(&[DELIVERED_DAY, HELD_TRADES])
+        .effect("Each of these trades is delivered if its parties now have enough allowances and money.")
+        .showing(&[HELD]),
+    form("day fail-held", &[OFFICER], "Fail held trades")
+        .inputs(&[DELIVERED_DAY, HELD_TRADES])
+        .effect("Each of these trades is covered if the rules allow it, and otherwise fails permanently.")
+        .showing(&[HELD]),
+    form("cash reserve use", &[OFFICER], "Cover a buyer's shortage from the reserve")
+        .inputs(&[DELIVERED_DAY, TRADE.chosen(lookup(HELD, "held_trades", "trade_number").details(&["buyer_account", "reason"])), DOCUMENT])
+        .effect("The reserve pays for trade {trade} of {date} once a second officer approves. The buyer then owes that money."),
+    form("day statements", &[OFFICER], "Issue a day's statements")
+        .inputs(&[DELIVERED_DAY])
+        .effect("Every account that traded on {date} gets its statement, and can object to it.")
+        .showing(&[SHOW]),
+    form("day objection raise", &[FIRM, OFFICER], "Object to a day's statement")
+        .inputs(&[ACCOUNT, DAY, input("text", "Objection")])
+        .effect("The objection to the statement of {date} is recorded, and the registry must answer it.")
+        .showing(&["day statement --date={date} --account={account}"]),
+    form("day objection resolve", &[OFFICER], "Answer an objection")
+        .inputs(&[ACCOUNT, DAY, input("text", "Answer")])
+        .effect("The objection of {account} for {date} is closed with this answer."),
+    form("day finalize", &[OFFICER], "Finalize a settlement day")
+        .inputs(&[DELIVERED_DAY])
+        .effect("{date} becomes final, and can no longer be changed.")
+        .showing(&[SHOW]),
+    form("day suspend", &[OFFICER], "Suspend a settlement day")
+        .inputs(&[day_that_is(&["OPEN", "CLOSED", "CLEARED", "DISPUTED", "CONFIRMED", "DELIVERED"])])
+        .effect("The settlement of {date} stops once a second officer approves."),
+    form("day resume", &[OFFICER], "Resume a settlement day")
+        .inputs(&[day_that_is(&["SUSPENDED"])])
+        .effect("The settlement of {date} continues once a second officer approves."),
+];

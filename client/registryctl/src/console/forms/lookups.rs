@@ -1,0 +1,137 @@
+//! Runs the read-only commands from which a form takes its choices, its known values and the
+//! context of its review.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::Result;
+use registry_client::ClientError;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::catalogue::Lookup;
+use super::wording;
+use crate::account_arg::AccountArg;
+use crate::args::{Cli, Global};
+use crate::commands;
+use crate::console::parser;
+use crate::exit::{Usage, client_error};
+use crate::language::say;
+use crate::output::{Page, Record};
+
+/// The argument of each field that has one so far, by flag.
+pub(super) type Arguments = BTreeMap<&'static str, String>;
+
+/// A value that a field can have.
+#[derive(Clone, Serialize)]
+pub(super) struct Choice {
+    pub(super) value: String,
+    /// The value with the details that help a person to recognise it.
+    pub(super) label: String,
+    /// The value as a sentence names it.
+    #[serde(skip)]
+    pub(super) name: String,
+}
+
+/// Runs each command at most once, so that all parts of a review describe the same state.
+pub(super) struct Lookups<'a> {
+    global: &'a Global,
+    results: BTreeMap<Vec<String>, Page>,
+}
+
+/// Builds a command line from a template. Returns `None` if a field that it names is still empty.
+/// The template is split before it is filled, so a value stays within its word.
+pub(super) fn line(template: &str, arguments: &Arguments) -> Option<Vec<String>> {
+    let word = |word| wording::filled(word, |flag| arguments.get(flag).cloned());
+    template.split(' ').map(word).collect()
+}
+
+impl<'a> Lookups<'a> {
+    pub(super) fn new(global: &'a Global) -> Self {
+        Self { global, results: BTreeMap::new() }
+    }
+
+    pub(super) async fn run(&mut self, line: Vec<String>) -> Result<Page> {
+        if let Some(page) = self.results.get(&line) {
+            return Ok(page.clone());
+        }
+        let command = parser::parse(&line).map_err(|error| Usage(parser::cause(&error)))?;
+        let page = Box::pin(commands::run(&Cli { global: self.global.clone(), command })).await?;
+        self.results.insert(line, page.clone());
+        Ok(page)
+    }
+
+    /// Returns a lookup's rows, and whether they are all that exist.
+    pub(super) async fn choices(
+        &mut self,
+        lookup: &Lookup,
+        arguments: &Arguments,
+    ) -> Result<(Vec<Choice>, bool)> {
+        let Some(line) = line(lookup.command, arguments) else { return Ok((Vec::new(), true)) };
+        let page = self.run(line).await?;
+        let is_wanted = |row: &Record| {
+            let Some((key, patterns)) = lookup.only else { return true };
+            let found = raw(row, key);
+            let fill =
+                |pattern: &&str| wording::filled(pattern, |flag| arguments.get(flag).cloned());
+            patterns.iter().filter_map(fill).any(|pattern| match pattern.strip_suffix('*') {
+                Some(start) => found.starts_with(start),
+                None => found == pattern,
+            })
+        };
+        let rows = page.rows(lookup.list).into_iter().filter(is_wanted);
+        let choices =
+            rows.map(|row| choice(&row, lookup)).filter(|choice| !choice.value.is_empty());
+        Ok((choices.collect(), !page.has_more()))
+    }
+
+    /// Resolves an account's number, credit code or name. The holder's name is omitted if the caller
+    /// may not read it.
+    pub(super) async fn account(&mut self, typed: &str) -> Result<Choice> {
+        let account: AccountArg = typed.parse().map_err(|error| Usage(format!("{error}")))?;
+        let value = account.number(self.global).await?.to_string();
+        let find = ["account", "find", "--", &account.to_string()].map(str::to_owned);
+        let rows = match self.run(find.to_vec()).await {
+            Ok(page) => page.rows("accounts"),
+            Err(error) if matches!(client_error(&error), Some(ClientError::Denied { .. })) => {
+                Vec::new()
+            }
+            Err(error) => return Err(error),
+        };
+        let label = match rows.iter().find(|row| raw(row, "account_id") == value) {
+            Some(row) => say(&format!("account {value} ({})", row.words("name"))).into_owned(),
+            None => say(&format!("account {value}")).into_owned(),
+        };
+        Ok(Choice { value, name: label.clone(), label })
+    }
+
+    /// Saves the policy that is in force. Returns false if the registry has none.
+    pub(super) async fn save_policy(&mut self, file: &Path) -> Result<bool> {
+        let mut line = ["journal", "policy", "show"].map(str::to_owned).to_vec();
+        if self.run(line.clone()).await?.rows("policies").is_empty() {
+            return Ok(false);
+        }
+        line.push(format!("--out={}", file.display()));
+        self.run(line).await.map(|_| true)
+    }
+}
+
+/// Returns a column's value as JSON output has it.
+fn raw(row: &Record, key: &str) -> String {
+    match row.value(key) {
+        None | Some(Value::Null) => String::new(),
+        Some(Value::String(text)) => text.clone(),
+        Some(other) => other.to_string(),
+    }
+}
+
+fn choice(row: &Record, lookup: &Lookup) -> Choice {
+    let value = raw(row, lookup.key);
+    let name = match row.words(lookup.name) {
+        name if name.is_empty() => value.clone(),
+        name => format!("{name} ({value})"),
+    };
+    let details = lookup.details.iter().filter_map(|key| row.described(key));
+    let label = details.fold(name.clone(), |label, detail| format!("{label} · {detail}"));
+    Choice { value, label, name }
+}
