@@ -63,11 +63,11 @@ test-proofs: setup-quick ## Uses Go's transparency log packages to verify the ex
 		! /usr/bin/gofmt -l . | grep . && /usr/bin/go vet && /usr/bin/go test && /usr/bin/go build -buildvcs=false -o $(QUICK_BIN)/outsider
 	@OUTSIDER=$(QUICK_BIN)/outsider $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored"
 
-test-console: build ## Tests the console in Chromium on six nodes, and writes screenshots to target/console/pictures
-	@.ci/setup-console
+test-console: build ## Tests the console in Chromium and Firefox on six nodes, and writes screenshots to target/console/pictures
+	@.ci/setup-console --all-browsers
 	@cd $(CONSOLE) && REGISTRY_PROGRAMS=$(BIN) node --test --test-reporter=spec $(ARGS) tests/all.js
 
-console-vendor: ## Rebuilds the console's library bundle from its lock file
+console-vendor: ## Rebuilds the console's libraries and the offline verifier's script
 	@.ci/setup-console
 	@node $(CONSOLE)/vendor/make.js
 
@@ -162,7 +162,7 @@ lint: setup-quick ## Runs the linters and builds the API documentation; any warn
 	@.ci/same-features
 	@deploy/containers/lint
 	@.ci/setup-console
-	@cd $(CONSOLE) && npx eslint . && npx tsc && node vendor/make.js --check
+	@cd $(CONSOLE) && npx eslint . && npx tsc && npx tsc -p tests && node vendor/make.js --check
 	@$(QUICK) cargo clippy --locked --workspace --all-targets -- -D warnings
 	@$(QUICK) RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps --document-private-items --quiet
 

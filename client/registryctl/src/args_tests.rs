@@ -243,6 +243,7 @@ const LINES: &[&str] = &[
     "journal export --out j.journal",
     "journal policy draft --origin ets.example/a --out p.txt",
     "journal policy hash p.txt",
+    "journal policy page --out verifier.html --policy p.txt",
     "journal publish --out www --witnesses w.txt",
     "journal monitor --from a --from https://b.example/log --policy p.txt --state s --max-age 30m",
     "certificate statement --account 1 --from-date 2021-12-01 --to-date 2021-12-31 --out s.txt",

@@ -245,7 +245,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
                     | JournalCommand::Proof(_)
                     | JournalCommand::Publish(_)
                     | JournalCommand::Monitor(_)
-                    | JournalCommand::Policy(PolicyCommand::Draft(_))
+                    | JournalCommand::Policy(PolicyCommand::Draft(_) | PolicyCommand::Page(_))
             )
             | Command::Certificate(_)
             | Command::Signing(SigningCommand::NewKey(_))

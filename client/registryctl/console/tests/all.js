@@ -7,10 +7,12 @@ import { exceptions } from './exceptions.js';
 import { guards } from './guards.js';
 import { live } from './live.js';
 import { furnish } from './market.js';
+import { otherBrowsers } from './other-browsers.js';
 import { pages } from './pages.js';
 import { publicWall } from './public.js';
 import { setAside } from './set-aside.js';
 import { truth } from './truth.js';
+import { verifier } from './verifier.js';
 import { walls } from './walls.js';
 
 describe('registryctl console', () => {
@@ -28,6 +30,8 @@ describe('registryctl console', () => {
   describe('exceptions', exceptions);
   describe('walls', walls);
   describe('public wall', publicWall);
+  describe('offline verifier', verifier);
+  describe('other browsers', otherBrowsers);
   describe('set aside', setAside);
   describe('drills', drills);
   describe('truth', truth);

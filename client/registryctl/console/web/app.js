@@ -40,6 +40,7 @@ function App() {
   const Page = usePage(page);
   const title = page ? titles()[page] : '';
   document.title = [title, t('National carbon registry')].filter(Boolean).join(' · ');
+  document.body.classList.toggle('shows-prices', page === 'prices');
   return html`
     <${Header} page=${page} onChoice=${() => redraw({})} />
     <${Bands} />

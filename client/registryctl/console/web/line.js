@@ -85,6 +85,13 @@ function tell(state, now = line.now) {
   listeners.forEach((listener) => listener());
 }
 
+/** Returns a signal that aborts after a delay. Chromium 102 has no `AbortSignal.timeout`. @param {number} delayMs */
+export function timeoutSignal(delayMs) {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(), delayMs);
+  return controller.signal;
+}
+
 let lookedAt = 0;
 /** @type {number | null} */
 let askedAt = null;
@@ -102,7 +109,7 @@ async function look() {
   }
   askedAt = time;
   try {
-    const reply = await ask('now', {}, AbortSignal.timeout(GIVE_UP_MS));
+    const reply = await ask('now', {}, timeoutSignal(GIVE_UP_MS));
     const now = await reply.json();
     // Do not treat the response as current if it arrived late, or if the tab is hidden and has stopped polling.
     const isLate = Math.abs(Date.now() - time) > SILENT_MS;

@@ -22,11 +22,16 @@ use super::kept::{CACHE_TTL, ResponseCache};
 use super::routes::READ_PERMITS;
 use super::views::{QueryParams, View};
 use super::{Site, assets, told};
+use crate::args::Global;
+use crate::commands::proof::verifier_page;
 use crate::exit::{Usage, client_error};
 use crate::language::{self, Language};
 
 /// The maximum length of a query parameter's value. No valid date, year or number is longer.
 const LONGEST_VALUE: usize = 20;
+
+/// The address of the page that verifies proof certificates offline.
+const VERIFIER: &str = "/v1/verifier.html";
 
 /// A read in progress. Identical requests that arrive meanwhile share it.
 type SharedRead = Shared<BoxFuture<'static, PublicResponse>>;
@@ -61,7 +66,38 @@ pub(super) fn routes(views: impl Iterator<Item = &'static View>) -> Router<Arc<S
         router = router
             .route(&PublicRequest { view, form, asked: QueryParams::new() }.address(), get(serve));
     }
-    router
+    router.route(VERIFIER, get(move |State(site)| serve_verifier(site, Arc::clone(&kept))))
+}
+
+/// Serves the offline verifier page as a download. A quorum must confirm the page's policy, because
+/// an outdated policy may list compromised keys.
+async fn serve_verifier(site: Arc<Site>, kept: Arc<ResponseCache<SharedRead>>) -> PublicResponse {
+    let unavailable = || PublicResponse::refusal(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE");
+    let read = async move {
+        let global = Global { stale_ok: false, ..site.global.clone() };
+        let policy = tokio::select! {
+            biased;
+            () = site.pulse.lost() => return unavailable(),
+            policy = verifier_page::policy_in_force(&global) => policy,
+        };
+        match policy {
+            Ok(Some(policy)) => {
+                let page = verifier_page::render(&policy);
+                PublicResponse::of(StatusCode::OK, "text/html;charset=utf-8", page).with(
+                    header::CONTENT_DISPOSITION,
+                    r#"attachment; filename="verifier.html""#.to_owned(),
+                )
+            }
+            Ok(None) => PublicResponse::refusal(StatusCode::NOT_FOUND, "NO_POLICY"),
+            Err(error) => PublicResponse::of_error(&error, &site),
+        }
+    };
+    // A task finishes the read even if the visitor who started it disconnects.
+    let begin = || tokio::spawn(read).map(move |read| read.unwrap_or_else(|_| unavailable()));
+    match kept.answer(VERIFIER, Instant::now(), || begin().boxed().shared()) {
+        Some(reading) => reading.await,
+        None => unavailable(),
+    }
 }
 
 impl PublicRequest {

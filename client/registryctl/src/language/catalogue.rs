@@ -28,6 +28,8 @@ pub(super) const FIELDS: &str = include_str!("../../zh/fields.po");
 /// The catalogue for the console's pages. The pages substitute the arguments themselves, in the
 /// browser.
 pub(super) const PAGES: &str = include_str!("../../zh/console.po");
+/// The catalogue for the offline verifier page, which also substitutes the arguments itself.
+pub(super) const VERIFIER: &str = include_str!("../../zh/verifier.po");
 
 /// The maximum nesting depth of translated arguments.
 const DEPTH: usize = 6;

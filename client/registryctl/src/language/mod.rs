@@ -63,6 +63,13 @@ pub(crate) fn for_pages() -> [BTreeMap<String, String>; 2] {
     [catalogue::PAGES, catalogue::FIELDS].map(|file| catalogue::entries(file).into_iter().collect())
 }
 
+/// Returns the two Chinese catalogues for the offline verifier page: its sentences, and the names of
+/// fields and states.
+pub(crate) fn for_verifier() -> [BTreeMap<String, String>; 2] {
+    [catalogue::VERIFIER, catalogue::FIELDS]
+        .map(|file| catalogue::entries(file).into_iter().collect())
+}
+
 impl Language {
     pub(crate) fn code(self) -> &'static str {
         match self {

@@ -12,7 +12,7 @@ use polib::metadata::CatalogMetadata;
 use polib::po_file;
 use prost_reflect::DescriptorPool;
 
-use super::catalogue::{FIELDS, PAGES, SENTENCES};
+use super::catalogue::{FIELDS, PAGES, SENTENCES, VERIFIER};
 use super::found_texts::{self, Found};
 use super::template::Template;
 use super::*;
@@ -179,8 +179,17 @@ fn whatever_a_page_of_the_console_says_has_a_chinese_text() {
 }
 
 #[test]
+fn whatever_a_page_for_offline_verification_says_has_a_chinese_text() {
+    let mut found = Found::new();
+    found_texts::in_pages(&root(), "client/registryctl/console/verifier", &mut found);
+    assert_translated(&[("verifier.po", found, VERIFIER)]);
+}
+
+#[test]
 fn both_languages_have_the_same_arguments() {
-    for (file, text) in SENTENCES.into_iter().chain([("console.po", PAGES)]) {
+    for (file, text) in
+        SENTENCES.into_iter().chain([("console.po", PAGES), ("verifier.po", VERIFIER)])
+    {
         for (en, zh) in catalogue::entries(text) {
             let (Some(of_en), Some(of_zh)) = (Template::parse(&en), Template::parse(&zh)) else {
                 assert_eq!(Template::parse(&zh), None, "{file}: {zh}");

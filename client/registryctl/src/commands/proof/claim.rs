@@ -15,6 +15,105 @@ use crate::views::pledge;
 const NOT_CURRENT_NOTICE: &str = "This certificate does not prove that the state is still the same: request a new \
      certificate for the current state.";
 
+/// The title of a kind of proof certificate, and the sentences that state the scope of its proof.
+pub(super) struct Wording {
+    pub(super) title: &'static str,
+    pub(super) limits: &'static [&'static str],
+}
+
+/// Every wording, under the name by which the offline verifier page selects it.
+pub(super) const WORDINGS: [(&str, Wording); 8] = [
+    ("pledge", PLEDGE),
+    ("pledge_not_in_force", PLEDGE_NOT_IN_FORCE),
+    ("compliance", COMPLIANCE),
+    ("late_compliance", LATE_COMPLIANCE),
+    ("cancellation", CANCELLATION),
+    ("surrender", SURRENDER),
+    ("statement", STATEMENT),
+    ("policy", POLICY),
+];
+
+const PLEDGE: Wording = Wording {
+    title: "Certificate of a pledge",
+    limits: &[
+        "This certificate proves that the pledge had the state shown at the time shown, \
+         according to records that the nodes named in the policy have signed. That state \
+         reflects every earlier release of collateral.",
+        NOT_CURRENT_NOTICE,
+        "This certificate does not prove that the loan contract is valid or that the price is \
+         fair, nor the identity of the people who sent the requests.",
+        pledge::NOTICE,
+        "The filing reference is shown as registry officers entered it: confirm it in the \
+         movable-property register.",
+    ],
+};
+
+const PLEDGE_NOT_IN_FORCE: Wording =
+    Wording { title: "Certificate of a pledge that is NOT in force", ..PLEDGE };
+
+const COMPLIANCE: Wording = Wording {
+    title: "Certificate of compliance",
+    limits: &[
+        "This certificate proves that, by the time shown, the firm had surrendered enough \
+         allowances to cover its verified emissions for the year.",
+        "This certificate does not prove that the emissions were measured correctly, and does \
+         not reflect later corrections.",
+    ],
+};
+
+const LATE_COMPLIANCE: Wording =
+    Wording { title: "Certificate of compliance, achieved after the deadline", ..COMPLIANCE };
+
+const CANCELLATION: Wording = Wording {
+    title: "Certificate of a cancellation",
+    limits: &[
+        "This certificate proves that the quantity shown was cancelled permanently, for this \
+         beneficiary alone.",
+        "Count each cancellation number only once: all certificates with that number refer to \
+         the same cancellation.",
+        "This certificate does not prove that another country or scheme recognises the \
+         cancellation.",
+    ],
+};
+
+const SURRENDER: Wording = Wording {
+    title: "Certificate of a surrender",
+    limits: &[
+        "This certificate proves that the quantity shown was surrendered permanently for this \
+         firm's own emissions in that year. That quantity cannot offset anybody else's \
+         emissions.",
+        "Count each surrender number only once: all certificates with that number refer to the \
+         same surrender.",
+        "This certificate does not prove the price paid for the allowances, or that another \
+         country or scheme recognises the surrender.",
+    ],
+};
+
+const STATEMENT: Wording = Wording {
+    title: "Certificate of an account statement for a period",
+    limits: &[
+        "This certificate proves that the registry has irrevocably recorded these totals, which \
+         include pledged and frozen allowances. If the period ends on the day of issue, the \
+         totals run up to the time of issue.",
+        "This certificate does not prove the individual entries, and a single node computed its \
+         totals. To check them, list the entries with `query statement` at any node.",
+    ],
+};
+
+const POLICY: Wording = Wording {
+    title: "Policy of the registry's log",
+    limits: &[
+        "This certificate proves that the previously trusted keys have signed this policy (the \
+         list of verification keys).",
+    ],
+};
+
+impl Wording {
+    fn claim(&self, record: Record, lists: Vec<(&'static str, Vec<Record>)>) -> Claim {
+        Claim { title: self.title, record, lists, limits: self.limits.to_vec() }
+    }
+}
+
 /// The content of a proof certificate, for display in the terminal and on the printed page.
 pub(super) struct Claim {
     pub(super) title: &'static str,
@@ -36,15 +135,10 @@ impl Claim {
             What::StatementCertified { account, uscc, name, figures } => {
                 Some(of_period(holder(*account, uscc, name), figures))
             }
-            What::PolicySet { policy } => Some(Self {
-                title: "Policy of the registry's log",
-                record: Record::default().with("policy_sha256", hex(&Sha256::digest(policy))),
-                lists: Vec::new(),
-                limits: vec![
-                    "This certificate proves that the previously trusted keys have signed this \
-                     policy (the list of verification keys).",
-                ],
-            }),
+            What::PolicySet { policy } => {
+                let record = Record::default().with("policy_sha256", hex(&Sha256::digest(policy)));
+                Some(POLICY.claim(record, Vec::new()))
+            }
             _ => None,
         }?;
         Some(Self { record: claim.record.and(place(event, origin)), ..claim })
@@ -135,22 +229,8 @@ fn of_pledge(what: &What) -> Option<Claim> {
         .with("stays", *stays)
         .with("version", *version)
         .with("activated_log_index", *activated_log_index);
-    let limits = vec![
-        "This certificate proves that the pledge had the state shown at the time shown, \
-         according to records that the nodes named in the policy have signed. That state \
-         reflects every earlier release of collateral.",
-        NOT_CURRENT_NOTICE,
-        "This certificate does not prove that the loan contract is valid or that the price is \
-         fair, nor the identity of the people who sent the requests.",
-        pledge::NOTICE,
-        "The filing reference is shown as registry officers entered it: confirm it in the \
-         movable-property register.",
-    ];
-    let title = match is_recognised {
-        true => "Certificate of a pledge",
-        false => "Certificate of a pledge that is NOT in force",
-    };
-    Some(Claim { title, record, lists: Vec::new(), limits })
+    let wording = if is_recognised { PLEDGE } else { PLEDGE_NOT_IN_FORCE };
+    Some(wording.claim(record, Vec::new()))
 }
 
 fn of_year(what: &What) -> Option<Claim> {
@@ -168,18 +248,8 @@ fn of_year(what: &What) -> Option<Claim> {
             .with("instrument", ToString::to_string(instrument))
             .with("quantity_tco2e", tonnes.to_string())
     };
-    let limits = vec![
-        "This certificate proves that, by the time shown, the firm had surrendered enough \
-         allowances to cover its verified emissions for the year.",
-        "This certificate does not prove that the emissions were measured correctly, and does \
-         not reflect later corrections.",
-    ];
-    let title = match in_time >= verified {
-        true => "Certificate of compliance",
-        false => "Certificate of compliance, achieved after the deadline",
-    };
-    let lists = vec![("surrendered", surrendered.iter().map(line).collect())];
-    Some(Claim { title, record, lists, limits })
+    let wording = if in_time >= verified { COMPLIANCE } else { LATE_COMPLIANCE };
+    Some(wording.claim(record, vec![("surrendered", surrendered.iter().map(line).collect())]))
 }
 
 fn of_cancellation(what: &What) -> Option<Claim> {
@@ -205,15 +275,7 @@ fn of_cancellation(what: &What) -> Option<Claim> {
         .with("reason", reason.as_str())
         .with("cancelled_at_ms", *cancelled_at_ms)
         .and(holder(*account, uscc, name));
-    let limits = vec![
-        "This certificate proves that the quantity shown was cancelled permanently, for this \
-         beneficiary alone.",
-        "Count each cancellation number only once: all certificates with that number refer to \
-         the same cancellation.",
-        "This certificate does not prove that another country or scheme recognises the \
-         cancellation.",
-    ];
-    Some(Claim { title: "Certificate of a cancellation", record, lists: Vec::new(), limits })
+    Some(CANCELLATION.claim(record, Vec::new()))
 }
 
 fn of_surrender(what: &What) -> Option<Claim> {
@@ -237,16 +299,7 @@ fn of_surrender(what: &What) -> Option<Claim> {
         .with("quantity_tco2e", tonnes.to_string())
         .with("decided_at_ms", *approved_at_ms)
         .and(holder(*account, uscc, name));
-    let limits = vec![
-        "This certificate proves that the quantity shown was surrendered permanently for this \
-         firm's own emissions in that year. That quantity cannot offset anybody else's \
-         emissions.",
-        "Count each surrender number only once: all certificates with that number refer to the \
-         same surrender.",
-        "This certificate does not prove the price paid for the allowances, or that another \
-         country or scheme recognises the surrender.",
-    ];
-    Some(Claim { title: "Certificate of a surrender", record, lists: Vec::new(), limits })
+    Some(SURRENDER.claim(record, Vec::new()))
 }
 
 fn of_period(holder: Record, figures: &StatementFigures) -> Claim {
@@ -273,13 +326,6 @@ fn of_period(holder: Record, figures: &StatementFigures) -> Claim {
         .with("entry_count", figures.entries)
         .with("after_event", figures.after_event)
         .with("through_event", figures.through_event);
-    let limits = vec![
-        "This certificate proves that the registry has irrevocably recorded these totals, which \
-         include pledged and frozen allowances. If the period ends on the day of issue, the \
-         totals run up to the time of issue.",
-        "This certificate does not prove the individual entries, and a single node computed its \
-         totals. To check them, list the entries with `query statement` at any node.",
-    ];
     let lists = vec![("goods", goods.collect()), ("cash", cash.collect())];
-    Claim { title: "Certificate of an account statement for a period", record, lists, limits }
+    STATEMENT.claim(record, lists)
 }

@@ -12,6 +12,9 @@ mod source;
 #[cfg(test)]
 mod tests;
 mod text;
+#[cfg(test)]
+mod vectors_tests;
+pub(crate) mod verifier_page;
 pub(crate) mod verify;
 mod web;
 mod witness;

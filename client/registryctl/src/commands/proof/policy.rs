@@ -11,6 +11,7 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{GetStatusReply, ListPoliciesRequest, PolicyChange, SigningPolicy};
 use sha2::{Digest as _, Sha256};
 
+use super::verifier_page::VerifierPage;
 use super::{client, text};
 use crate::args::Global;
 use crate::commands::common::files;
@@ -41,6 +42,12 @@ pub(crate) enum PolicyCommand {
     /// Append the printed line to `accepted-policies.txt`. Unlike the output of `sha256sum`, this
     /// hash does not depend on the file's line endings or encoding.
     Hash(Hash),
+    /// Write an HTML page that verifies proof certificates offline.
+    ///
+    /// The page contains the policy in force, and trusts no other keys. A court opens it in a
+    /// browser and drops a certificate on it. The court must get the page from the registry, never
+    /// from the holder of the certificate.
+    Page(VerifierPage),
 }
 
 #[derive(Debug, Args)]
@@ -84,6 +91,7 @@ impl PolicyCommand {
             Self::Set(set) => set.run(global).await,
             Self::Show(show) => show.run(global).await,
             Self::Hash(hash) => hash.run(),
+            Self::Page(page) => page.run(global).await,
         }
     }
 }
@@ -100,7 +108,7 @@ pub(super) fn follows(policy: &str) -> Option<u64> {
     policy.lines().filter_map(|line| line.strip_prefix(FOLLOWS)?.trim().parse().ok()).max()
 }
 
-fn sha256(policy: &str) -> String {
+pub(super) fn sha256(policy: &str) -> String {
     hex(&Sha256::digest(policy))
 }
 

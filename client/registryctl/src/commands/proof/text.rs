@@ -100,10 +100,15 @@ pub(super) fn certificate(text: &str) -> Result<Certificate, String> {
     (kept.join("\n") + "\n").parse().map_err(|why: Malformed| why.to_string())
 }
 
+/// Returns a policy's text with Unix line endings and trimmed lines.
+pub(super) fn normalized(policy: &str) -> String {
+    let text = policy.replace("\r\n", "\n").replace('\r', "\n");
+    text.lines().flat_map(|line| [line.trim(), "\n"]).collect()
+}
+
 /// Reads a policy file. Returns the policy and its normalized text, which keeps the line numbers.
 pub(super) fn policy(path: &Path) -> Result<(Policy, String)> {
-    let text = read(path)?.replace("\r\n", "\n").replace('\r', "\n");
-    let text: String = text.lines().flat_map(|line| [line.trim(), "\n"]).collect();
+    let text = normalized(&read(path)?);
     let policy = text
         .parse()
         .map_err(|why| Usage(format!("{} is not a valid policy: {why}", path.display())))?;

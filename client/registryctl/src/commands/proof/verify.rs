@@ -182,7 +182,7 @@ impl Verify {
 }
 
 /// Summarizes how the next policy differs: the number of required signatures, and the new keys.
-fn changes(held: &Policy, next: &str) -> Option<Record> {
+pub(super) fn changes(held: &Policy, next: &str) -> Option<Record> {
     let next: Policy = next.parse().ok()?;
     let is_known = |key| held.witnesses().iter().any(|known| known.key.public() == key);
     let new = next.witnesses().iter().filter(|it| !is_known(it.key.public()));
@@ -192,7 +192,7 @@ fn changes(held: &Policy, next: &str) -> Option<Record> {
     Some(record.with("new_keys", &new.map(|it| it.name.as_str()).collect::<Vec<_>>()[..]))
 }
 
-fn signers(cosigned: &[Cosigned]) -> Vec<Record> {
+pub(super) fn signers(cosigned: &[Cosigned]) -> Vec<Record> {
     let row = |it: &Cosigned| {
         let signed_at_ms = it.at_s.saturating_mul(1_000);
         Record::default().with("witness", it.witness.as_str()).with("signed_at_ms", signed_at_ms)

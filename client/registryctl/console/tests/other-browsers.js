@@ -1,0 +1,114 @@
+// @ts-check
+// The console and the offline verifier in Chromium 102, the core of a common domestic browser, and in Firefox.
+import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { ESLint } from 'eslint';
+import { recorded } from '../verifier/tests/vectors.js';
+import { serve } from './browser.js';
+import { OUT, market, until } from './cluster.js';
+import { chromium102, firefox } from './drivers.js';
+import { dropInPage } from './offline.js';
+import { pageFor } from './verifier.js';
+
+/** @import { TestContext } from 'node:test' */
+/** @import { Driver } from './drivers.js' */
+
+/** @type {{ name: string, start: () => Promise<Driver>, agent: RegExp }[]} */
+export const BROWSERS = [
+  { name: 'chromium-102', start: chromium102, agent: /Chrome\/102\./ },
+  { name: 'firefox', start: firefox, agent: /Firefox\// },
+];
+
+/**
+ * Starts a browser for one test, which should assert that `errors` is empty. Call it before `serve`, so that the browser
+ * ends before the console does.
+ * @param {TestContext} t @param {(typeof BROWSERS)[number]} browser
+ */
+export async function drive(t, { start, agent }) {
+  const driver = await start();
+  t.after(() => driver.close());
+  await driver.open('about:blank');
+  assert.match(await driver.evaluate(() => navigator.userAgent), agent);
+  mkdirSync(join(OUT, 'pictures'), { recursive: true });
+  return driver;
+}
+
+/** Waits until a page of the console has read its data, and shows no error. @param {Driver} driver @param {string} name */
+async function showsData(driver, name) {
+  await until(`the page ${name}`, async () => {
+    assert.deepEqual(driver.errors, [], name);
+    return driver.evaluate((page) => {
+      const main = document.querySelector(`main.${page}`);
+      return Boolean(main?.querySelector('section') && !/正在读取|正在核验/.test(main.textContent ?? '') && !main.querySelector('[data-drawn="false"]'));
+    }, name);
+  });
+  assert.deepEqual(await driver.evaluate(() => [...document.querySelectorAll('.fault')].map((fault) => fault.textContent)), [], name);
+}
+
+/** Returns whether the price chart has a red pixel, which only a candle or a price has. It runs in the page. */
+function hasCandles() {
+  const canvas = document.querySelector('canvas');
+  const pixels = canvas?.width ? canvas.getContext('2d')?.getImageData(0, 0, canvas.width, canvas.height).data : undefined;
+  return Boolean(pixels?.some((red, at) => at % 4 === 0 && red > 150 && pixels[at + 1] < 100));
+}
+
+export function otherBrowsers() {
+  it('has a linter that refuses features which Chromium 102 lacks', async () => {
+    const linter = new ESLint({ cwd: fileURLToPath(new URL('..', import.meta.url)) });
+    for (const [filePath, code] of [
+      ['web/new.js', 'AbortSignal.timeout(1);'],
+      ['verifier/new.js', 'document.body.checkVisibility();'],
+      ['web/new.js', 'new CloseWatcher();'],
+      ['web/new.css', 'body:has(p) { margin: 0; }'],
+      ['web/new.css', '@container (width > 1px) { p { margin: 0; } }'],
+    ]) {
+      const [{ messages }] = await linter.lintText(code, { filePath });
+      assert.match(messages[0]?.message ?? '', /Chromium 102|baseline/, code);
+    }
+  });
+
+  for (const browser of BROWSERS) {
+    it(`shows every page of an officer in ${browser.name}`, async (t) => {
+      const driver = await drive(t, browser);
+      await driver.open((await serve(t, 'registry-officer-1')).link);
+      const menu = await until('the menu', async () => {
+        const links = await driver.evaluate(() => [...document.querySelectorAll('header nav a')].map((link) => link.getAttribute('href')));
+        return links.length > 0 && links;
+      });
+      assert.equal(await driver.evaluate(() => document.documentElement.lang), 'zh-CN');
+      assert.ok(menu.includes('#/prices'), String(menu));
+      const { PLEDGE, SELLER } = /** @type {Record<string, string>} */ (market);
+      for (const link of [...menu, `#/pledges?pledge=${PLEDGE}`, `#/account?account=${SELLER}`, '#/settlement?date=2021-12-16&trade=7']) {
+        const name = link.slice(2).split('?')[0];
+        await driver.evaluate((to) => void (location.hash = to), link);
+        await showsData(driver, name);
+        if (name === 'prices') await until('the candles', () => driver.evaluate(hasCandles));
+        await driver.screenshot(join(OUT, 'pictures', `${browser.name}-${name}.png`));
+        // Only the price board fills the window.
+        assert.equal(await driver.evaluate(() => getComputedStyle(document.body).display), name === 'prices' ? 'flex' : 'block', name);
+      }
+      assert.deepEqual(driver.errors, []);
+    });
+
+    it(`gives the verdicts of the offline verifier in ${browser.name}`, async (t) => {
+      const driver = await drive(t, browser);
+      for (const policy of recorded.policies) {
+        await driver.open(pathToFileURL(await pageFor(t, policy.name)).href);
+        for (const { name, file, cause } of recorded.vectors.filter((vector) => vector.policy === policy.name)) {
+          assert.equal(await driver.evaluate(dropInPage, [{ name, base64: file }]), cause ?? 'yes', name);
+          if (name === 'pledge') await driver.screenshot(join(OUT, 'pictures', `${browser.name}-verifier.png`));
+        }
+      }
+      assert.deepEqual(driver.errors, []);
+    });
+
+    it(`notices script errors in ${browser.name}`, async (t) => {
+      const driver = await drive(t, browser);
+      await driver.open('data:text/html,<script>Promise.reject(new Error("rejected")); throw new Error("thrown")</script>');
+      await until('both errors', () => ['thrown', 'rejected'].every((word) => driver.errors.some((error) => error.endsWith(word))));
+    });
+  }
+}
