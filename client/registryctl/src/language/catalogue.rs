@@ -36,6 +36,8 @@ pub(super) const RELEASED: &str = include_str!("../../en/released.po");
 
 /// The catalogue for the texts that describe the console's forms.
 pub(super) const FORMS: &str = include_str!("../../zh/forms.po");
+/// The catalogue for the offline verifier page, which also substitutes the arguments itself.
+pub(super) const VERIFIER: &str = include_str!("../../zh/verifier.po");
 
 /// The maximum nesting depth of translated arguments.
 const DEPTH: usize = 6;

@@ -83,6 +83,13 @@ pub(crate) fn for_forms() -> BTreeMap<String, String> {
     catalogue::entries(catalogue::FORMS).into_iter().collect()
 }
 
+/// Returns the two Chinese catalogues for the offline verifier page: its sentences, and the names of
+/// fields and states.
+pub(crate) fn for_verifier() -> [BTreeMap<String, String>; 2] {
+    [catalogue::VERIFIER, catalogue::FIELDS]
+        .map(|file| catalogue::entries(file).into_iter().collect())
+}
+
 impl Language {
     pub(crate) fn code(self) -> &'static str {
         match self {
