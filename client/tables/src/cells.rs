@@ -85,6 +85,11 @@ impl Record {
         (0..self.width()).map(|place| self.cell(place))
     }
 
+    /// Returns the words of all cells on one line, for a message.
+    pub(crate) fn text(&self) -> String {
+        self.cells().flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ")
+    }
+
     pub(crate) fn is_blank(&self) -> bool {
         !self.marks.iter().any(|(_, mark)| matches!(mark, Mark::NoResult(_)))
             && self.text.trim_start_matches(crate::characters::is_blank).is_empty()

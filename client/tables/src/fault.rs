@@ -116,8 +116,8 @@ pub enum Problem {
     /// A row is a total of other rows.
     #[error("this row is a total of other rows")]
     Total,
-    /// A row of units, such as `吨,元`, appears below the header.
-    #[error("this row contains the columns' units instead of values")]
+    /// A row of units below the header has a unit that its column does not accept.
+    #[error("this row of units states a unit that the column does not accept")]
     RowOfUnits,
     /// A Markdown code fence surrounds a table that was copied from a chat or a web page.
     #[error("this line is a Markdown code fence, not a row of the table")]
@@ -156,6 +156,18 @@ pub enum Problem {
     /// The named sheets all have the table's header and rows below it.
     #[error("several sheets contain rows of this table: {0}")]
     SeveralSheets(String),
+    /// A hidden sheet has rows that may belong to the table.
+    #[error("this sheet is hidden, but has data that may belong to the table")]
+    HiddenSheet,
+    /// A further sheet lacks the complete header, but has rows that may belong to the table.
+    #[error("this sheet has no complete header, but has data that may belong to the table")]
+    OtherSheet,
+    /// A row above the header has all the values of a row of the table.
+    #[error("this row is above the header, but looks like a row of the table")]
+    AboveHeader,
+    /// A title or a remark names a foreign currency or a fraction of a yuan, such as `单位：美元`.
+    #[error("the file mentions a unit of money other than yuan, which may apply to its amounts")]
+    Currency,
     /// A comma may be a decimal separator, as in `12,5` (unlike `12,500`).
     #[error("the comma may be a decimal separator")]
     DecimalComma,
@@ -241,6 +253,7 @@ impl Fault {
 }
 
 impl Problem {
+    #[allow(clippy::too_many_lines, reason = "one match arm for each problem")]
     fn remedy(&self) -> String {
         match self {
             Self::Read(_) => {
@@ -286,9 +299,6 @@ impl Problem {
             }
             Self::CutOff => "get the complete file: its end is missing".to_owned(),
             Self::Total => "remove the row: totals are computed automatically".to_owned(),
-            Self::RowOfUnits => {
-                "remove the row: numbers are read as yuan, tonnes and grams".to_owned()
-            }
             Self::Fence => "remove the ``` lines above and below the table".to_owned(),
             Self::LineBreak | Self::ControlCharacter => "retype the text on one line".to_owned(),
             Self::NotComputed => "correct the formula, or write the value itself".to_owned(),
@@ -297,7 +307,7 @@ impl Problem {
                  computed; or write the value itself"
                     .to_owned()
             }
-            Self::Unit | Self::HeadingUnit => {
+            Self::Unit | Self::HeadingUnit | Self::RowOfUnits => {
                 "write all digits, in yuan, tonnes or grams, and remove the other unit from the \
                  file"
                     .to_owned()
@@ -309,6 +319,19 @@ impl Problem {
             Self::Merged => "unmerge the cells, and write each cell's own value".to_owned(),
             Self::SeveralSheets(_) => {
                 "put all rows on one sheet, and remove the other sheets from the file".to_owned()
+            }
+            Self::HiddenSheet => {
+                "unhide the sheet, move any rows that belong to the table to the table's sheet, \
+                 and delete the sheet that was hidden"
+                    .to_owned()
+            }
+            Self::OtherSheet => {
+                "move any rows that belong to the table to the table's sheet, and delete this sheet"
+                    .to_owned()
+            }
+            Self::AboveHeader => "move the row below the header, or remove it".to_owned(),
+            Self::Currency => {
+                "make sure that all amounts are in yuan, and then remove this text".to_owned()
             }
             Self::DecimalComma => {
                 "write a point before decimals and use no commas, as in 21825.50".to_owned()

@@ -4,7 +4,6 @@ use crate::cells::Record;
 use crate::characters::{half_width, is_blank, key, typed};
 use crate::column::Holds;
 use crate::row::Head;
-use crate::units;
 
 /// The labels with which such a line begins, in normalized form.
 #[rustfmt::skip]
@@ -25,8 +24,7 @@ const SIGNED: [&str; 5] = ["签字", "签名", "签章", "盖章", "公章"];
 /// number or code in any of the table's columns. If the previous row was a signature or a remark
 /// (`follows_footer`), a single text needs no label, because a remark may have several lines.
 pub(crate) fn is_footer(head: &Head, record: &Record, follows_footer: bool) -> bool {
-    // A remark about another currency changes the meaning of the amounts, so it must not be skipped.
-    if has_values(head, record) || record.cells().any(units::mentions_other_money) {
+    if has_values(head, record) {
         return false;
     }
     let mut filled = record.cells().filter(|cell| !cell.trim_matches(is_blank).is_empty());
@@ -43,13 +41,13 @@ fn is_in_name(head: &Head, record: &Record) -> bool {
     })
 }
 
-fn has_label(cell: &str) -> bool {
+pub(crate) fn has_label(cell: &str) -> bool {
     let label = key(cell.split(|c| half_width(c) == ':').next().unwrap_or_default());
     let bare = SIGNED.iter().find_map(|word| label.strip_suffix(word)).unwrap_or(&label);
     LABELS.contains(&label.as_str()) || LABELS.contains(&bare)
 }
 
-fn has_values(head: &Head, record: &Record) -> bool {
+pub(crate) fn has_values(head: &Head, record: &Record) -> bool {
     head.columns.iter().zip(&head.header.places).any(|(column, place)| {
         let is_value: fn(&str) -> bool = match column.holds {
             Holds::Code => is_code,
@@ -63,7 +61,7 @@ fn has_values(head: &Head, record: &Record) -> bool {
 }
 
 /// A hyphen counts only in a code with letters, because 2026-12-25 may be the date of a signature.
-fn is_code(text: &str) -> bool {
+pub(crate) fn is_code(text: &str) -> bool {
     let has_letters = text.contains(|c: char| c.is_ascii_alphabetic());
     let is_part = |c: char| c.is_ascii_alphanumeric() || c == ' ' || (has_letters && c == '-');
     text.trim_start_matches(['-', '+']).chars().all(is_part)
@@ -71,7 +69,7 @@ fn is_code(text: &str) -> bool {
 
 /// Also accepts an amount that is written with its unit, such as ¥5 or 5万吨. Its row must be
 /// refused, not skipped.
-fn is_number(text: &str) -> bool {
+pub(crate) fn is_number(text: &str) -> bool {
     let bare = text.trim_start_matches(['-', '+', '¥', '￥']);
     let bare = bare.trim_end_matches(['千', '万', '亿', '吨', '元', '克', 't', 'g']);
     bare.chars().all(|c| c.is_ascii_digit() || ",. ".contains(c))

@@ -4,10 +4,12 @@ use crate::cells::Record;
 use crate::characters::{is_blank, key};
 use crate::column::{Column, Holds};
 use crate::fault::{Fault, Problem, shortened};
-use crate::units;
+use crate::{likeness, units};
 
 /// Maximum number of rows searched for the header. Titles, dates and similar rows may precede it.
 const ROWS_ABOVE: usize = 100;
+/// Maximum number of cells that are remembered of each row above the header.
+const CELLS_ABOVE: usize = 256;
 /// The cell index of a column that the file omits. No row has a cell at this index.
 pub(crate) const ABSENT: usize = usize::MAX;
 /// Normalized headings of a column that has the dates for a separate column of times.
@@ -48,6 +50,8 @@ pub(crate) struct Search {
     /// The error for a scaled unit in the current row. It is discarded if this row is the header,
     /// because the header's unused columns may have any unit.
     unit_of_row: Option<Fault>,
+    /// The line and the cells of each row so far that was not the header.
+    above: Vec<(u64, Vec<String>)>,
 }
 
 impl Search {
@@ -70,6 +74,7 @@ impl Search {
             nearest: None,
             unit,
             unit_of_row,
+            above: Vec::new(),
         }
     }
 
@@ -84,8 +89,9 @@ impl Search {
     pub(crate) fn begin(&mut self, sheet: &str) {
         (self.rows, self.sheet) = (0, Some(sheet.to_owned()));
         (self.unit, self.unit_of_row) = (None, None);
-        if units::is_multiple(sheet) {
-            let fault = Fault::of_file(Problem::Unit).in_sheet(self.sheet.as_ref());
+        self.above.clear();
+        if let Some(problem) = units::refused(sheet, self.columns) {
+            let fault = Fault::of_file(problem).in_sheet(self.sheet.as_ref());
             self.unit = Some(fault.finding(sheet));
         }
     }
@@ -94,12 +100,31 @@ impl Search {
         Fault::in_line(problem, line).in_sheet(self.sheet.as_ref())
     }
 
-    /// Checks a text above the header for a scaled unit, such as 万元, and stores the error to report
-    /// if it has such a unit.
+    /// Checks a text above the header for another unit, such as 万元 or 美元, and stores the error to
+    /// report if it has such a unit.
     pub(crate) fn record_unit(&mut self, text: &str, line: u64) {
-        if self.unit_of_row.is_none() && units::is_multiple(text) {
-            self.unit_of_row = Some(self.fault(Problem::Unit, line).finding(text));
+        if self.unit_of_row.is_none() {
+            let problem = units::refused(text, self.columns);
+            self.unit_of_row = problem.map(|problem| self.fault(problem, line).finding(text));
         }
+    }
+
+    /// Returns the column that a heading names.
+    pub(crate) fn column(&self, heading: &str) -> Option<&'static Column> {
+        let heading = key(heading);
+        self.names.iter().find(|(name, _)| *name == heading).map(|(_, place)| &self.columns[*place])
+    }
+
+    /// Refuses a row of the table above its header, which would otherwise pass for a title.
+    fn check_rows_above(&self, places: &[usize]) -> Result<(), Fault> {
+        let misplaced = self.above.iter().find(|(_, cells)| {
+            likeness::fits(self.columns, places, |place| {
+                cells.get(place).map_or("", String::as_str)
+            })
+        });
+        misplaced.map_or(Ok(()), |(line, cells)| {
+            Err(self.fault(Problem::AboveHeader, *line).finding(cells.join(" ").trim()))
+        })
     }
 
     /// Checks whether a row is the header. If it is, returns the mapping of its cells to columns.
@@ -136,10 +161,13 @@ impl Search {
             if let Some(fault) = self.unit.take() {
                 return Err(fault);
             }
-            if let Some(unit) = left_out.iter().find(|heading| units::is_statement(heading)) {
-                return Err(self.fault(Problem::Unit, record.line).finding(unit));
+            for text in left_out.iter().filter(|heading| units::is_declaration(heading)) {
+                if let Some(problem) = units::refused(text, self.columns) {
+                    return Err(self.fault(problem, record.line).finding(text));
+                }
             }
-            let places = places.into_iter().map(|place| place.unwrap_or(ABSENT)).collect();
+            let places: Vec<_> = places.into_iter().map(|place| place.unwrap_or(ABSENT)).collect();
+            self.check_rows_above(&places)?;
             let of_units = headings.iter().enumerate().filter(|(_, name)| units::is_heading(name));
             let units = of_units.map(|(place, _)| place).collect();
             let date = self.find_date(&headings);
@@ -151,6 +179,7 @@ impl Search {
             let fault = self.fault(problem, record.line).finding(&headings.join(", "));
             self.nearest = Some((found, fault));
         }
+        self.above.push((record.line, headings.iter().take(CELLS_ABOVE).cloned().collect()));
         Ok(None)
     }
 

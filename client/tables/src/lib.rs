@@ -18,6 +18,7 @@ mod encoding;
 mod fault;
 mod footer;
 mod header;
+mod likeness;
 mod lines;
 mod moments;
 mod note;

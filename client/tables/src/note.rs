@@ -17,6 +17,22 @@ pub enum Note {
         /// The line's text, truncated if it is long.
         text: String,
     },
+    /// A line states the units in which the columns are read anyway.
+    #[error("line {line} was not read, because it only states the units of the columns: {text}")]
+    RowOfUnits {
+        /// The line, starting at 1.
+        line: u64,
+        /// The line's text, truncated if it is long.
+        text: String,
+    },
+    /// Cells that have no heading above them were not read.
+    #[error("cells without a heading were ignored, beginning with {found} in line {line}")]
+    NoHeading {
+        /// The first line with such a cell, starting at 1.
+        line: u64,
+        /// The cell's text, truncated if it is long.
+        found: String,
+    },
     /// Rows that the sheet hides, for example with a filter, were read like all other rows.
     #[error("hidden rows were read too: {count} in all, beginning with line {line}")]
     HiddenRows {

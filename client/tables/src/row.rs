@@ -6,6 +6,7 @@ use crate::cells::{Mark, Record};
 use crate::characters::{key, typed};
 use crate::column::{Column, Holds};
 use crate::fault::{Fault, Problem};
+use crate::footer::has_values;
 use crate::header::{ABSENT, Header};
 use crate::moments::{self, DayCount};
 use crate::note::Note;
@@ -139,9 +140,10 @@ impl Head {
     pub(crate) fn spell(&self, record: &Record, cells: &mut NormalizedCells) -> Result<(), Fault> {
         cells.text.clear();
         cells.ends.clear();
-        let units = self.header.units.iter().map(|place| record.cell(*place));
-        if let Some(unit) = units.into_iter().find(|unit| units::is_multiple(unit)) {
-            return Err(self.in_row(record, Problem::Unit).finding(unit));
+        for unit in self.header.units.iter().map(|place| record.cell(*place)) {
+            if let Some(problem) = units::refused(unit, self.columns) {
+                return Err(self.in_row(record, problem).finding(unit));
+            }
         }
         if let Some(fault) = self.no_values(record) {
             return Err(fault);
@@ -226,29 +228,40 @@ impl Head {
         }
     }
 
-    /// Returns a fault if this row is not data, but a Markdown fence or a row of units.
+    /// Returns a fault if this row is not data, but a Markdown fence, a remark about another unit, or
+    /// a row of units that the columns do not accept.
     pub(crate) fn no_values(&self, record: &Record) -> Option<Fault> {
         let filled = || record.cells().map(str::trim).filter(|cell| !cell.is_empty());
-        // Fast path: a row that starts with a digit is data, as most rows are.
-        let first =
-            filled().next().filter(|first| !first.starts_with(|c: char| c.is_ascii_digit()))?;
-        if (first.starts_with("```") || first.starts_with("~~~")) && filled().count() == 1 {
-            return Some(self.in_row(record, Problem::Fence).finding(first));
+        if self.is_row_of_units(record) {
+            if let Some(multiple) = filled().find(|cell| units::is_multiple(cell)) {
+                return Some(self.in_row(record, Problem::Unit).finding(multiple));
+            }
+            let (column, _) = self.amounts(record).find(|(column, cell)| {
+                !key(cell).is_empty() && !units::is_unit_of(&self.columns[*column].holds, cell)
+            })?;
+            return Some(self.fault(record, column, Problem::RowOfUnits));
         }
-        let is_unit = |cell: &str| units::is_plain(cell) || units::is_multiple(cell);
-        let is_filler = |cell: &str| key(cell).is_empty() || units::is_heading(cell);
-        let columns = self.columns.iter().zip(&self.header.places);
-        let of_numbers = columns.filter(|(column, _)| column.holds.is_amount());
-        if !filled().all(|cell| is_filler(cell) || is_unit(cell)) {
-            return None;
-        }
-        let unit = of_numbers.map(|(_, place)| record.cell(*place)).find(|cell| is_unit(cell))?;
-        // Report a scaled unit such as 万吨 first. If the user were only told to remove the row of
-        // units, every number would then be misread.
-        Some(match filled().find(|cell| units::is_multiple(cell)) {
-            Some(multiple) => self.in_row(record, Problem::Unit).finding(multiple),
-            None => self.in_row(record, Problem::RowOfUnits).finding(unit),
-        })
+        let only = filled().next().filter(|_| filled().nth(1).is_none())?;
+        let problem = match only.starts_with("```") || only.starts_with("~~~") {
+            true => Problem::Fence,
+            false => units::refused_in_remark(only, self.columns)?,
+        };
+        (!has_values(self, record)).then(|| self.in_row(record, problem).finding(only))
+    }
+
+    /// Returns whether a row has no values, but a unit in a column of amounts.
+    pub(crate) fn is_row_of_units(&self, record: &Record) -> bool {
+        // Fast path: an amount that starts with a digit is a value, as in most rows.
+        let is_text = |cell: &str| cell.starts_with(|c: char| !c.is_ascii_digit());
+        self.amounts(record).any(|(_, cell)| is_text(cell) && units::is_any(cell))
+            && !has_values(self, record)
+    }
+
+    /// Returns the index and the cell of each column of amounts.
+    fn amounts<'r>(&self, record: &'r Record) -> impl Iterator<Item = (usize, &'r str)> {
+        let places = self.header.places.iter().enumerate();
+        let places = places.filter(|(column, _)| self.columns[*column].holds.is_amount());
+        places.map(|(column, place)| (column, record.cell(*place)))
     }
 
     /// Returns a fault if this row is a total of other rows.

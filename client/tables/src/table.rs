@@ -74,7 +74,7 @@ fn read_any(
     }
 }
 
-/// Passes each non-blank row below the header to `take`, except signatures and remarks.
+/// Passes each non-blank row below the header to `take`, except signatures, remarks and units.
 pub(crate) fn read_rows(
     head: &Head,
     mut next: impl FnMut(&mut Record) -> Result<bool, Fault>,
@@ -82,6 +82,7 @@ pub(crate) fn read_rows(
 ) -> Result<Vec<Note>, Fault> {
     let (mut record, mut cells) = (Record::default(), NormalizedCells::default());
     let (mut notes, mut is_in_footer) = (Vec::new(), false);
+    let mut unnamed = None;
     while next(&mut record)? {
         if record.is_blank() {
             continue;
@@ -89,8 +90,12 @@ pub(crate) fn read_rows(
         is_in_footer = is_footer(head, &record, is_in_footer);
         if is_in_footer {
             notes.push(footer_note(head, &record)?);
+        } else if head.is_row_of_units(&record) {
+            head.no_values(&record).map_or(Ok(()), Err)?;
+            notes.push(Note::RowOfUnits { line: record.line, text: shortened(&record.text()) });
         } else {
             head.spell(&record, &mut cells)?;
+            check_unnamed(head, &record, &mut unnamed)?;
             take(&Row { head, record: &record, cells: &cells })?;
         }
     }
@@ -101,22 +106,36 @@ pub(crate) fn read_rows(
     if !left_out.is_empty() {
         notes.push(Note::LeftOut(left_out.join(", ")));
     }
+    notes.extend(unnamed);
     if let Rounded::Perhaps(note) = cells.rounded {
         notes.push(note);
     }
     Ok(notes)
 }
 
-/// Returns the note for a signature or a remark. A remark that mentions a scaled unit is refused,
+/// Notes the first cell that has no heading. Refuses a unit in such a cell, as in `85,万吨`.
+fn check_unnamed(head: &Head, record: &Record, note: &mut Option<Note>) -> Result<(), Fault> {
+    let is_unnamed = |place: &usize| head.header.headings.get(*place).is_none_or(String::is_empty);
+    let cells = (0..record.width()).filter(is_unnamed).map(|place| record.cell(place).trim());
+    for cell in cells.filter(|cell| !cell.is_empty()) {
+        let is_text = !cell.starts_with(|c: char| c.is_ascii_digit());
+        if let Some(problem) = is_text.then(|| units::refused(cell, head.columns)).flatten() {
+            return Err(head.in_row(record, problem).finding(cell));
+        }
+        note.get_or_insert_with(|| Note::NoHeading { line: record.line, found: shortened(cell) });
+    }
+    Ok(())
+}
+
+/// Returns the note for a signature or a remark. A remark that mentions another unit is refused,
 /// because it may change the meaning of every number above it.
 fn footer_note(head: &Head, record: &Record) -> Result<Note, Fault> {
     if let Some(fault) = head.no_values(record) {
         return Err(fault);
     }
-    let cells: Vec<&str> = record.cells().flat_map(str::split_whitespace).collect();
-    let text = cells.join(" ");
-    match units::mentions_multiple(&text) {
-        true => Err(head.in_row(record, Problem::Unit).finding(&text)),
-        false => Ok(Note::Footer { line: record.line, text: shortened(&text) }),
+    let text = record.text();
+    match units::refused_in_remark(&text, head.columns) {
+        Some(problem) => Err(head.in_row(record, problem).finding(&text)),
+        None => Ok(Note::Footer { line: record.line, text: shortened(&text) }),
     }
 }

@@ -277,9 +277,49 @@ fn units_of_another_size_are_refused_wherever_they_stand() {
 fn a_remark_about_another_currency_below_the_table_is_not_skipped() {
     let file = |remark: &str| format!("code,name,tonnes,price_yuan,date\nA1,x,1,,\n{remark},,,,\n");
     assert_eq!(rows(file("备注：部分数据").as_bytes()).len(), 1);
-    for remark in ["单位：分", "注：金额以美元计", "Unit: USD"] {
+    for remark in ["单位：分", "注：金额以美元计", "Unit: USD", "以上金额均为港币", "注：以分计"]
+    {
         let told = refused(&file(remark));
-        assert!(told.starts_with("line 3"), "{remark}: {told}");
+        assert!(told.starts_with("line 3: the file mentions a unit of money"), "{remark}: {told}");
+    }
+    assert_eq!(rows(file("打印时间：10 时 30 分").as_bytes()).len(), 1);
+}
+
+#[test]
+fn another_currency_is_refused_above_and_beside_the_table() {
+    let header = "code,name,tonnes,price_yuan,date";
+    let files = [
+        (format!("币种：美元\n{header}\nA1,x,1,2,\n"), 1),
+        (format!("{header},单位：欧元\nA1,x,1,2,,\n"), 1),
+        (format!("{header},单位\nA1,x,1,2,,USD\n"), 2),
+        (format!("{header},\nA1,x,1,2,,美元\n"), 2),
+    ];
+    for (file, line) in files {
+        let told = refused(&file);
+        assert!(told.starts_with(&format!("line {line}: the file mentions a unit of")), "{told}");
+    }
+}
+
+#[test]
+fn a_row_of_the_columns_own_units_is_skipped_with_a_note() {
+    let (header, below) = PLAIN.split_once('\n').expect("a header");
+    for units in [",,吨,元/吨,", "-,-,(tCO₂e),yuan,-", "18位,全称,单位：吨,人民币,年-月-日"]
+    {
+        let table = table(format!("{header}\n{units}\n{below}").as_bytes()).expect(units);
+        assert_eq!(table.rows, rows(PLAIN.as_bytes()));
+        assert!(matches!(table.notes[..], [Note::RowOfUnits { line: 2, .. }]), "{units}");
+    }
+}
+
+#[test]
+fn a_row_above_the_header_is_refused_if_it_looks_like_data() {
+    const COLUMNS: &[Column] =
+        &[Column::needed("code", &[], Holds::Code), Column::needed("grams", &[], Holds::Grams)];
+    let read = |above| read(format!("{above}\ncode,grams\nA2,7\n").as_bytes(), COLUMNS, |_| Ok(()));
+    let told = read("A1,5").expect_err("a row").in_full();
+    assert!(told.starts_with("line 1: this row is above the header"), "{told}");
+    for title in ["日期：,2021-07-21", "Date,2021-07-21", "Credits of 2021,"] {
+        assert_eq!(read(title).expect(title).rows.len(), 1);
     }
 }
 
@@ -313,10 +353,10 @@ fn other_files_are_no_workbooks() {
 fn a_row_of_units_and_a_fence_are_called_what_they_are() {
     let (header, rows) = PLAIN.split_once('\n').expect("a header");
     let cases = [
-        (format!("{header}\n,,吨,元/吨,\n{rows}"), "line 2: this row contains the columns' units"),
+        (format!("{header}\n,,克,元/吨,\n{rows}"), "line 2, column tonnes: this row of units"),
         (
-            format!("{header}\n单位,-,(tCO2e),yuan,-\n{rows}"),
-            "line 2: this row contains the columns' units",
+            format!("{header}\n单位,-,t,USD,-\n{rows}"),
+            "line 2, column price_yuan: this row of units",
         ),
         (format!("{header}\n,,万吨,元,\n{rows}"), "line 2: the file declares a unit larger"),
         (format!("```csv\n{PLAIN}```\n"), "line 5: this line is a Markdown code fence"),

@@ -3,6 +3,8 @@
 //! If that unit were overlooked, every amount would be read as 10,000 times too small.
 
 use crate::characters::{half_width, is_blank, key};
+use crate::column::{Column, Holds};
+use crate::fault::Problem;
 
 /// Headings of a column that states each row's unit.
 const HEADINGS: [&str; 7] =
@@ -73,12 +75,36 @@ pub(crate) fn mentions_multiple(text: &str) -> bool {
 }
 
 /// Returns whether a sentence mentions a fraction of a yuan or a foreign currency, as in 单位：分.
-pub(crate) fn mentions_other_money(text: &str) -> bool {
-    const CURRENCIES: [&str; 4] = ["美元", "欧元", "港元", "港币"];
-    const WORDS: [&str; 6] = ["角", "分", "fen", "usd", "eur", "hkd"];
+fn mentions_other_money(text: &str) -> bool {
+    #[rustfmt::skip]
+    const PHRASES: [&str; 16] = [
+        "美元", "美金", "欧元", "港元", "港币", "日元", "英镑", "澳元", "新加坡元", "€", "£", "$",
+        "以分计", "按分计", "以分为单位", "单位为分",
+    ];
+    const WORDS: [&str; 11] =
+        ["fen", "usd", "eur", "hkd", "jpy", "gbp", "sgd", "dollar", "dollars", "euro", "euros"];
     let text = text.to_lowercase();
-    CURRENCIES.iter().any(|currency| text.contains(currency))
-        || text.split(|c: char| !c.is_alphanumeric()).any(|word| WORDS.contains(&word))
+    // Elsewhere, 分 is more likely the minute of a time.
+    let may_be_fraction = !text.contains(|c: char| c.is_ascii_digit()) || is_declaration(&text);
+    let is_money =
+        |word| WORDS.contains(&word) || (may_be_fraction && ["角", "分"].contains(&word));
+    PHRASES.iter().any(|phrase| text.contains(phrase))
+        || text.split(|c: char| !c.is_alphanumeric()).any(is_money)
+}
+
+/// Returns the problem with a title or a statement of units, if it changes the meaning of the
+/// amounts in these columns.
+pub(crate) fn refused(text: &str, columns: &[Column]) -> Option<Problem> {
+    let has_money = || columns.iter().any(|column| matches!(column.holds, Holds::Yuan));
+    match is_multiple(text) {
+        true => Some(Problem::Unit),
+        false => (has_money() && mentions_other_money(text)).then_some(Problem::Currency),
+    }
+}
+
+/// Returns the problem with a remark, which may mention a unit anywhere in a sentence.
+pub(crate) fn refused_in_remark(text: &str, columns: &[Column]) -> Option<Problem> {
+    mentions_multiple(text).then_some(Problem::Unit).or_else(|| refused(text, columns))
 }
 
 /// Returns whether a heading names the column that states each row's unit.
@@ -86,20 +112,51 @@ pub(crate) fn is_heading(heading: &str) -> bool {
     HEADINGS.contains(&key(heading).as_str())
 }
 
-/// Returns whether a cell contains only an unscaled unit, such as 吨, (yuan) or 元/吨.
-pub(crate) fn is_plain(cell: &str) -> bool {
-    let is_unit = |part: &str| {
-        let part = key(part);
-        UNITS.contains(&&*part) || ENGLISH_UNITS.contains(&&*part)
+/// Returns whether a cell contains only the unit in which a column is read, such as 吨 or (元/吨).
+pub(crate) fn is_unit_of(holds: &Holds, cell: &str) -> bool {
+    let names = |holds: &Holds, part: &str| {
+        let part = key(part).replace('₂', "2");
+        let part =
+            ["单位", "unit"].iter().find_map(|label| part.strip_prefix(label)).unwrap_or(&part);
+        let spelled_out: &[&str] = match holds {
+            Holds::Tonnes => &[
+                "吨二氧化碳当量",
+                "吨二氧化碳",
+                "吨co2",
+                "吨co2e",
+                "ton",
+                "tons",
+                "tonne",
+                "tonnes",
+            ],
+            Holds::Grams => &["克二氧化碳当量", "克二氧化碳", "gram", "grams"],
+            Holds::Yuan => &["人民币", "元人民币", "renminbi", "¥", "￥"],
+            _ => &[],
+        };
+        holds.units().contains(&part) || spelled_out.contains(&part)
     };
-    cell.split(['/', '／']).all(is_unit)
+    match cell.split_once(['/', '／']) {
+        Some((money, per)) => {
+            matches!(holds, Holds::Yuan) && names(holds, money) && names(&Holds::Tonnes, per)
+        }
+        None => names(holds, cell),
+    }
 }
 
-/// Returns whether a heading is not a column name but declares a scaled unit, such as 单位：万元.
-pub(crate) fn is_statement(heading: &str) -> bool {
-    let text: String = heading.chars().map(half_width).collect();
-    let what = text.split_once(':').map(|(what, _)| what);
-    what.is_some_and(is_heading) && is_multiple(heading)
+/// Returns whether a cell contains a unit of any kind.
+pub(crate) fn is_any(cell: &str) -> bool {
+    [Holds::Tonnes, Holds::Grams, Holds::Yuan].iter().any(|holds| is_unit_of(holds, cell))
+        || is_suffix(&key(cell))
+        || is_multiple(cell)
+        || mentions_other_money(cell)
+}
+
+/// Returns whether a text states the unit or currency of a whole table, such as 单位：万元.
+pub(crate) fn is_declaration(text: &str) -> bool {
+    let text: String = text.chars().map(half_width).collect();
+    let is_label =
+        |what: &str| is_heading(what) || ["币种", "币别", "currency"].contains(&&*key(what));
+    text.split_once(':').is_some_and(|(what, _)| is_label(what))
 }
 
 /// Returns whether a text declares that numbers are in thousands, 万 or another multiple of a unit.
@@ -216,8 +273,8 @@ mod tests {
 
     #[test]
     fn another_column_may_have_a_unit_of_its_own() {
-        assert!(is_statement("单位：万元") && is_statement("Unit: 10,000 yuan"));
-        assert!(!is_statement("市值（万元）") && !is_statement("单位：元"));
+        assert!(is_declaration("单位：万元") && is_declaration("Unit: 10,000 yuan"));
+        assert!(!is_declaration("市值（万元）"));
         assert!(is_heading("单位") && is_heading("Unit") && !is_heading("单位名称"));
     }
 }

@@ -2,6 +2,7 @@
 
 mod formats;
 mod layout;
+mod other_sheet;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -36,7 +37,8 @@ struct Book<'f> {
     columns: &'static [Column],
 }
 
-/// Reads the table from the only visible sheet that has rows below its header.
+/// Reads the table from the only visible sheet that has rows below its header. Refuses the workbook
+/// if any other sheet may have rows of the table.
 pub(crate) fn read(
     input: &mut dyn Read,
     columns: &'static [Column],
@@ -51,15 +53,27 @@ pub(crate) fn read(
     let values = Xlsx::new(Cursor::new(bytes.as_slice())).map_err(broken)?;
     let mut book = Book { values, parts: Parts::open(&bytes)?, columns };
     let all = book.values.sheets_metadata().iter().filter(|s| s.typ == SheetType::WorkSheet);
-    let has_others = all.clone().count() > 1;
-    let visible = all.filter(|sheet| sheet.visible == SheetVisible::Visible);
-    let sheets = visible.map(|sheet| sheet.name.clone()).collect();
+    let all: Vec<(String, bool)> =
+        all.map(|sheet| (sheet.name.clone(), sheet.visible != SheetVisible::Visible)).collect();
+    let mut visible = Vec::new();
+    for (sheet, is_hidden) in &all {
+        if !is_hidden {
+            visible.push(sheet.clone());
+        } else if book.has_table(sheet)? {
+            return Err(Fault::of_file(Problem::HiddenSheet).in_sheet(Some(sheet)));
+        }
+    }
     let mut search = Search::new(columns);
-    for sheet in book.candidates(sheets)? {
+    for sheet in book.candidates(visible)? {
         let Some((head, mut rows)) = book.find_header(&sheet, &mut search)? else { continue };
         let mut notes = read_rows(&head, |record| rows.next(record), take)?;
         notes.extend(rows.notes(&head.header));
-        if has_others {
+        drop(rows);
+        for (other, is_hidden) in all.iter().filter(|(other, _)| *other != sheet) {
+            other_sheet::check(&head, &mut book.rows(other)?, *is_hidden)
+                .map_err(|fault| fault.in_sheet(Some(other)))?;
+        }
+        if all.len() > 1 {
             notes.insert(0, Note::OneSheet(sheet));
         }
         return Ok(Origin { sheet: head.sheet, notes });
@@ -93,7 +107,10 @@ impl<'f> Book<'f> {
             Ok(None) => return Ok(false),
             Err(fault) => {
                 return match &fault.problem {
-                    Problem::Unit | Problem::HeadingUnit => Ok(true),
+                    Problem::Unit
+                    | Problem::Currency
+                    | Problem::HeadingUnit
+                    | Problem::AboveHeader => Ok(true),
                     Problem::SameMeaning { .. } => Ok(search.has_all_columns),
                     _ => Err(fault),
                 };
@@ -101,7 +118,7 @@ impl<'f> Book<'f> {
         };
         let (mut record, mut is_in_footer) = (Record::default(), false);
         while rows.next(&mut record)? {
-            if record.is_blank() {
+            if record.is_blank() || head.is_row_of_units(&record) {
                 continue;
             }
             is_in_footer = is_footer(&head, &record, is_in_footer);
@@ -112,6 +129,13 @@ impl<'f> Book<'f> {
         Ok(false)
     }
 
+    fn rows(&mut self, sheet: &str) -> Result<Rows<'_, 'f>, Fault> {
+        let cells = self.values.worksheet_cells_reader(sheet).map_err(broken)?;
+        let formats: Vec<_> = cells.styles().iter().map(misleading_format).collect();
+        let layout = self.parts.layout(sheet, &formats)?;
+        Ok(Rows::new(cells, layout, self.parts.awaits_computing))
+    }
+
     /// Searches a sheet for the header. Returns it together with the rows below it.
     fn find_header(
         &mut self,
@@ -119,17 +143,15 @@ impl<'f> Book<'f> {
         search: &mut Search,
     ) -> Result<Option<(Head, Rows<'_, 'f>)>, Fault> {
         let days = Some(DayCount { is_from_1904: self.values.has_1904_epoch() });
-        let cells = self.values.worksheet_cells_reader(sheet).map_err(broken)?;
-        let formats: Vec<_> = cells.styles().iter().map(misleading_format).collect();
-        let layout = self.parts.layout(sheet, &formats)?;
-        let mut rows = Rows::new(cells, layout, self.parts.awaits_computing);
+        let columns = self.columns;
+        let mut rows = self.rows(sheet)?;
         let mut record = Record::default();
         search.begin(sheet);
         while search.goes_on() && rows.next(&mut record)? {
             let Some(header) = search.look(&record)? else { continue };
             let (sheet, commas) = (Some(sheet.to_owned()), Commas::BetweenThousands);
             rows.begin_values();
-            return Ok(Some((Head { columns: self.columns, header, sheet, commas, days }, rows)));
+            return Ok(Some((Head { columns, header, sheet, commas, days }, rows)));
         }
         Ok(None)
     }

@@ -3,14 +3,17 @@
 
 use std::borrow::Cow;
 
-use rust_xlsxwriter::{Format, Workbook, XlsxError};
+use rust_xlsxwriter::{ExcelDateTime, Format, Workbook, XlsxError};
+use time::{Date, PrimitiveDateTime};
 
 use crate::words::looks_like_formula;
 
 /// Number of significant digits that a spreadsheet preserves.
 const KEPT_DIGITS: usize = 15;
 /// Maximum column width in characters. Up to this limit, a column is as wide as its longest cell.
-const WIDEST: usize = 48;
+const WIDEST: usize = 72;
+const DATE_FORMAT: &str = "yyyy-mm-dd";
+const MOMENT_FORMAT: &str = "yyyy-mm-dd hh:mm:ss";
 
 /// A cell's value, marked as text or as a number so that a spreadsheet treats it correctly.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,6 +22,10 @@ pub enum Cell<'a> {
     Text(Cow<'a, str>),
     /// A number: digits, with an optional decimal point and minus sign.
     Number(Cow<'a, str>),
+    /// A calendar date.
+    Date(Date),
+    /// A date and time, to the second. A spreadsheet has no time zones.
+    Moment(PrimitiveDateTime),
 }
 
 /// A sheet of a workbook.
@@ -40,6 +47,8 @@ pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
     let mut book = Workbook::new();
     let heading = Format::new().set_bold();
     let with_decimals = Format::new().set_num_format("#,##0.00");
+    let [of_date, of_moment] =
+        [DATE_FORMAT, MOMENT_FORMAT].map(|code| Format::new().set_num_format(code));
     for sheet in sheets {
         let page = book.add_worksheet().set_name(sheet.name)?;
         page.set_freeze_panes(1, 0)?;
@@ -52,6 +61,12 @@ pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
         for (line, row) in (1..).zip(&sheet.rows) {
             for (column, cell) in (0..).zip(row) {
                 match (cell, cell.number()) {
+                    (Cell::Date(date), _) => {
+                        page.write_with_format(line, column, &serial(date.midnight())?, &of_date)?;
+                    }
+                    (Cell::Moment(moment), _) => {
+                        page.write_with_format(line, column, &serial(*moment)?, &of_moment)?;
+                    }
                     (Cell::Number(text), Some(number)) if text.contains('.') => {
                         page.write_number_with_format(line, column, number, &with_decimals)?;
                     }
@@ -75,6 +90,10 @@ pub fn write_workbook(sheets: &[Sheet<'_>]) -> Result<Vec<u8>, XlsxError> {
     book.save_to_buffer()
 }
 
+fn serial(moment: PrimitiveDateTime) -> Result<ExcelDateTime, XlsxError> {
+    ExcelDateTime::from_timestamp(moment.assume_utc().unix_timestamp())
+}
+
 impl Cell<'_> {
     /// Returns the numeric value, if a spreadsheet can preserve all its digits.
     fn number(&self) -> Option<f64> {
@@ -83,13 +102,18 @@ impl Cell<'_> {
                 let digits = text.bytes().filter(u8::is_ascii_digit).count();
                 text.parse().ok().filter(|_| digits <= KEPT_DIGITS)
             }
-            Self::Text(_) => None,
+            Self::Text(_) | Self::Date(_) | Self::Moment(_) => None,
         }
     }
 
     fn width(&self) -> usize {
-        let (Self::Text(text) | Self::Number(text)) = self;
-        width(text)
+        match self {
+            Self::Text(text) => width(text),
+            // Leave room for thousands separators. A spreadsheet shows ### if a number does not fit.
+            Self::Number(text) => text.len() + text.len() / 3,
+            Self::Date(_) => DATE_FORMAT.len(),
+            Self::Moment(_) => MOMENT_FORMAT.len(),
+        }
     }
 }
 

@@ -95,7 +95,7 @@ impl<'b> Parts<'b> {
             "row" => {
                 let row = number(tag, "r").map_or(next_row, |row| row.saturating_sub(1));
                 (next_row, next) = (row.saturating_add(1), (row, 0));
-                if is_set(tag, "hidden") {
+                if is_hidden(tag, "ht") {
                     layout.hidden_rows.push(row);
                 }
             }
@@ -106,7 +106,7 @@ impl<'b> Parts<'b> {
                     layout.formats.push_back((at, Rc::clone(format)));
                 }
             }
-            "col" if is_set(tag, "hidden") => {
+            "col" if is_hidden(tag, "width") => {
                 let [min, max] = ["min", "max"].map(|end| number(tag, end)?.checked_sub(1));
                 layout.hidden_columns.extend(min.zip(max).map(|(min, max)| min..=max));
             }
@@ -161,6 +161,12 @@ fn number(tag: &BytesStart<'_>, name: &str) -> Option<u32> {
 
 fn is_set(tag: &BytesStart<'_>, name: &str) -> bool {
     attribute(tag, name).is_some_and(|value| value == "1" || value == "true")
+}
+
+/// Returns whether a row or column is marked as hidden, or its attribute `size` makes it invisible.
+fn is_hidden(tag: &BytesStart<'_>, size: &str) -> bool {
+    let size = attribute(tag, size).and_then(|size| size.parse::<f64>().ok());
+    is_set(tag, "hidden") || size.is_some_and(|size| size < 0.5)
 }
 
 /// Parses a cell's name, such as `B7`.

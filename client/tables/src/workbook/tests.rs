@@ -90,7 +90,9 @@ fn an_amount_is_refused_if_its_format_shows_another_amount() {
         assert_read(&file(code), &["A1 x 13", "A2 y 27"], &[]);
     }
     let unused = book(TWO_ROWS, |sheet| write_formatted(sheet, (1, 5), 1.0, "0\"万吨\""));
-    assert_read(&unused, &["A1 x 13", "A2 y 27"], &[]);
+    let note = Note::NoHeading { line: 2, found: "1".to_owned() };
+    assert_read(&unused, &["A1 x 13", "A2 y 27"], &[note]);
+    assert_refused(&book("code,name,tonnes\nA1,x,13,万吨", |_| ()), "line 2: the file declares");
 }
 
 #[test]
@@ -107,14 +109,17 @@ fn a_scaled_unit_is_refused_in_a_heading_a_sheet_name_or_a_remark() {
     }
 }
 
+/// Builds a workbook with two sheets, and optionally hides the second sheet.
+fn two_sheets(first: &str, second: &str, is_hidden: bool) -> Vec<u8> {
+    let mut book = Workbook::new();
+    fill(book.add_worksheet(), first);
+    fill(book.add_worksheet().set_hidden(is_hidden), second);
+    book.save_to_buffer().expect("a workbook")
+}
+
 #[test]
-fn rows_on_several_sheets_are_refused_and_a_hidden_sheet_is_noted() {
-    let file = |first, second, is_hidden| {
-        let mut book = Workbook::new();
-        fill(book.add_worksheet(), first);
-        fill(book.add_worksheet().set_hidden(is_hidden), second);
-        book.save_to_buffer().expect("a workbook")
-    };
+fn rows_on_several_sheets_are_refused() {
+    let file = two_sheets;
     let repeated_heading = "code,name,tonnes,tonnes\nA3,z,1,2";
     for second in [TWO_ROWS, "name,code,tonnes(万吨)\nz,A3,1", repeated_heading] {
         let expected = "several sheets contain rows of this table: Sheet1, Sheet2";
@@ -123,7 +128,53 @@ fn rows_on_several_sheets_are_refused_and_a_hidden_sheet_is_noted() {
     let (rows, only) = (["A1 x 13", "A2 y 27"], |name: &str| [Note::OneSheet(name.to_owned())]);
     assert_read(&file("code,name\n制表人：", TWO_ROWS, false), &rows, &only("Sheet2"));
     assert_read(&file(TWO_ROWS, "code,name\n注：一\n二", false), &rows, &only("Sheet1"));
-    assert_read(&file(TWO_ROWS, TWO_ROWS, true), &rows, &only("Sheet1"));
+}
+
+#[test]
+fn a_hidden_sheet_with_the_table_is_refused() {
+    for first in [TWO_ROWS, "code,name", "持仓表"] {
+        assert_refused(&two_sheets(first, TWO_ROWS, true), "this sheet is hidden, but has data");
+    }
+}
+
+#[test]
+fn a_sheet_without_a_complete_header_is_refused_if_it_has_data() {
+    let sheets = [
+        ("A3,z,5", 1),
+        ("续表\n,,5,z,A3", 2),
+        ("name,tonnes\nz,5", 2),
+        ("代码,企业,数量\nA3,z,5", 2),
+    ];
+    for (second, line) in sheets {
+        for (is_hidden, cause) in [(false, "has no complete header"), (true, "is hidden")] {
+            let file = two_sheets(TWO_ROWS, second, is_hidden);
+            assert_refused(&file, &format!("line {line}: this sheet {cause}"));
+            let fault = read(&*file, COLUMNS, |_| Ok(())).expect_err(second);
+            assert_eq!(fault.place.sheet.as_deref(), Some("Sheet2"));
+        }
+    }
+    // A template whose own sheet was left empty.
+    assert_refused(&two_sheets("code,name,tonnes", "A3,z,5", false), "line 1: this sheet has no");
+}
+
+#[test]
+fn covers_instructions_and_lists_of_choices_are_left_out_with_a_note() {
+    let sheets = [
+        "",
+        "2026年持仓表\n填报日期：,2026-12-25,联系电话：,13800000000",
+        "1,Enter 1 firm in each row\n2,数量不要以万吨填写",
+        "序号,列,示例\n1,code,A1\n2,tonnes,500",
+        "甲,CEA-2020\n乙,CEA-2021",
+        "code,name,tonnes\n,,吨",
+    ];
+    for (second, is_hidden) in sheets.into_iter().flat_map(|sheet| [(sheet, false), (sheet, true)])
+    {
+        let notes = [Note::OneSheet("Sheet1".to_owned())];
+        assert_read(&two_sheets(TWO_ROWS, second, is_hidden), &["A1 x 13", "A2 y 27"], &notes);
+    }
+    for cover in ["持仓表\n单位：万吨", "持仓表\n单位：,万吨"] {
+        assert_refused(&two_sheets(cover, TWO_ROWS, false), "line 2: the file declares a unit");
+    }
 }
 
 #[test]
@@ -199,7 +250,8 @@ fn separate_dates_and_times_are_joined() {
     assert_read(b"code,name,date,time\nA1,x,2026/12/25,10:00\n", &expected, &[]);
     assert_refused(b"code,name,date,time\nA1,x,,10:00\n", "line 2, column date: ");
     // Without a date, the caller gets the bare time, and not a day of 1899.
-    assert_read(&file("code,name,time", "h:mm"), &["A1 x  10:00:00.000"], &[]);
+    let unnamed = Note::NoHeading { line: 2, found: "2026-12-25 00:00:00.000".to_owned() };
+    assert_read(&file("code,name,time", "h:mm"), &["A1 x  10:00:00.000"], &[unnamed]);
 }
 
 #[test]
@@ -210,6 +262,14 @@ fn hidden_rows_and_columns_are_read_and_noted() {
     });
     let notes = [Note::HiddenRows { count: 1, line: 3 }, Note::HiddenColumns("tonnes".to_owned())];
     assert_read(&file, &["A1 x 13", "A2 y 27"], &notes);
+    let sized = book(TWO_ROWS, |sheet| {
+        sheet
+            .set_row_height(2, 30)
+            .expect("a row")
+            .set_column_width_pixels(2, 1)
+            .expect("a column");
+    });
+    assert_read(&edited(&sized, r#"ht="30""#, r#"ht="0""#), &["A1 x 13", "A2 y 27"], &notes);
 }
 
 #[test]
@@ -223,7 +283,8 @@ fn zero_is_a_true_result_if_the_workbook_was_computed_on_saving() {
 #[test]
 fn a_row_that_is_wider_than_a_sheet_is_refused() {
     let file = book(TWO_ROWS, |sheet| merge(sheet, (1, 3), (2, 16_383), "z"));
-    assert_read(&file, &["A1 x 13", "A2 y 27"], &[]);
+    let unnamed = Note::NoHeading { line: 2, found: "z".to_owned() };
+    assert_read(&file, &["A1 x 13", "A2 y 27"], &[unnamed]);
     let range = r#"<mergeCell ref="D2:XFD3"/>"#;
     let far_cell = edited(&book(TWO_ROWS, |_| ()), r#"r="C2""#, r#"r="ZZZZ2""#);
     for file in [edited(&file, range, &range.repeat(2)), far_cell] {
