@@ -584,6 +584,16 @@ async fn on_the_command_line(cluster: &Cluster, of: &Parties) -> anyhow::Result<
     let statement = run("firm-1", "query statement --account 1").await?;
     assert_eq!(statement["closing_cash"][0]["available_yuan"], available);
     assert!(statement["entries"].as_array().is_some_and(|entries| entries.len() > 100));
+    let readable = ["query", "statement", "--lang", "zh"];
+    let readable = cluster.registryctl("firm-1", readable).await?;
+    assert!(readable.contains("期初余额") && readable.contains("期末余额"), "{readable}");
+    let folder = tempfile::tempdir()?;
+    let file = folder.path().join("statement.xlsx");
+    let save = format!("query statement --stale-ok --out {}", file.display());
+    let saved = run("firm-1", &save).await?;
+    assert_eq!(saved["stamp"]["stale"], false);
+    assert_eq!(saved["entry_count"], statement["entries"].as_array().map_or(0, Vec::len));
+    assert!(std::fs::read(&file)?.starts_with(b"PK"));
     let overview = run("firm-1", "query overview --account 1").await?;
     assert_eq!(overview["cash"][0]["available_yuan"], available);
     let balances = run("firm-1", "query balances --account 1 --day 2021-12-16").await?;

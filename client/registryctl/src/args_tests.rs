@@ -144,6 +144,7 @@ const LINES: &[&str] = &[
     "events list --trade 2021-12-16:7",
     "query overview --account 1 --bank 102 --stale-ok",
     "query statement --account 1",
+    "query statement --account 1 --out statement.xlsx",
     "query statement --account 1 --from-date 2021-12-16 --to-date 2021-12-17",
     "query statement --account 1 --from-day 2021-12-16 --to-day 2021-12-17",
     "query statement --account 1 --after-event 3 --through-log-index 9 --output json",

@@ -21,6 +21,7 @@ use crate::commands::pledge::FreezeCommand;
 use crate::commands::proof::certificate::CertificateCommand;
 use crate::commands::proof::policy::PolicyCommand;
 use crate::commands::proof::signing::SigningCommand;
+use crate::commands::query::QueryCommand;
 use crate::commands::query::journal::JournalCommand;
 use crate::commands::query::price::PriceCommand;
 use crate::commands::repo::RepoCommand;
@@ -254,6 +255,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Template(_)
     );
     let writes_a_file = matches!(command, Command::Cash(CashCommand::Instructions(of)) if of.writes_a_file())
+        || matches!(command, Command::Query(QueryCommand::Statement(of)) if of.writes_a_file())
         || matches!(command, Command::Exceptions(of) if of.writes_a_file());
     Task::of(command).is_read() && !does_something && !writes_a_file
 }

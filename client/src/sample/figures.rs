@@ -12,7 +12,8 @@ use super::money::yuan;
 use super::rules::{self, volume_weighted_average_fen};
 use super::trade::{SampleTrade, TradeKind, instrument_on_wire, is_instrument};
 
-pub(super) const WITH_AUCTIONS: &[Column] = &[
+/// The columns of a file of published figures.
+pub const WITH_AUCTIONS: &[Column] = &[
     Column::needed("date", &["日期", "交易日期", "交易日"], Holds::Date),
     Column::needed("previous_close_yuan", &["前收盘价", "昨收盘价", "前收盘"], Holds::Yuan),
     Column::optional("open_yuan", &["开盘价"], Holds::Yuan),

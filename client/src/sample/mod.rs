@@ -36,15 +36,15 @@ mod published_tests;
 pub use auction::AuctionFigures;
 pub use cells::{SampleFileError, credit_code};
 pub use figures::{
-    DayFigures, SessionPrices, read_figure_table, read_figures, read_instrument_figures,
-    write_figures, write_instrument_figures,
+    DayFigures, SessionPrices, WITH_AUCTIONS as FIGURE_COLUMNS, read_figure_table, read_figures,
+    read_instrument_figures, write_figures, write_instrument_figures,
 };
 pub use fund::{FundError, HeldPlan, TopUp, fund, fund_day};
 pub use generate::{
     DEFAULT_INSTRUMENT, DayOptions, GenerateError, MAX_LISTED_TRADES, generate_day,
 };
 pub use names::{SETTLEMENT_BANKS, SettlementBank};
-pub use population::{DEFAULT_FIRM_COUNT, Firm, Population};
+pub use population::{COLUMNS as POPULATION_COLUMNS, DEFAULT_FIRM_COUNT, Firm, Population};
 pub use published::{PublishedDay, read_published_days, write_published_days};
 pub use rules::contradictions;
 pub use trade::{

@@ -24,7 +24,8 @@ const GREAT_GROUP_FIRMS: usize = 100;
 const LEAST_GROUP: usize = 10;
 /// Maximum length of a name in bytes.
 const LONGEST_NAME: usize = 200;
-const COLUMNS: &[Column] = &[
+/// The columns of a file of firms.
+pub const COLUMNS: &[Column] = &[
     Column::needed("account_id", &["登记账户", "账户编号", "账号"], Holds::Id),
     Column::needed("uscc", &["统一社会信用代码", "社会信用代码", "信用代码"], Holds::Code),
     Column::needed("name", &["名称", "单位名称", "企业名称", "公司名称"], Holds::Name),

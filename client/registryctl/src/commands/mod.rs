@@ -21,9 +21,14 @@ use anyhow::Result;
 use crate::args::{Cli, Command};
 use crate::output::Page;
 
-/// Runs the command given on the command line. Each command's future is boxed, because a single
-/// future that contained all of them would be very large.
+/// Runs the command given on the command line.
 pub(crate) async fn run(cli: &Cli) -> Result<Page> {
+    common::notes::collect(Box::pin(dispatch(cli))).await
+}
+
+/// Calls the command's own function. Each command's future is boxed, because a single
+/// future that contained all of them would be very large.
+async fn dispatch(cli: &Cli) -> Result<Page> {
     let global = &cli.global;
     common::notes::tell_with(global.output);
     let page = match &cli.command {
@@ -67,7 +72,7 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
         Command::GenerateDay(command) => command.run()?,
         Command::LoadPopulation(command) => Box::pin(command.run(global)).await?,
         Command::SettleDay(command) => Box::pin(command.run(global)).await?,
-        Command::Template(command) => command.run()?,
+        Command::Template(command) => command.run(global.lang)?,
         Command::Explain(command) => command.run()?,
         Command::Runbook(command) => command.run()?,
         Command::Completion(command) => command.run()?,

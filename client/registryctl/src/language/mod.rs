@@ -49,6 +49,12 @@ pub(crate) fn chosen() -> Language {
     READ_HERE.get().or(CHOSEN.get().copied()).unwrap_or_default()
 }
 
+/// Returns the language of a file that is written for people. It follows `--lang` even with
+/// `--output json`, which selects English for everything else.
+pub(crate) fn of_files(flag: Option<Language>) -> Language {
+    READ_HERE.get().or(flag).unwrap_or_else(chosen)
+}
+
 /// Runs `work` with a different language on this thread, for example for a console request.
 pub(crate) fn reading<T>(language: Language, work: impl FnOnce() -> T) -> T {
     let before = READ_HERE.replace(Some(language));

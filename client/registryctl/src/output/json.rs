@@ -44,10 +44,18 @@ impl Page {
                     let list = records.into_iter().map(|r| Value::Object(r.into_json())).collect();
                     object.insert(name.to_owned(), Value::Array(list));
                 }
-                Section::Note(_) => {}
+                Section::Note(_) | Section::Headed(..) => {}
                 Section::Stamp(record) => {
                     object.insert("stamp".to_owned(), Value::Object(record.into_json()));
                 }
+            }
+        }
+        for note in self.input_notes.into_iter().map(Value::from) {
+            // The command may have listed the note already, together with notes of its own.
+            if let Value::Array(notes) = object.entry("notes").or_insert(Value::Array(Vec::new()))
+                && !notes.contains(&note)
+            {
+                notes.push(note);
             }
         }
         if !self.alarms.is_empty() {

@@ -16,6 +16,10 @@ pub(crate) struct Page {
     /// Text that is printed instead of tables.
     pub(super) verbatim: Option<String>,
     pub(super) notice: Option<&'static str>,
+    /// The page that table output prints instead of this page.
+    pub(super) readable: Option<Box<Page>>,
+    /// Warnings about the command's input files, for JSON. People read them on standard error.
+    pub(super) input_notes: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -24,6 +28,8 @@ pub(super) enum Section {
     Many(Many),
     /// A sentence that appears only in table output.
     Note(String),
+    /// A list under a translated heading, which appears only in table output.
+    Headed(String, Vec<Record>),
     Stamp(Record),
 }
 
@@ -59,6 +65,24 @@ impl Page {
     /// Adds a sentence for table output only. JSON must carry the same facts in other fields.
     pub(crate) fn note(mut self, text: String) -> Self {
         self.sections.push(Section::Note(text));
+        self
+    }
+
+    /// Adds a list under a heading that is already translated, for table output only.
+    pub(crate) fn headed(mut self, heading: String, records: Vec<Record>) -> Self {
+        self.sections.push(Section::Headed(heading, records));
+        self
+    }
+
+    /// Sets another arrangement of the same facts for table output. JSON and CSV are unaffected.
+    pub(crate) fn shown_as(mut self, readable: Self) -> Self {
+        self.readable = Some(Box::new(readable));
+        self
+    }
+
+    /// Adds warnings about input files, which JSON carries under the key `notes`.
+    pub(crate) fn with_input_notes(mut self, notes: Vec<String>) -> Self {
+        self.input_notes.extend(notes);
         self
     }
 
@@ -142,14 +166,14 @@ impl Page {
     fn records(&self) -> impl Iterator<Item = &Record> {
         self.sections.iter().filter_map(|section| match section {
             Section::One(record) => Some(record),
-            Section::Many(_) | Section::Note(_) | Section::Stamp(_) => None,
+            Section::Many(_) | Section::Note(_) | Section::Headed(..) | Section::Stamp(_) => None,
         })
     }
 
     pub(super) fn stamped(&self) -> Option<&Record> {
         self.sections.iter().find_map(|section| match section {
             Section::Stamp(record) => Some(record),
-            Section::One(_) | Section::Many(_) | Section::Note(_) => None,
+            Section::One(_) | Section::Many(_) | Section::Note(_) | Section::Headed(..) => None,
         })
     }
 

@@ -25,7 +25,7 @@ impl Page {
             match section {
                 Section::Many(list) => lists.push(list),
                 Section::One(record) => values = values.and(record),
-                Section::Note(_) | Section::Stamp(_) => {}
+                Section::Note(_) | Section::Headed(..) | Section::Stamp(_) => {}
             }
         }
         let names: Vec<&str> = lists.iter().map(|list| list.name).collect();

@@ -22,6 +22,7 @@ enum Kind {
 
 /// Formats the whole result.
 pub(super) fn text(page: &Page, look: Look) -> String {
+    let page = page.readable.as_deref().unwrap_or(page);
     if let Some(text) = &page.verbatim {
         return text.clone();
     }
@@ -61,7 +62,12 @@ pub(super) fn text(page: &Page, look: Look) -> String {
             Section::Many(Many { name, records, .. }) => {
                 let table = columns::table(records, look);
                 told.has_moments |= table.has_moments;
-                told.add(Kind::List, &many(name, &table));
+                told.add(Kind::List, &many(words::title(name), &table));
+            }
+            Section::Headed(heading, records) => {
+                let table = columns::table(records, look);
+                told.has_moments |= table.has_moments;
+                told.add(Kind::List, &many(words::plain(heading), &table));
             }
             Section::Stamp(stamp) => told.add(Kind::Stamp, &stamped(stamp, is_stale, look)),
         }
@@ -138,8 +144,8 @@ fn sentences(records: &[Record], look: Look) -> String {
 }
 
 /// Formats a list under its title.
-fn many(name: &str, table: &Table) -> String {
-    let (name, rows) = (words::title(name), &table.text);
+fn many(name: String, table: &Table) -> String {
+    let rows = &table.text;
     let heading = match table.left_out {
         0 => name + &say(":"),
         _ => say(&format!("{name} (more columns with --wide):")).into_owned(),

@@ -186,6 +186,7 @@ fn a_command_that_does_something_refuses_csv_before_it_does_it() {
         ("account list --output csv", true),
         ("events watch --output csv", true),
         ("query overview --account 1 --output csv --list holdings", true),
+        ("query statement --account 1 --output csv --out s.xlsx", false),
         ("cash instructions --bank 102 --output csv", true),
         ("cash instructions --bank 102 --out p.csv --output csv", false),
         ("account open --uscc U --name N --output csv", false),

@@ -29,6 +29,7 @@ pub(crate) mod query;
 pub(crate) mod repo;
 #[cfg(test)]
 mod shown_tests;
+pub(crate) mod statement;
 pub(crate) mod trade_story;
 
 use registry_client::proto::Stamp;

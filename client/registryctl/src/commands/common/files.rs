@@ -161,6 +161,15 @@ pub(in crate::commands) fn plain_name(text: &str) -> Result<PathBuf, String> {
     }
 }
 
+/// Parses the name of an output file that is always a workbook.
+pub(in crate::commands) fn workbook_name(text: &str) -> Result<PathBuf, String> {
+    let path = PathBuf::from(text);
+    match is_called(&path, "xlsx") {
+        true => Ok(path),
+        false => Err("this command writes a workbook: choose a name that ends in .xlsx".to_owned()),
+    }
+}
+
 /// Parses the name of an output table, rejecting office formats that we cannot write.
 pub(in crate::commands) fn table_name(text: &str) -> Result<PathBuf, String> {
     let path = PathBuf::from(text);
@@ -266,6 +275,7 @@ mod tests {
             ("failover report --out r", "XLSX", "json"),
             ("generate-population --out p", "xls", "xlsx"),
             ("cash instructions --out p", "pdf", "xlsx"),
+            ("query statement --out s", "csv", "xlsx"),
         ];
         for (line, refused, taken) in cases {
             let is_taken = |kind| crate::help::parse(format!("r {line}.{kind}").split(' ')).is_ok();

@@ -99,7 +99,7 @@ impl Load {
         Ok(Page::default().one(match platform.platform(&self.platform).await {
             Ok(after) => record.and(inclusive::platform(&after)),
             Err(error) => {
-                notes::tell(&format!(
+                notes::warn(&format!(
                     "all lines are credited, but the platform's totals cannot be read: {error}"
                 ));
                 record

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{Args, ValueEnum};
-use registry_client::sample::TRADE_COLUMNS;
+use registry_client::sample::{FIGURE_COLUMNS, POPULATION_COLUMNS, TRADE_COLUMNS};
 use registry_tables::{Column, write_template};
 
 use crate::commands::cash::bank_import;
@@ -37,7 +37,7 @@ pub(crate) struct Template {
     /// The kind of file to prepare.
     import: Import,
     /// New workbook to write. Its name must end in .xlsx.
-    #[arg(long, value_parser = workbook_name)]
+    #[arg(long, value_parser = files::workbook_name)]
     out: PathBuf,
 }
 
@@ -54,6 +54,10 @@ pub(crate) enum Import {
     CarryOver,
     /// Individuals' emission reductions, for `inclusive load` and `inclusive credit`.
     Inclusive,
+    /// Sample firms, for `load-population` and `generate-day`.
+    Population,
+    /// Published daily figures, for `generate-day`.
+    Figures,
 }
 
 impl Import {
@@ -64,6 +68,8 @@ impl Import {
             Self::BankStatement => bank_import::COLUMNS,
             Self::CarryOver => carry_over::COLUMNS,
             Self::Inclusive => inclusive::COLUMNS,
+            Self::Population => POPULATION_COLUMNS,
+            Self::Figures => FIGURE_COLUMNS,
         }
     }
 
@@ -78,18 +84,10 @@ impl Import {
 }
 
 impl Template {
-    pub(crate) fn run(&self) -> Result<Page> {
-        let book = self.import.workbook(language::chosen())?;
+    pub(crate) fn run(&self, language: Option<Language>) -> Result<Page> {
+        let book = self.import.workbook(language::of_files(language))?;
         output_file::create_new(&self.out, &book, output_file::Audience::Owner)?;
         Ok(Page::default().one(Record::default().with("file", self.out.display().to_string())))
-    }
-}
-
-fn workbook_name(text: &str) -> Result<PathBuf, String> {
-    let path = PathBuf::from(text);
-    match files::is_called(&path, "xlsx") {
-        true => Ok(path),
-        false => Err("a template is a workbook: choose a name that ends in .xlsx".to_owned()),
     }
 }
 
@@ -113,9 +111,9 @@ mod tests {
     fn a_template_never_replaces_a_file() {
         let out = std::env::temp_dir().join(format!("template-{}.xlsx", std::process::id()));
         std::fs::write(&out, "filled in").expect("a file");
-        assert!(Template { import: Import::Trades, out: out.clone() }.run().is_err());
+        assert!(Template { import: Import::Trades, out: out.clone() }.run(None).is_err());
         assert_eq!(std::fs::read(&out).expect("a file"), b"filled in");
         std::fs::remove_file(&out).expect("removed");
-        assert!(workbook_name("trades.csv").is_err());
+        assert!(files::workbook_name("trades.csv").is_err());
     }
 }

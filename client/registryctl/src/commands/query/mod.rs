@@ -5,15 +5,17 @@ pub(super) mod feed;
 pub(crate) mod journal;
 pub(crate) mod price;
 pub(crate) mod publish;
+mod statement;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use registry_client::proto::moment::At;
 use registry_client::proto::{
-    GetBalancesAtRequest, GetOverviewRequest, GetPeriodStatementRequest, GetTradeHistoryRequest,
-    ListCandlesRequest, ListHoldersRequest, ListInstrumentTotalsRequest, Moment,
+    GetBalancesAtRequest, GetOverviewRequest, GetTradeHistoryRequest, ListCandlesRequest,
+    ListHoldersRequest, ListInstrumentTotalsRequest, Moment,
 };
 
+use self::statement::Statement;
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::date::{self, Day, DaySelector};
@@ -33,9 +35,9 @@ pub(crate) enum QueryCommand {
     Overview(Account),
     /// Show an account's statement for a period (registry, auditor, firm, bank).
     ///
-    /// It lists the opening balances, every change and the closing balances, and the command checks
-    /// that they add up. Specify both ends of the period in the same way. An omitted end is
-    /// unbounded.
+    /// For each instrument and each bank, it lists the opening balance, every change with a running
+    /// balance, and the closing balance. The command checks that they add up. Specify both ends of
+    /// the period in the same way. An omitted end is unbounded.
     Statement(Statement),
     /// Show an account's balances at an earlier time (registry, auditor, firm, bank).
     Balances(Balances),
@@ -57,38 +59,6 @@ pub(crate) struct Account {
     /// Only the account's money and pledges at this bank. Default for a bank: its own code.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     bank: u32,
-}
-
-/// The period of a statement. Both ends are given in the same way, and an omitted end is unbounded.
-#[derive(Debug, Args)]
-pub(crate) struct Statement {
-    #[command(flatten)]
-    of: Account,
-    /// Start the period at 00:00 Beijing time on this date, YYYY-MM-DD.
-    #[arg(long, group = "from")]
-    from_date: Option<Day>,
-    /// Start the period at the opening of this settlement day, YYYY-MM-DD.
-    #[arg(long, group = "from")]
-    from_day: Option<Day>,
-    /// Start the period after the event with this number. 0 starts before the first event.
-    #[arg(long, group = "from")]
-    after_event: Option<u64>,
-    /// Start the period after the log entry with this index.
-    #[arg(long, group = "from")]
-    after_log_index: Option<u64>,
-    /// End the period at the end of this date in Beijing time, YYYY-MM-DD.
-    #[arg(long, group = "to")]
-    to_date: Option<Day>,
-    /// Last settlement day of the period, YYYY-MM-DD. The period ends when the next settlement day
-    /// opens.
-    #[arg(long, group = "to")]
-    to_day: Option<Day>,
-    /// End the period with the event that has this number.
-    #[arg(long, group = "to")]
-    through_event: Option<u64>,
-    /// End the period with the log entry that has this index.
-    #[arg(long, group = "to")]
-    through_log_index: Option<u64>,
 }
 
 #[derive(Debug, Args)]
@@ -201,28 +171,6 @@ fn moment(
         .or_else(|| event.map(At::Event))
         .or_else(|| log_index.map(At::LogIndex))?;
     Some(Moment { at: Some(at) })
-}
-
-impl Statement {
-    async fn request(&self, global: &Global) -> Result<GetPeriodStatementRequest> {
-        let (from_date, from_day) = (self.from_date.as_ref(), self.from_day.as_ref());
-        let (to_date, to_day) = (self.to_date.as_ref(), self.to_day.as_ref());
-        Ok(GetPeriodStatementRequest {
-            account_id: own::account(self.of.account.as_ref(), global).await?,
-            bank_id: own::bank_filter(self.of.bank, global)?,
-            from: moment(from_date, from_day, self.after_event, self.after_log_index),
-            to: moment(to_date, to_day, self.through_event, self.through_log_index),
-            page_size: 1_000,
-            consistency: global.consistency(),
-            ..Default::default()
-        })
-    }
-
-    async fn run(&self, global: &Global) -> Result<Page> {
-        let request = self.request(global).await?;
-        let found = global.reads()?.period_statement(request).await?;
-        Ok(query::statement(&found, self.of.sees(global)?))
-    }
 }
 
 impl Balances {

@@ -91,9 +91,7 @@ impl Load {
             .with("accounts", accounts.len())
             .with("issued_tco2e", sums.tonnes.to_string())
             .with("deposited_yuan", format_fen(sums.fen));
-        Ok(Page::default()
-            .one(crate::commands::common::notes::beside(record, &read.notes))
-            .many("opened", opened))
+        Ok(Page::default().one(record).many("opened", opened))
     }
 
     fn request_id(&self, part: usize) -> String {

@@ -87,7 +87,7 @@ impl Submit {
             .with("chunks", report.chunks)
             .with("trades_accepted", report.trades_accepted)
             .with("stream_resumptions", report.resumptions);
-        Ok(Page::default().one(crate::commands::common::notes::beside(record, &trades.notes)))
+        Ok(Page::default().one(record))
     }
 
     /// Builds the rejection that a node would return for a trade from another day. No chunk has
