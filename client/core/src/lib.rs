@@ -11,6 +11,7 @@ pub mod backup;
 pub mod compliance;
 pub mod dial;
 pub mod error;
+pub mod folder;
 pub mod formats;
 pub mod holder;
 pub mod ids;

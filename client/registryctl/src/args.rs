@@ -132,6 +132,8 @@ pub(crate) enum Command {
     /// `$XDG_CONFIG_HOME/registryctl/contexts.toml`, else `~/.config/registryctl/contexts.toml`.
     /// You can edit the file: comments and unknown keys are preserved. Scripts can use `/dev/null`
     /// as a file without contexts.
+    ///
+    /// On Windows, the default file is `%APPDATA%\registryctl\contexts.toml`.
     #[command(subcommand)]
     Context(ContextCommand),
     /// Show your role and name, and when your certificate expires.

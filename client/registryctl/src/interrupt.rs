@@ -1,16 +1,18 @@
-//! Handles Ctrl-C, SIGTERM and SIGHUP. A command that changes the cluster reports the outcome of
-//! its writes before it ends. `write_outcome` composes the report.
+//! Handles Ctrl-C, SIGTERM and a closed terminal. A command that changes the cluster reports the
+//! outcome of its writes before it ends. `write_outcome` composes the report.
+
+#[cfg_attr(unix, path = "interrupt/unix.rs")]
+#[cfg_attr(windows, path = "interrupt/windows.rs")]
+mod platform;
 
 use std::io::{self, IsTerminal as _};
-use std::os::unix::process::CommandExt as _;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
-use std::task::Poll;
 use std::time::Duration;
 
 use registry_client::WriteTracker;
 use tokio::runtime::Runtime;
-use tokio::signal::unix::{self, SignalKind};
 
+pub(crate) use self::platform::Signals;
 use crate::advice::AdviceContext;
 use crate::args::Global;
 use crate::output::{self, Format};
@@ -22,7 +24,8 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 
 static RESUME_ADVICE: Mutex<Option<String>> = Mutex::new(None);
 
-/// A signal that asks the process to end. The signal numbers are the same on every Unix.
+/// A request to end the process. The values are the signal numbers, which are the same on every
+/// Unix. `platform` says which console event of Windows corresponds to each signal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Signal {
     Hangup = 1,
@@ -32,68 +35,12 @@ pub(crate) enum Signal {
 
 impl Signal {
     pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Hangup => "SIGHUP",
-            Self::Interrupt => "SIGINT",
-            Self::Terminate => "SIGTERM",
-        }
+        platform::name(self)
     }
 
     /// The status that a shell shows for a process that this signal ended.
     pub(crate) fn exit_code(self) -> u8 {
         128 + self as u8
-    }
-
-    /// Whether the parent made this process ignore the signal, as `nohup` does.
-    fn is_ignored(self) -> bool {
-        let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-        let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-        let mask = mask.and_then(|digits| u64::from_str_radix(digits.trim(), 16).ok());
-        mask.is_some_and(|mask| mask & (1 << (self as u8 - 1)) != 0)
-    }
-
-    /// Ends the process by raising this signal again, so that the shell sees the interruption.
-    ///
-    /// If the process exited normally, a shell loop would run its next command, such as the next
-    /// payment, although the user pressed Ctrl-C.
-    fn end_process(self) -> ! {
-        // To die from the signal, the process must first restore the signal's default action. Safe
-        // Rust cannot do that, but `exec` does. So replace the process with a shell that sends the
-        // signal to itself.
-        let (name, code) = (self.name().trim_start_matches("SIG"), self.exit_code());
-        let mut shell = std::process::Command::new("/bin/sh");
-        shell.args(["-c", r#"kill -s "$0" $$; exit "$1""#, name, &code.to_string()]);
-        let _no_shell = shell.exec();
-        std::process::exit(code.into())
-    }
-}
-
-/// The handlers of the signals that ask the process to end.
-pub(crate) struct Signals(Vec<(Signal, unix::Signal)>);
-
-impl Signals {
-    /// Handles SIGINT and SIGTERM, and SIGHUP unless it is ignored.
-    pub(crate) fn listen() -> io::Result<Self> {
-        Self::listen_to(|signal| signal != Signal::Hangup || !signal.is_ignored())
-    }
-
-    fn listen_to(is_wanted: impl Fn(Signal) -> bool) -> io::Result<Self> {
-        let all = [Signal::Hangup, Signal::Interrupt, Signal::Terminate].into_iter();
-        let handlers = all
-            .filter(|signal| is_wanted(*signal))
-            .map(|signal| Ok((signal, unix::signal(SignalKind::from_raw(signal as i32))?)));
-        Ok(Self(handlers.collect::<io::Result<_>>()?))
-    }
-
-    /// Waits for the next signal.
-    pub(crate) async fn next(&mut self) -> Signal {
-        std::future::poll_fn(|context| {
-            let received = self.0.iter_mut().find_map(|(signal, handler)| {
-                matches!(handler.poll_recv(context), Poll::Ready(Some(()))).then_some(*signal)
-            });
-            received.map_or(Poll::Pending, Poll::Ready)
-        })
-        .await
     }
 }
 
@@ -130,7 +77,7 @@ pub(crate) fn report_signals(
     writes: &WriteTracker,
 ) -> io::Result<SignalReporter> {
     let _context = runtime.enter();
-    let mut signals = Signals::listen_to(|signal| !signal.is_ignored())?;
+    let mut signals = Signals::listen_unless_ignored()?;
     let reporter = SignalReporter { has_command_ended: Arc::default() };
     let has_command_ended = Arc::clone(&reporter.has_command_ended);
     let (format, given_id) = (global.output, global.request_id.clone());
@@ -142,7 +89,7 @@ pub(crate) fn report_signals(
             let error =
                 write_outcome::interrupted(signal, &asked, given_id.as_deref(), &writes.stop());
             report_within_timeout(error, format, asked);
-            signal.end_process();
+            platform::end_process(signal);
         }
     });
     Ok(reporter)

@@ -29,9 +29,12 @@ mod reasons;
 mod task;
 mod views;
 mod warnings;
+#[cfg(windows)]
+mod windows;
 mod words;
 mod write_outcome;
 
+use std::ffi::OsString;
 use std::process::ExitCode;
 
 use registry_client::WriteTracker;
@@ -41,9 +44,20 @@ use crate::args::Cli;
 use crate::language::Language;
 use crate::task::Task;
 
+#[cfg(unix)]
 fn main() -> ExitCode {
-    language::choose(Language::of_arguments(std::env::args_os()));
-    let mut cli = match help::parse(std::env::args_os()) {
+    execute(std::env::args_os().collect())
+}
+
+#[cfg(windows)]
+fn main() -> ExitCode {
+    windows::start(execute)
+}
+
+/// Runs a command line, and reports its result or error.
+fn execute(arguments: Vec<OsString>) -> ExitCode {
+    language::choose(Language::of_arguments(arguments.iter().cloned()));
+    let mut cli = match help::parse(arguments.into_iter()) {
         Ok(cli) => cli,
         Err(refusal) => return refusal.report(),
     };

@@ -1,8 +1,11 @@
 //! Downloads a backup into a staging folder next to the target, and renames it when it is complete.
 //! An interrupted download can be resumed.
 
-use std::fs::{self, File, Permissions};
+#[cfg(unix)]
+use std::fs::Permissions;
+use std::fs::{self, File};
 use std::io::{Seek as _, Write as _};
+#[cfg(unix)]
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
@@ -101,6 +104,7 @@ impl Staging {
         create_private_folder(&folder).map_err(failed("create", &folder))?;
         let lock = lock(&folder)?;
         // An older release may have started this download in a folder that everybody can read.
+        #[cfg(unix)]
         if let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(0o700)) {
             tracing::warn!(%error, folder = %folder.display(), "cannot set the folder's mode");
         }
@@ -212,9 +216,9 @@ impl Staging {
     }
 
     fn enough_space(&self, needed_bytes: u64) -> Result<(), BackupError> {
-        let disk = rustix::fs::statvfs(&self.folder)
-            .map_err(|e| failed("check the free space of", &self.folder)(e.into()))?;
-        fits(&self.folder, needed_bytes, disk.f_bavail.saturating_mul(disk.f_frsize))
+        let free_bytes =
+            free_bytes(&self.folder).map_err(failed("check the free space of", &self.folder))?;
+        fits(&self.folder, needed_bytes, free_bytes)
     }
 
     /// Makes the backup durable, then renames its folder to `out`.
@@ -237,6 +241,18 @@ impl Staging {
         fs::rename(&self.folder, out).map_err(failed("rename", &self.folder))?;
         sync_folder(parent(out))
     }
+}
+
+#[cfg(unix)]
+fn free_bytes(folder: &Path) -> std::io::Result<u64> {
+    let disk = rustix::fs::statvfs(folder)?;
+    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+/// Always fails, because backups are not supported on Windows.
+#[cfg(windows)]
+fn free_bytes(_folder: &Path) -> std::io::Result<u64> {
+    Err(std::io::ErrorKind::Unsupported.into())
 }
 
 fn fits(path: &Path, needed_bytes: u64, free_bytes: u64) -> Result<(), BackupError> {

@@ -1,23 +1,23 @@
 //! Permissions of backups and archives. They contain the whole registry, so new files and
 //! folders are accessible to their owner only, whatever the umask is.
+//!
+//! Windows has no modes. There, a new file or folder inherits the permissions of its parent folder.
 
-use std::fs::{self, DirBuilder, File, Metadata, OpenOptions, Permissions};
+use std::fs::{self, DirBuilder, File, Metadata, OpenOptions};
 use std::io;
+#[cfg(unix)]
 use std::os::unix::fs::{
     DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown,
 };
 use std::path::Path;
 
-const PRIVATE_FILE_MODE: u32 = 0o600;
-const PRIVATE_FOLDER_MODE: u32 = 0o700;
-const PERMISSION_BITS: u32 = 0o777;
-const GROUP_BITS: u32 = 0o070;
-
 /// Returns options that open a file for writing, and create it for its owner only.
 #[must_use]
 pub fn private_file() -> OpenOptions {
     let mut options = OpenOptions::new();
-    options.write(true).create(true).mode(PRIVATE_FILE_MODE);
+    options.write(true).create(true);
+    #[cfg(unix)]
+    options.mode(0o600);
     options
 }
 
@@ -28,7 +28,10 @@ pub fn private_file() -> OpenOptions {
 /// Fails if the file system returns an error.
 pub fn create_private_folder(folder: &Path) -> io::Result<()> {
     folder.parent().map_or(Ok(()), fs::create_dir_all)?;
-    DirBuilder::new().recursive(true).mode(PRIVATE_FOLDER_MODE).create(folder)
+    let mut builder = DirBuilder::new();
+    #[cfg(unix)]
+    builder.mode(0o700);
+    builder.recursive(true).create(folder)
 }
 
 /// Copies the mode of the file that `predecessor` describes to `file`. Also copies the owner and
@@ -39,19 +42,32 @@ pub fn create_private_folder(folder: &Path) -> io::Result<()> {
 ///
 /// # Errors
 /// Fails if the mode cannot be changed.
+#[cfg(unix)]
 pub fn inherit_access(file: &File, predecessor: &Metadata) -> io::Result<()> {
+    const PERMISSION_BITS: u32 = 0o777;
+    const GROUP_BITS: u32 = 0o070;
+
     let own = file.metadata()?;
     let has_group =
         own.gid() == predecessor.gid() || fchown(file, None, Some(predecessor.gid())).is_ok();
     let mode = predecessor.mode() & PERMISSION_BITS & if has_group { !0 } else { !GROUP_BITS };
     // File systems without modes, such as FAT, show the same mode for all files and refuse changes.
     if own.mode() & PERMISSION_BITS != mode {
-        file.set_permissions(Permissions::from_mode(mode))?;
+        file.set_permissions(fs::Permissions::from_mode(mode))?;
     }
     if own.uid() != predecessor.uid() {
         // Only root may change a file's owner. For any other user this call fails, and that user
         // stays the owner.
         let _ = fchown(file, Some(predecessor.uid()), None);
     }
+    Ok(())
+}
+
+/// Does nothing, because `file` has already inherited the permissions of its folder.
+///
+/// # Errors
+/// Never fails.
+#[cfg(windows)]
+pub fn inherit_access(_file: &File, _predecessor: &Metadata) -> io::Result<()> {
     Ok(())
 }

@@ -198,7 +198,7 @@ pub fn cluster_name(cluster_id: &str, recovery_epoch: u64) -> String {
 /// # Errors
 /// `InUse` if the folder is already locked.
 pub fn lock(folder: &Path) -> Result<std::fs::File, BackupError> {
-    let handle = std::fs::File::open(folder).map_err(failed("open", folder))?;
+    let handle = crate::folder::open_lock(folder).map_err(failed("open", folder))?;
     match handle.try_lock() {
         Ok(()) => Ok(handle),
         Err(std::fs::TryLockError::WouldBlock) => Err(BackupError::InUse(folder.to_owned())),
@@ -211,9 +211,7 @@ pub fn lock(folder: &Path) -> Result<std::fs::File, BackupError> {
 /// # Errors
 /// Fails if the file system returns an error.
 pub fn sync_folder(folder: &Path) -> Result<(), BackupError> {
-    std::fs::File::open(folder)
-        .and_then(|handle| handle.sync_all())
-        .map_err(failed("sync folder", folder))
+    crate::folder::sync(folder).map_err(failed("sync folder", folder))
 }
 
 /// Returns the folder that contains `path`.

@@ -19,6 +19,7 @@ pub(crate) mod settlement;
 use anyhow::Result;
 
 use crate::args::{Cli, Command};
+use crate::exit::Usage;
 use crate::output::Page;
 
 /// Runs the command given on the command line. Each command's future is boxed, because a single
@@ -26,6 +27,10 @@ use crate::output::Page;
 pub(crate) async fn run(cli: &Cli) -> Result<Page> {
     let global = &cli.global;
     common::notes::tell_with(global.output);
+    if cfg!(windows) && matches!(cli.command, Command::Backup(_) | Command::Drill(_)) {
+        let text = "backups and drills are not available on Windows: run this command on Linux";
+        return Err(Usage(text.to_owned()).into());
+    }
     let page = match &cli.command {
         Command::Pki(command) => command.run()?,
         Command::Context(command) => command.run(global)?,

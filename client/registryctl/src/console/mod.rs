@@ -18,6 +18,7 @@
 //!   Timings are only printed, unless `BUDGETS=1` enforces their limits.
 
 mod assets;
+mod browser;
 mod guard;
 mod kept;
 mod listen;
@@ -31,17 +32,14 @@ mod told;
 mod views;
 mod wall;
 
-use std::io::Write as _;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
-use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use registry_client::Holder;
-use tempfile::NamedTempFile;
 use tokio::net::TcpListener;
 
 use self::guard::{Guard, Key};
@@ -120,7 +118,7 @@ impl Console {
         ));
         let is_opened = tls.is_none() && !self.no_browser;
         // The redirect file is deleted when the console stops.
-        let _redirect = is_opened.then(|| open_browser(&door.link)).transpose()?;
+        let _redirect = is_opened.then(|| browser::open(&door.link)).transpose()?;
         let router = routes::router(Arc::clone(&site), door.guard);
         tokio::select! {
             never = listen::serve(door.listener, tls, router) => match never {},
@@ -165,26 +163,4 @@ impl Console {
         let link = format!("http://127.0.0.1:{port}/#key={}", key.text());
         Ok(Frontend { listener, certificate: None, guard: Guard::on_loopback(port, key), link })
     }
-}
-
-/// Opens the browser on a temporary file that redirects to the console's link.
-///
-/// The link is not passed on the browser's command line, because it contains the access key and
-/// every user of the machine can read command lines.
-fn open_browser(link: &str) -> Result<NamedTempFile> {
-    let failed = "cannot write the file that opens the browser; use --no-browser";
-    let mut file = tempfile::Builder::new();
-    let mut file = file.prefix("console-").suffix(".html").tempfile().context(failed)?;
-    write!(file, r#"<!doctype html><meta http-equiv="refresh" content="0;url={link}">"#)
-        .context(failed)?;
-    let usual = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
-    let program = std::env::var_os("BROWSER").unwrap_or_else(|| usual.into());
-    let mut browser = tokio::process::Command::new(program);
-    browser.arg(file.path()).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    tokio::spawn(async move {
-        if !browser.status().await.is_ok_and(|ended| ended.success()) {
-            output::note("cannot open a browser: copy the link into your browser's address bar");
-        }
-    });
-    Ok(file)
 }

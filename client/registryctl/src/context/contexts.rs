@@ -13,7 +13,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -27,7 +27,6 @@ use crate::exit::{Coded, Place, Usage};
 
 /// The environment variable that overrides the file's path.
 const VARIABLE: &str = "REGISTRYCTL_CONFIG";
-const USUAL: &str = "registryctl/contexts.toml";
 
 /// The parsed contexts file.
 #[derive(Clone, Debug, Default)]
@@ -153,13 +152,16 @@ impl Contexts {
         edit: impl FnOnce(&Self, &mut DocumentMut) -> Result<()>,
     ) -> Result<Self> {
         // Resolve a symbolic link, so that the write does not replace the link itself.
-        let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+        // Windows resolves every path to a form that users do not recognize, so leave others as
+        // they are.
+        let resolved = (cfg!(unix) || path.is_symlink()).then(|| fs::canonicalize(path).ok());
+        let path = resolved.flatten().unwrap_or_else(|| path.to_owned());
         let written = || format!("cannot write {}", path.display());
         let folder = path.parent().with_context(written)?;
         fs::create_dir_all(folder).with_context(written)?;
         // Lock the folder, so that concurrent commands do not overwrite each other's changes.
         // Concurrent commands are rare, so continue even if the lock fails.
-        let folder_lock = File::open(folder).with_context(written)?;
+        let folder_lock = registry_client::folder::open_lock(folder).with_context(written)?;
         let _ = folder_lock.lock();
         let text = text(&path)?;
         let before = Self::parse(&text, &path)?;
@@ -209,10 +211,14 @@ fn path_by(variable: impl Fn(&str) -> Option<OsString>, home: Option<PathBuf>) -
     if let Some(named) = variable(VARIABLE).filter(|named| !named.is_empty()) {
         return std::path::absolute(named).ok();
     }
+    let (name, in_home) = match cfg!(windows) {
+        true => ("APPDATA", r"AppData\Roaming"),
+        false => ("XDG_CONFIG_HOME", ".config"),
+    };
     // The XDG Base Directory Specification says to ignore relative paths.
-    let folder = variable("XDG_CONFIG_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
-    let folder = folder.or_else(|| Some(home.filter(|path| path.is_absolute())?.join(".config")));
-    Some(folder?.join(USUAL))
+    let folder = variable(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    let folder = folder.or_else(|| Some(home.filter(|path| path.is_absolute())?.join(in_home)));
+    Some(folder?.join("registryctl").join("contexts.toml"))
 }
 
 #[cfg(test)]

@@ -95,10 +95,12 @@ impl Language {
     }
 
     /// Returns the system's language. The first locale variable that is set decides, as in other
-    /// programs.
+    /// programs. If no variable is set on Windows, the user's display language decides.
     pub(crate) fn of_system() -> Self {
         let variables = ["LC_ALL", "LC_MESSAGES", "LANG"];
         let set = variables.iter().filter_map(|name| std::env::var(name).ok());
+        #[cfg(windows)]
+        let set = set.chain(sys_locale::get_locale());
         set.filter(|locale| !locale.is_empty())
             .map(|locale| Self::of_locale(&locale))
             .next()

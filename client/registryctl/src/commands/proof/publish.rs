@@ -182,7 +182,8 @@ impl Publish {
 
     /// Locks the folder, because two concurrent runs could leave the older checkpoint in place.
     fn lock(&self) -> Result<File> {
-        let folder = fs::create_dir_all(&self.out).and_then(|()| File::open(&self.out));
+        let folder = fs::create_dir_all(&self.out)
+            .and_then(|()| registry_client::folder::open_lock(Path::new(&self.out)));
         let folder = folder.with_context(|| format!("cannot write {}", self.out))?;
         folder
             .try_lock()

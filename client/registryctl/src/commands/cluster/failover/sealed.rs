@@ -1,7 +1,6 @@
 //! Sealed overrides. An override is a secret that is stored offline. The ledger records its hash,
 //! and nodes of both cities sign a statement that confirms this.
 
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
@@ -100,14 +99,27 @@ impl Override {
     /// Returns the secret that an interrupted run of the same command left in the file. A file that
     /// another user could have written or read is not trusted, and a signed file is never reused.
     fn secret_of_earlier_run(&self, description: &Value) -> Option<Vec<u8>> {
-        let file = std::fs::symlink_metadata(&self.out).ok()?;
-        let own_uid = tempfile::tempfile().ok()?.metadata().ok()?.uid();
-        let is_private = file.is_file() && file.uid() == own_uid && file.mode() & 0o077 == 0;
-        let mut earlier = is_private.then(|| SealedFile::read(&self.out))?.ok()?;
+        let mut earlier = is_private(&self.out).then(|| SealedFile::read(&self.out))?.ok()?;
         let secret = earlier.secret().ok()?;
         earlier.content.as_object_mut()?.remove("secret");
         (earlier.content == *description).then_some(secret)
     }
+}
+
+/// Returns whether `path` is a regular file of this user that no other user can read or write.
+#[cfg(unix)]
+fn is_private(path: &Path) -> bool {
+    use std::os::unix::fs::MetadataExt as _;
+
+    let own = tempfile::tempfile().and_then(|own| own.metadata());
+    let (Ok(file), Ok(own)) = (std::fs::symlink_metadata(path), own) else { return false };
+    file.is_file() && file.uid() == own.uid() && file.mode() & 0o077 == 0
+}
+
+/// The permissions of Windows are not checked, so no existing file is trusted there.
+#[cfg(windows)]
+fn is_private(_path: &Path) -> bool {
+    false
 }
 
 /// The file of a sealed override, parsed but not yet validated.

@@ -4,10 +4,13 @@
 //! - An existing file keeps its mode, and is replaced only when the new content is complete.
 //! - A symbolic link stays a link. The file that it points to is written.
 //! - A pipe or a device is written to directly, and is never replaced.
+//!
+//! Windows has no modes. There, a file inherits the permissions of its folder.
 
-use std::fs::{self, File, Metadata, OpenOptions, Permissions};
+use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, BufWriter, ErrorKind, Write};
-use std::os::unix::fs::{FileTypeExt as _, OpenOptionsExt as _, PermissionsExt as _};
+#[cfg(unix)]
+use std::os::unix::fs::{FileTypeExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
@@ -35,11 +38,15 @@ pub(crate) enum Audience {
 }
 
 impl Audience {
-    fn mode(self) -> u32 {
-        match self {
+    /// Creates a file for this audience. Fails if the file exists.
+    fn create_new(self, path: &Path) -> io::Result<File> {
+        let mut options = OpenOptions::new();
+        #[cfg(unix)]
+        options.mode(match self {
             Self::Owner => 0o600,
             Self::Public => 0o666,
-        }
+        });
+        options.write(true).create_new(true).open(path)
     }
 }
 
@@ -67,6 +74,10 @@ impl Destination {
         };
         let mut path = path.to_owned();
         for _ in 0..LINKS_LIMIT {
+            // Windows cannot resolve paths on some network drives, so resolve only links there.
+            if cfg!(windows) && !path.is_symlink() {
+                break;
+            }
             let folder = fs::canonicalize(folder_of(&path))?;
             if DESCRIPTOR_FOLDERS.iter().any(|special| folder.starts_with(special)) {
                 return Ok(Self::Stream);
@@ -122,8 +133,7 @@ impl OutputFile {
         let (file, temporary) = tempfile::Builder::new()
             .prefix(&prefix)
             .suffix(".partial")
-            .permissions(Permissions::from_mode(audience.mode()))
-            .tempfile_in(folder_of(&target))?
+            .make_in(folder_of(&target), |path| audience.create_new(path))?
             .into_parts();
         let staged = Some((temporary, target));
         Ok(Self { path: path.to_owned(), file: BufWriter::new(file), staged })
@@ -164,8 +174,29 @@ fn is_read_only(error: &io::Error) -> bool {
 
 /// Flushes a file to disk. Does nothing for pipes and terminals, which do not support `fsync`.
 fn sync(file: &File) -> io::Result<()> {
+    if is_stored(file)? { file.sync_all() } else { Ok(()) }
+}
+
+#[cfg(unix)]
+fn is_stored(file: &File) -> io::Result<bool> {
     let kind = file.metadata()?.file_type();
-    if kind.is_file() || kind.is_block_device() { file.sync_all() } else { Ok(()) }
+    Ok(kind.is_file() || kind.is_block_device())
+}
+
+#[cfg(windows)]
+fn is_stored(file: &File) -> io::Result<bool> {
+    Ok(winapi_util::file::typ(file)?.is_disk())
+}
+
+#[cfg(unix)]
+fn is_pipe_or_terminal(existing: &Metadata) -> bool {
+    existing.file_type().is_fifo() || existing.file_type().is_char_device()
+}
+
+/// The metadata of Windows does not identify pipes and terminals.
+#[cfg(windows)]
+fn is_pipe_or_terminal(_existing: &Metadata) -> bool {
+    false
 }
 
 fn move_into_place(temporary: TempPath, target: &Path) -> io::Result<()> {
@@ -173,7 +204,7 @@ fn move_into_place(temporary: TempPath, target: &Path) -> io::Result<()> {
         Ok(()) => {
             // Ignore a failure to flush the folder: a write-only folder cannot be opened, and some
             // network file systems cannot flush folders. The file's content is already on disk.
-            let _ = File::open(folder_of(target)).and_then(|folder| folder.sync_all());
+            let _ = registry_client::folder::sync(folder_of(target));
             Ok(())
         }
         // A file that is mounted into a container, or that belongs to another user in a folder
@@ -209,8 +240,7 @@ fn already_exists(path: &Path) -> Coded {
 /// terminal is accepted, because writing to it overwrites nothing.
 pub(crate) fn must_be_new(path: &Path) -> Result<()> {
     let Ok(existing) = fs::metadata(path) else { return Ok(()) };
-    let kind = existing.file_type();
-    if kind.is_fifo() || kind.is_char_device() { Ok(()) } else { Err(already_exists(path).into()) }
+    if is_pipe_or_terminal(&existing) { Ok(()) } else { Err(already_exists(path).into()) }
 }
 
 /// Writes a document that must not replace an existing file.
@@ -221,8 +251,7 @@ pub(crate) fn create_new(path: &Path, bytes: &[u8], audience: Audience) -> Resul
         Destination::Stream => open_stream(path).and_then(write),
         Destination::File(..) => bail!(already_exists(path)),
         Destination::Missing(target) => {
-            let mut options = OpenOptions::new();
-            match options.write(true).create_new(true).mode(audience.mode()).open(&target) {
+            match audience.create_new(&target) {
                 Err(error) if error.kind() == ErrorKind::AlreadyExists => {
                     bail!(already_exists(path))
                 }
