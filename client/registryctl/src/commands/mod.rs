@@ -20,6 +20,7 @@ pub(crate) mod settlement;
 use anyhow::Result;
 
 use crate::args::{Cli, Command};
+use crate::exit::Usage;
 use crate::output::Page;
 
 /// Runs the command given on the command line.
@@ -32,6 +33,10 @@ pub(crate) async fn run(cli: &Cli) -> Result<Page> {
 async fn dispatch(cli: &Cli) -> Result<Page> {
     let global = &cli.global;
     common::notes::tell_with(global.output);
+    if cfg!(windows) && matches!(cli.command, Command::Backup(_) | Command::Drill(_)) {
+        let text = "backups and drills are not available on Windows: run this command on Linux";
+        return Err(Usage(text.to_owned()).into());
+    }
     let page = match &cli.command {
         Command::Pki(command) => command.run()?,
         Command::Context(command) => command.run(global)?,
