@@ -20,8 +20,8 @@
 //!   Timings are only printed, unless `BUDGETS=1` enforces their limits.
 
 mod assets;
-mod forms;
 mod browser;
+mod forms;
 mod guard;
 mod kept;
 mod listen;

@@ -54,6 +54,7 @@ const NOT_HEARD: &[&str] = &[
     "/console/guard",
     // The forms have a catalogue of their own.
     "/console/forms/catalogue",
+    "/console/forms/wording",
     // Its texts are Chinese already.
     "/views/event_chinese",
     // Both languages stand in it, and never change.

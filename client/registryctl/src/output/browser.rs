@@ -61,7 +61,10 @@ impl Page {
                             .map(|text| sentence(text)),
                     );
                 }
-                Section::Many(many) if !many.records.is_empty() => tables.push(table(many)),
+                Section::Many(many) if !many.records.is_empty() => {
+                    tables.push(table(&words::title(many.name), &many.records));
+                }
+                Section::Headed(title, records) => tables.push(table(&sentence(title), records)),
                 Section::Stamp(stamp) => warnings.extend(stamp.get("one_city").map(Cell::seen)),
                 Section::Many(_) | Section::One(_) => {}
             }
@@ -133,8 +136,8 @@ pub(crate) fn period(ms: i64) -> String {
     }
 }
 
-fn table(many: &Many) -> Value {
-    let records = &many.records[..many.records.len().min(MAX_ROWS)];
+fn table(heading: &str, all: &[Record]) -> Value {
+    let records = &all[..all.len().min(MAX_ROWS)];
     let text = |record: &Record, key: &str| record.get(key).map(seen).unwrap_or_default();
     let cells = records.iter().take(1).flat_map(|first| &first.shown);
     let cells: Vec<&Cell> =
@@ -146,10 +149,10 @@ fn table(many: &Many) -> Value {
         .iter()
         .map(|record| cells.iter().map(|cell| text(record, &cell.key)).collect::<Value>());
     json!({
-        "title": words::title(many.name),
+        "title": heading,
         "columns": columns.collect::<Value>(),
         "rows": rows.collect::<Value>(),
-        "left_out": many.records.len() - records.len(),
+        "left_out": all.len() - records.len(),
     })
 }
 

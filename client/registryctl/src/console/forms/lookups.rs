@@ -16,7 +16,6 @@ use crate::args::{Cli, Global};
 use crate::commands;
 use crate::console::parser;
 use crate::exit::{Usage, client_error};
-use crate::language::say;
 use crate::output::{Page, Record};
 
 /// The argument of each field that has one so far, by flag.
@@ -98,10 +97,8 @@ impl<'a> Lookups<'a> {
             }
             Err(error) => return Err(error),
         };
-        let label = match rows.iter().find(|row| raw(row, "account_id") == value) {
-            Some(row) => say(&format!("account {value} ({})", row.words("name"))).into_owned(),
-            None => say(&format!("account {value}")).into_owned(),
-        };
+        let found = rows.iter().find(|row| raw(row, "account_id") == value);
+        let label = wording::account(&value, found.map(|row| row.words("name")));
         Ok(Choice { value, name: label.clone(), label })
     }
 

@@ -32,8 +32,10 @@ use crate::language;
 /// The largest body of a request. The page allows uploads of 64 MiB, which Base64 makes larger.
 const MAX_BODY_BYTES: usize = 96 << 20;
 /// The printable certificate has its own style, and may neither run nor load anything.
-const PRINT_POLICY: &str =
-    "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; sandbox allow-modals";
+const PRINT_POLICY: &str = concat!(
+    "default-src 'none'; style-src 'unsafe-inline'; ",
+    "frame-ancestors 'none'; sandbox allow-modals"
+);
 
 /// One request of a browser.
 struct Call {

@@ -33,6 +33,16 @@ pub(super) fn unit(unit: Unit) -> &'static str {
     }
 }
 
+/// Names an account by its number, and by its holder if the caller may read the name.
+pub(super) fn account(number: &str, holder: Option<String>) -> String {
+    match (holder, language::chosen()) {
+        (Some(name), Language::En) => format!("account {number} ({name})"),
+        (None, Language::En) => format!("account {number}"),
+        (Some(name), Language::Zh) => format!("{name}（账户 {number}）"),
+        (None, Language::Zh) => format!("{number} 号账户"),
+    }
+}
+
 /// Replaces each name in braces with its value. Returns `None` if a value is missing. Braces within
 /// a value stay text.
 pub(super) fn filled(template: &str, value: impl Fn(&str) -> Option<String>) -> Option<String> {

@@ -9,6 +9,8 @@ use super::{EXCHANGE, FIRM, Input, OFFICER, Operation, Unit, form};
 const CREDIT_CODE: Input = input("uscc", "Unified social credit code");
 const NAME: Input = input("name", "Legal name");
 const UNCHANGED: &str = "Leave it empty if it does not change.";
+const BY_EXCHANGE: Input =
+    input("by-exchange", "The exchange imposed the restriction").only_for(&[OFFICER]);
 const CONSENTS: &str = "consent list --page-size=1000";
 
 pub(super) const OPERATIONS: &[Operation] = &[
@@ -43,13 +45,13 @@ pub(super) const OPERATIONS: &[Operation] = &[
         ])
         .effect("The limits of {account} change once a second officer approves. Above them, the firm needs two representatives."),
     form("account restrict", &[OFFICER, EXCHANGE], "Restrict the use of an account")
-        .inputs(&[ACCOUNT, input("scope", "Scope"), REASON, DOCUMENT])
+        .inputs(&[ACCOUNT, input("scope", "Scope"), BY_EXCHANGE, REASON, DOCUMENT])
         .effect("The use of {account} is restricted once an officer approves."),
     form("account lift", &[OFFICER, EXCHANGE], "Lift a restriction")
         .inputs(&[
             ACCOUNT,
             input("restriction", "Restriction").chosen(lookup(OVERVIEW, "restrictions", "restriction_id").details(&["scope", "reason"])),
-            input("by-exchange", "The exchange imposed the restriction").only_for(&[OFFICER]),
+            BY_EXCHANGE,
             DOCUMENT,
         ])
         .effect("Restriction {restriction} on {account} ends once an officer approves."),

@@ -48,6 +48,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
         input("policy", "").from(Source::Policy),
         input("peer-ca", "CA file of the nodes").hint("Only for a notice or a certificate that a single node signed. Get this file from the registry."),
     ]),
+    form("journal policy page", EVERYBODY, "Save the offline verifier").inputs(&[output("out", "verifier.html")]),
+    form("query statement", &[FIRM, BANK, OFFICER, AUDITOR], "Save an account statement")
+        .inputs(&[ACCOUNT.required(), ANY_BANK.only_for(&[BANK]), FIRST_DAY, LAST_DAY, output("out", "statement.xlsx")]),
     form("cash instructions", &[BANK, OFFICER], "Save a day's payment instructions")
         .inputs(&[ANY_BANK, DAY, output("out", "payments.xlsx")]),
 ];

@@ -19,8 +19,15 @@ pub(crate) fn texts() -> BTreeSet<&'static str> {
 }
 
 /// Flags that no form needs: alternatives for scripts, and settings that the console chooses.
-const FOR_SCRIPTS: [&str; 13] = [
+const FOR_SCRIPTS: [&str; 20] = [
     "help",
+    "policy",
+    "from-day",
+    "after-event",
+    "after-log-index",
+    "to-day",
+    "through-event",
+    "through-log-index",
     "sha256",
     "dry-run",
     "run",
@@ -48,7 +55,10 @@ fn example(field: &Field) -> String {
         let text = match (field.kind, field.input.flag) {
             (Kind::Date, _) => "2026-01-05",
             (Kind::Duration, _) => "3d",
-            (Kind::File | Kind::Files, _) => "file.xlsx",
+            (Kind::File | Kind::Files, _) => match field.input.source {
+                Source::Output(name) => name,
+                _ => "file.csv",
+            },
             (_, "sectors") => "power",
             (Kind::Text, "instrument" | "from" | "to") => "CEA-2020",
             _ => "2025",
