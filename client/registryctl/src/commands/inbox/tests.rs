@@ -2,7 +2,8 @@
 
 use anyhow::anyhow;
 use registry_client::ClientError;
-use registry_client::proto::Stamp;
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{FreezeLifting, Stamp};
 use serde_json::{Value, json};
 
 use super::Source;
@@ -102,6 +103,15 @@ fn a_name_with_separators_is_translated_around() {
     names.firms.insert(Party::Account(7), (7, "A; B: C\n".to_owned()));
     let firm = names.firm(Party::Account(7));
     assert_eq!(Language::Zh.say(&firm), "A；B：C\\n（账户 7）");
+}
+
+#[test]
+fn a_proposal_is_translated_even_if_its_document_has_separators() {
+    let lifting = FreezeLifting { freeze_id: 3, document: "A: 7; 8".to_owned() };
+    let effect = super::proposals::effect(&Command::FreezeLifting(lifting));
+    assert_eq!(effect, "end freeze 3 (A：7；8)");
+    let chinese = Language::Zh.say(&effect);
+    assert!(chinese.contains("A：7；8") && !chinese.contains("freeze"), "{chinese}");
 }
 
 #[test]
