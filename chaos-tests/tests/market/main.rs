@@ -4,6 +4,7 @@
 mod accounts;
 mod audit;
 mod bad_input;
+mod bank_events;
 mod bank_import;
 mod carry_over;
 mod cash;
@@ -17,6 +18,7 @@ mod finding;
 mod first_hour;
 mod freezes;
 mod guides;
+mod inbox;
 mod inclusive;
 mod look_first;
 mod numbered;

@@ -23,8 +23,7 @@ pub(crate) fn account_line(line: &Account) -> Record {
         .followed_by(status(line))
 }
 
-/// Returns whether the account is closed. Tables mark only closed accounts. A node does not report
-/// a closure to banks and provinces, so their lists must not include this value.
+/// Returns whether the account is closed. Tables mark only closed accounts.
 fn status(line: &Account) -> Record {
     match line.closure {
         Some(_) => Record::default().with_words("status", "CLOSED", worded("account closed")),
@@ -32,9 +31,23 @@ fn status(line: &Account) -> Record {
     }
 }
 
+/// Returns the status for a bank or a province. Nodes of older releases report no closure to these
+/// roles, so an account without a closure has the status null instead of `OPEN`.
+fn status_if_closed(line: &Account) -> Record {
+    match line.closure {
+        Some(_) => status(line),
+        None => Record::default().with_nothing("status", Value::Null),
+    }
+}
+
+/// Returns an account's list row as a province sees it: without holdings and cash.
+pub(crate) fn emitter_line(line: &Account) -> Record {
+    account(line).followed_by(status_if_closed(line))
+}
+
 /// Returns an account's list row as a bank sees it: with cash, but without holdings of allowances.
 pub(crate) fn customer_line(line: &Account) -> Record {
-    account(line).and(money(line))
+    account(line).and(money(line)).followed_by(status_if_closed(line))
 }
 
 fn money(line: &Account) -> Record {
@@ -141,7 +154,7 @@ mod tests {
         assert_eq!(closed.words("status"), "account closed");
         assert_eq!(closed.into_json()["status"], "CLOSED");
         assert_eq!(account_line(&Account::default()).into_json()["status"], "OPEN");
-        assert!(!customer_line(&Account::default()).into_json().contains_key("status"));
+        assert!(customer_line(&Account::default()).into_json()["status"].is_null());
     }
 
     #[test]

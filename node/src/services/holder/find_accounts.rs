@@ -4,7 +4,7 @@
 use registry_ledger::{
     AccountId, BankId, FoundAccounts, Ledger, PledgeFilter, PledgeId, ProvinceCode, SearchText,
 };
-use registry_proto::registry::{Account, FindAccountsReply, FindAccountsRequest, Stamp};
+use registry_proto::registry::{Account, Closure, FindAccountsReply, FindAccountsRequest, Stamp};
 use tonic::Status;
 
 use crate::decode::fields;
@@ -77,6 +77,10 @@ impl SearchScope {
                 account.cash.clear();
             }
         }
+        // The closure's document and successor are not disclosed to banks and provinces.
+        let closure = holder::account(ledger, &view).closure;
+        account.closure =
+            closure.map(|it| Closure { closed_at_ms: it.closed_at_ms, ..Closure::default() });
         Some(account)
     }
 }

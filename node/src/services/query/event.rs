@@ -334,6 +334,15 @@ fn found(
             let numbers = history::trade_events(history, date, number)?;
             numbers.into_iter().filter(|event| *event > after).take(limit.events).collect()
         }
+        // The store indexes a bank's money and its pledges separately.
+        Subject::Bank(bank) => {
+            let mut numbers = journal.history(subject, after, limit.events)?;
+            numbers.extend(journal.history(Subject::Pledgee(bank), after, limit.events)?);
+            numbers.sort_unstable();
+            numbers.dedup();
+            numbers.truncate(limit.events);
+            numbers
+        }
         subject => journal.history(subject, after, limit.events)?,
     };
     // The list is complete up to the event `last` if it is shorter than the limit, or if it extends
@@ -356,12 +365,7 @@ fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, Co
     let mut event = Event::from_bytes(&stored.bytes)?;
     if let Some(bank) = wanted.only_pledged_to {
         event.postings.clear();
-        if let EventKind::Frozen { stayed, .. }
-        | EventKind::FreezeLifted { stayed, .. }
-        | EventKind::FreezeExpired { stayed, .. } = &mut event.what
-        {
-            stayed.retain(|pledge| pledge.pledgee == bank);
-        }
+        hide_other_pledges(&mut event, bank);
         return Ok(events::event(&event, Vec::new()));
     }
     let Some(own) = wanted.only_own else {
@@ -369,6 +373,7 @@ fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, Co
     };
     if let Own::Bank(bank) = own {
         hide_other_parties(&mut event, bank);
+        hide_other_pledges(&mut event, bank);
     }
     // Omit the event's canonical bytes too, because they would reveal the other parties' postings.
     event.postings.retain(|posting| match (own, posting) {
@@ -382,6 +387,16 @@ fn shown(stored: StoredEvent, wanted: EventSelection) -> Result<proto::Event, Co
         | (Own::Bank(_), Posting::Goods { .. } | Posting::GoodsControl { .. }) => false,
     });
     Ok(events::event(&event, Vec::new()))
+}
+
+/// Removes the pledges to other banks from the list of pledges that a court freeze affects.
+fn hide_other_pledges(event: &mut Event, own: BankId) {
+    if let EventKind::Frozen { stayed, .. }
+    | EventKind::FreezeLifted { stayed, .. }
+    | EventKind::FreezeExpired { stayed, .. } = &mut event.what
+    {
+        stayed.retain(|pledge| pledge.pledgee == own);
+    }
 }
 
 /// Hides each party of a repo that has no cash posting at this bank, because a bank must not learn

@@ -73,7 +73,7 @@ impl Find {
     fn page(&self, reply: &FindAccountsReply, role: &str) -> Page {
         let next = reply.next_after_account_id;
         let line = match role {
-            "province" => account::account,
+            "province" => account::emitter_line,
             "bank" => account::customer_line,
             _ => account::account_line,
         };

@@ -1,0 +1,120 @@
+//! What a bank learns about its customers: the pledges among its events, and closed accounts.
+
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use anyhow::Result;
+use registry_chaos_tests::market::Market;
+use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
+use registry_client::proto::event::What;
+use registry_client::proto::event_filter::About;
+use registry_client::proto::{
+    Event, EventFilter, FindAccountsRequest, ListEventsRequest, WatchEventsReply,
+};
+use registry_client::{BankClient, FirmClient, ReadClient};
+use serde_json::Value;
+
+use super::rules_v9::{CHECKER, HUBEI, OFFICER, Scene, column};
+
+const BANK: u32 = 103;
+const OTHER_BANK: u32 = 104;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_banks_events_include_its_pledges_and_nothing_of_other_banks() -> Result<()> {
+    let scene = Scene::start("bank-events").await?;
+    let close = Close { date: recent_trading_days(1)?.remove(0), price_fen: 4_300 };
+    let trade = Market::of_firms(4).trades(&close.date, 1, 1)?.remove(0);
+    settle_close(scene.year.registry(), &scene.cluster.exchange()?, trade, &close).await?;
+    scene.certify("firm", "1").await?;
+    let firm = FirmClient::new(scene.cluster.connect_as("firm-1")?);
+    for code in [BANK, OTHER_BANK] {
+        let bank = BankClient::new(scene.cluster.connect_as(&format!("bank-{code}"))?);
+        pledge(&firm, &bank, scene.year.officers(), offer(1, code, 450, &close)).await?;
+        scene.run(OFFICER, "cash deposit --account 1 --bank 103 --amount 5").await?;
+    }
+    // The firm has too few free allowances, so the freeze affects both pledges.
+    let freeze = "freeze impose --account 1 --instrument CEA --quantity 900 --court c --document d";
+    scene.by_two([OFFICER, CHECKER], freeze).await?;
+
+    let bank = ReadClient::new(scene.cluster.connect_as("bank-103")?);
+    let events = listed(&bank, 1_000).await?;
+    for page_size in [1, 2, 3] {
+        assert_eq!(listed(&bank, page_size).await?, events, "pages of {page_size}");
+    }
+    let last = events.last().map_or(0, |event| event.event);
+    assert_eq!(watched(&bank, false, last).await?, events);
+    // The bank sees its pledges exactly as `pledge watch` shows them.
+    let of_pledges = watched(&bank, true, last).await?;
+    assert_eq!(of_pledges.len(), 4, "offered, accepted, activated and frozen: {of_pledges:?}");
+    assert!(of_pledges.iter().all(|event| events.contains(event)), "{events:?}");
+    let deposits = events.iter().filter(|event| matches!(event.what, Some(What::Deposited(_))));
+    assert_eq!(deposits.count(), 2);
+
+    let lines =
+        scene.cluster.registryctl("bank-103", ["events", "list", "--output", "csv"]).await?;
+    assert_eq!(lines.matches("pledge_proposed").count(), 1, "{lines}");
+    Ok(())
+}
+
+fn own_events() -> Option<EventFilter> {
+    Some(EventFilter { about: Some(About::BankId(BANK)) })
+}
+
+async fn listed(bank: &ReadClient, page_size: u32) -> Result<Vec<Event>> {
+    let (mut events, mut after_event) = (Vec::new(), 0);
+    loop {
+        let filter = own_events();
+        let request = ListEventsRequest { after_event, page_size, filter, ..Default::default() };
+        let page = bank.list_events(request).await?;
+        events.extend(page.events);
+        after_event = page.next_after_event;
+        if after_event == 0 {
+            return Ok(events);
+        }
+    }
+}
+
+/// Follows the bank's events, or only its pledges, through the event `last`.
+async fn watched(bank: &ReadClient, only_pledges: bool, last: u64) -> Result<Vec<Event>> {
+    let mut events = Vec::new();
+    let on_reply = |reply: &WatchEventsReply| {
+        events.extend(reply.events.iter().cloned());
+        if reply.through_event >= last { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    };
+    let watch = async {
+        match only_pledges {
+            true => bank.watch_pledges(BANK, 0, on_reply).await.map(drop),
+            false => bank.watch_events(0, own_events(), on_reply).await.map(drop),
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), watch).await??;
+    Ok(events)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_bank_and_a_province_find_that_an_account_is_closed() -> Result<()> {
+    let scene = Scene::start("closed-customer").await?;
+    scene.year.assign(7, HUBEI).await?;
+    scene.run(OFFICER, "cash deposit --account 7 --bank 103 --amount 5").await?;
+    scene.run(OFFICER, "cash fee --account 7 --bank 103 --amount 5 --document d").await?;
+    let users = ["bank-103", "province-42"];
+    for user in users {
+        let found = scene.run(user, "account find Holder").await?;
+        assert_eq!(column(&found["accounts"], "account_id"), "7");
+        assert_eq!(found["accounts"][0]["status"], Value::Null);
+    }
+    scene
+        .by_two([OFFICER, CHECKER], "account close --account 7 --successor 1 --document d")
+        .await?;
+    for user in users {
+        let found = scene.run(user, "account find Holder").await?;
+        assert_eq!(column(&found["accounts"], "status"), "CLOSED", "{user}");
+        let reads = ReadClient::new(scene.cluster.connect_as(user)?);
+        let text = "Holder".to_owned();
+        let request = FindAccountsRequest { text, ..Default::default() };
+        let closure = reads.find_accounts(request).await?.accounts.remove(0).closure;
+        let closure = closure.unwrap_or_default();
+        assert_eq!((closure.successor_account_id, closure.document.as_str()), (0, ""));
+    }
+    Ok(())
+}
