@@ -74,7 +74,7 @@ mod transport;
 pub mod upgrade;
 pub mod workflow;
 
-pub use registry_core::{amount, folder, formats, pem, signed};
+pub use registry_core::{amount, folder, formats, key_file, pem, signed};
 pub use registry_proto::registry as proto;
 
 pub use compared::{common_log_index, comparable, is_fenced, is_superseded};

@@ -15,6 +15,7 @@ pub mod folder;
 pub mod formats;
 pub mod holder;
 pub mod ids;
+pub mod key_file;
 pub mod pem;
 pub mod random;
 pub mod recovery_report;

@@ -3,12 +3,12 @@
 use std::io;
 use std::path::Path;
 
-/// Reads a PEM file and [decodes](decode) it.
+/// Reads a PEM file and [decodes](decode) it. A [protected key](crate::key_file) is decrypted.
 ///
 /// # Errors
-/// Fails if the file cannot be read.
+/// Fails if the file cannot be read or decrypted.
 pub fn read(path: &Path) -> io::Result<String> {
-    Ok(decode(&std::fs::read(path)?))
+    crate::key_file::unprotect(decode(&std::fs::read(path)?))
 }
 
 /// Decodes UTF-8, or UTF-16 with a byte order mark, and removes all byte order marks.

@@ -134,3 +134,13 @@ fn a_broken_file_is_told_with_its_line_to_who_needs_it() {
     assert_eq!(told["where"], format!("line 2 of {file}"));
     assert_eq!(home.done("whoami --identity pki/bank-102")["name"], "102");
 }
+
+#[test]
+fn a_context_is_not_saved_over_a_special_file() {
+    let home = Home::new();
+    let special = home.path("special");
+    let _socket = std::os::unix::net::UnixListener::bind(&special).expect("a socket");
+    let ended = home.run("context use work", &[("REGISTRYCTL_CONFIG", &special)]);
+    let report = String::from_utf8_lossy(&ended.stderr);
+    assert!(report.contains("which is not a regular file"), "{report}");
+}

@@ -29,3 +29,15 @@ fn certificates_and_keys_that_notepad_saved_still_load() {
         PeerAuthority::from_file(&ca).expect("a CA");
     }
 }
+
+#[test]
+fn a_key_that_another_windows_user_protected_is_refused_with_that_reason() {
+    let dir = tempfile::tempdir().expect("a folder");
+    pki::init(dir.path(), &Layout::dual_city()).expect("certificates");
+    let [ca, cert, key] = Identity::files_in_pki(dir.path(), "exchange-sh");
+    let protected =
+        "-----BEGIN DPAPI PROTECTED KEY-----\r\nAQAAAA==\r\n-----END DPAPI PROTECTED KEY-----\r\n";
+    std::fs::write(&key, protected).expect("a key file");
+    let error = Identity::from_files(&ca, &cert, &key).expect_err("refused").to_string();
+    assert!(error.contains("encrypted for another user or computer"), "{error}");
+}

@@ -31,5 +31,5 @@ pub(super) fn write(history: &Path, text: &str) -> Result<(), PkiError> {
         fs::create_dir_all(folder)
             .map_err(|cause| PkiError::File { path: folder.to_owned(), cause })?;
     }
-    replace(history, text, 0o644)
+    replace(history, text)
 }

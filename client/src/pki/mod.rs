@@ -348,19 +348,21 @@ fn checked(name: &str) -> Result<&str, PkiError> {
 fn write_pair(folder: &Path, stem: &str, cert_pem: &str, key_pem: &str) -> Result<(), PkiError> {
     fs::create_dir_all(folder)
         .map_err(|cause| PkiError::File { path: folder.to_owned(), cause })?;
-    write_new(&folder.join(format!("{stem}.key")), key_pem, 0o600)?;
-    write_new(&folder.join(format!("{stem}.pem")), cert_pem, 0o644)
+    write_new(&folder.join(format!("{stem}.key")), key_pem)?;
+    write_new(&folder.join(format!("{stem}.pem")), cert_pem)
 }
 
-/// Creates a new file. The mode is set at creation, so a key is never readable by other users.
-fn write_new(path: &Path, text: &str, mode: u32) -> Result<(), PkiError> {
+/// Creates a new file. A file with a private key is protected from the start, so other users can
+/// never read the key.
+fn write_new(path: &Path, text: &str) -> Result<(), PkiError> {
     let mut options = fs::OpenOptions::new();
     options.write(true).create_new(true);
     #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, mode);
-    #[cfg(not(unix))]
-    let _ = mode;
-    let written = options.open(path).and_then(|mut file| file.write_all(text.as_bytes()));
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o644);
+    let written = match text.contains("PRIVATE KEY-----") {
+        true => crate::key_file::create(path, text),
+        false => options.open(path).and_then(|mut file| file.write_all(text.as_bytes())),
+    };
     written.map_err(|cause| match cause.kind() {
         std::io::ErrorKind::AlreadyExists => PkiError::Exists(path.to_owned()),
         _ => PkiError::File { path: path.to_owned(), cause },

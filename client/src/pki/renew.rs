@@ -155,9 +155,9 @@ fn renew(
     };
     let pair = authority.sign_for(subject, key, renewal.days)?;
     if renewal.new_key {
-        replace(&key_path, &pair.key_pem, 0o600)?;
+        replace(&key_path, &pair.key_pem)?;
     }
-    replace(&path, &pair.cert_pem, 0o644)?;
+    replace(&path, &pair.cert_pem)?;
     history::record(dir, &path)?;
     Ok(path)
 }
@@ -181,8 +181,8 @@ pub fn replace_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiErro
     fs::copy(&key, &former).map_err(keep)?;
     // Write the CA file before the key. A certificate that is issued concurrently is then always
     // signed by a CA in that file.
-    replace(&path, &both, 0o644)?;
-    replace(&key, &new.key_pem(), 0o600)?;
+    replace(&path, &both)?;
+    replace(&key, &new.key_pem())?;
     Ok(path)
 }
 
@@ -205,7 +205,7 @@ pub fn forget_authority(dir: &Path, of: AuthorityOf) -> Result<PathBuf, PkiError
     let text = read(&path)?;
     const END: &str = "-----END CERTIFICATE-----";
     let first = text.find(END).map_or(text.as_str(), |end| &text[..end + END.len()]);
-    replace(&path, &format!("{first}\n"), 0o644)?;
+    replace(&path, &format!("{first}\n"))?;
     match fs::remove_file(&former) {
         Err(cause) if cause.kind() != io::ErrorKind::NotFound => {
             Err(PkiError::File { path: former, cause })
@@ -282,13 +282,13 @@ pub(super) fn read(path: &Path) -> Result<String, PkiError> {
 }
 
 /// Replaces a file atomically.
-pub(super) fn replace(path: &Path, text: &str, mode: u32) -> Result<(), PkiError> {
+pub(super) fn replace(path: &Path, text: &str) -> Result<(), PkiError> {
     let new = path.with_extension("new");
     let failed = |cause| PkiError::File { path: path.to_owned(), cause };
     // An interrupted earlier attempt may have left the temporary file.
     if new.exists() {
         fs::remove_file(&new).map_err(failed)?;
     }
-    write_new(&new, text, mode)?;
+    write_new(&new, text)?;
     fs::rename(&new, path).map_err(failed)
 }

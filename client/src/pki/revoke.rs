@@ -111,7 +111,7 @@ fn extend_list(
     entries.dedup_by(|later, first| later.serial_number == first.serial_number);
     let signed = of.load(dir)?.list_of(entries)?;
     history::write(&history, &signed)?;
-    replace(&path, &(signed + &of_other_issuers), 0o644)?;
+    replace(&path, &(signed + &of_other_issuers))?;
     Ok(path)
 }
 

@@ -22,7 +22,7 @@ fn failed(path: &Path) -> impl Fn(registry_proof::KeyError) -> PkiError {
 /// `Exists` if the file exists. It is never overwritten.
 pub fn new_signing_key(path: &Path) -> Result<PublicKey, PkiError> {
     let pem = SecretKey::new_pem().map_err(failed(path))?;
-    write_new(path, &pem, 0o600)?;
+    write_new(path, &pem)?;
     Ok(SecretKey::from_pem(pem.as_bytes()).map_err(failed(path))?.public())
 }
 
@@ -32,7 +32,7 @@ pub(super) fn add_to_node(dir: &Path, folder: &Path) -> Result<(), PkiError> {
             new_signing_key(&path)?;
         }
     }
-    replace(&folder.join(LOG), &read(&dir.join(LOG))?, 0o600)
+    replace(&folder.join(LOG), &read(&dir.join(LOG))?)
 }
 
 /// Creates any missing log checkpoint keys for the nodes in a folder made by [`super::init`], and
@@ -52,7 +52,7 @@ pub fn add_signing_keys(dir: &Path, renewed: &[String]) -> Result<Vec<PathBuf>, 
             node => dir.join("nodes").join(node).join(COSIGNER),
         };
         let new = SecretKey::new_pem().map_err(failed(&path))?;
-        replace(&path, &(new + &read(&path)?), 0o600)?;
+        replace(&path, &(new + &read(&path)?))?;
     }
     let mut folders = files(&dir.join("nodes"))?;
     folders.sort();

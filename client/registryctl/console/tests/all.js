@@ -10,6 +10,7 @@ import { furnish } from './market.js';
 import { pages } from './pages.js';
 import { publicWall } from './public.js';
 import { setAside } from './set-aside.js';
+import { setup } from './setup.js';
 import { truth } from './truth.js';
 import { walls } from './walls.js';
 
@@ -23,6 +24,7 @@ describe('registryctl console', () => {
     await cluster.stop();
   });
   describe('guards', guards);
+  describe('setup', setup);
   describe('pages', pages);
   describe('live', live);
   describe('exceptions', exceptions);

@@ -50,6 +50,9 @@ const FILES: &[(&str, &[u8])] = files! {
     "public/app.js"
     "public/pages.js"
     "public/parts.js"
+    "setup/index.html"
+    "setup/app.js"
+    "setup/setup.css"
     "vendor/charts.js"
     "vendor/figures-500.woff2"
     "vendor/figures-600.woff2"
@@ -59,11 +62,27 @@ const FILES: &[(&str, &[u8])] = files! {
 
 /// Returns the route, content type and content of each file that is served without the access key.
 pub(super) fn of(site: &Site) -> impl Iterator<Item = (String, &'static str, Bytes)> {
-    let files = FILES.iter().filter(|(path, _)| site.menu.has_file(path)).map(|(path, bytes)| {
+    let is_served = |path: &str| !path.starts_with("setup/") && site.menu.has_file(path);
+    select(is_served, settings(site.language, site.menu.is_wall))
+}
+
+/// Returns the same as `of`, for the setup page.
+pub(super) fn of_setup(
+    language: Option<Language>,
+) -> impl Iterator<Item = (String, &'static str, Bytes)> {
+    let is_served = |path: &str| path.starts_with("setup/") || !path.ends_with("index.html");
+    select(is_served, settings(language, false))
+}
+
+fn select(
+    is_served: impl Fn(&str) -> bool,
+    settings: String,
+) -> impl Iterator<Item = (String, &'static str, Bytes)> {
+    let files = FILES.iter().filter(move |(path, _)| is_served(path)).map(|(path, bytes)| {
         let route = if path.ends_with("index.html") { "/".to_owned() } else { format!("/{path}") };
         (route, kind(path), Bytes::from_static(bytes))
     });
-    files.chain([("/settings.js".to_owned(), SCRIPT, settings(site).into())])
+    files.chain([("/settings.js".to_owned(), SCRIPT, settings.into())])
 }
 
 fn kind(path: &str) -> &'static str {
@@ -77,13 +96,13 @@ fn kind(path: &str) -> &'static str {
 }
 
 /// Generates `settings.js`, which holds the Chinese catalogue and the console's start options.
-fn settings(site: &Site) -> String {
+fn settings(language: Option<Language>, is_wall: bool) -> String {
     let [sentences, fields] = language::for_pages();
     let settings = json!({
         "sentences": sentences,
         "fields": fields,
-        "language": site.language.map(Language::code),
-        "isWall": site.menu.is_wall,
+        "language": language.map(Language::code),
+        "isWall": is_wall,
     });
     format!("export default {settings};\n")
 }

@@ -10,6 +10,13 @@ use tempfile::TempPath;
 
 use crate::output;
 
+/// Returns whether this machine can show a browser. A Linux server without a desktop cannot.
+pub(super) fn is_available() -> bool {
+    let is_set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
+    cfg!(any(windows, target_os = "macos"))
+        || ["BROWSER", "DISPLAY", "WAYLAND_DISPLAY"].into_iter().any(is_set)
+}
+
 /// Opens the browser on a temporary file that redirects to the console's link.
 ///
 /// The link is not passed on the browser's command line, because it contains the access key and

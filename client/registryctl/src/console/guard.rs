@@ -52,6 +52,7 @@ const HEADERS: [(&str, &str); 6] = [
 
 /// The access key that a browser must send to get data. It is not stored in a cookie, because
 /// browsers send cookies to every port of a host.
+#[derive(Clone)]
 pub(super) struct Key(String);
 
 impl Key {
@@ -79,6 +80,7 @@ impl Key {
     }
 }
 
+#[derive(Clone)]
 pub(super) struct Guard {
     /// The accepted `Host` headers, which prevent DNS rebinding. With TLS this is `None`, because
     /// the browser already rejects the certificate under any other host name.

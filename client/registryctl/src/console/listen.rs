@@ -22,7 +22,7 @@ const HANDSHAKE_AND_HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 pub(super) async fn serve(
-    listener: TcpListener,
+    listener: &TcpListener,
     tls: Option<TlsAcceptor>,
     router: Router,
 ) -> Infallible {

@@ -28,6 +28,7 @@ mod pulse;
 mod renewal;
 mod routes;
 mod server_certificate;
+mod setup;
 mod told;
 mod views;
 mod wall;
@@ -68,6 +69,12 @@ pub(crate) struct Console {
     /// Print the link without opening a browser.
     #[arg(long)]
     no_browser: bool,
+    /// Start with the page that imports your TLS certificate, your key and the registry's
+    /// addresses, for example to replace a certificate that is about to expire.
+    ///
+    /// The page also appears without this flag if nothing is configured and a browser is opened.
+    #[arg(long, conflicts_with = "wall")]
+    setup: bool,
     /// Folder in which `drill` stores its reports.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]
     reports: PathBuf,
@@ -102,26 +109,44 @@ struct Frontend {
     link: String,
 }
 
+impl Frontend {
+    fn print_link(&self, cli: &Cli) -> Result<()> {
+        output::answer(Page::default().verbatim("link", format!("{}\n", self.link)), cli)
+    }
+}
+
 impl Console {
     pub(crate) async fn run(&self, cli: &Cli) -> Result<Page> {
-        let identity = cli.global.own_identity()?;
-        let site = Arc::new(self.site(&cli.global, identity.holder()?)?);
-        let door = match self.wall.door().await? {
+        match setup::is_wanted(self, &cli.global) {
+            true => Box::pin(setup::run(self, cli)).await,
+            false => Box::pin(self.serve(cli, &cli.global, None)).await,
+        }
+    }
+
+    /// Serves the console until it is stopped. `opened` is the frontend of the setup page, whose
+    /// link the user has already opened.
+    async fn serve(&self, cli: &Cli, global: &Global, opened: Option<Frontend>) -> Result<Page> {
+        let identity = global.own_identity()?;
+        let site = Arc::new(self.site(global, identity.holder()?)?);
+        let is_new = opened.is_none();
+        let door = match opened.or(self.wall.door().await?) {
             Some(door) => door,
             None => self.on_loopback().await?,
         };
         let tls = door.certificate.clone().map(ServerCertificate::acceptor).transpose()?;
-        output::answer(Page::default().verbatim("link", format!("{}\n", door.link)), cli)?;
+        if is_new {
+            door.print_link(cli)?;
+        }
         let Holder { role, name, .. } = &site.holder;
         output::note(&format!(
             "the console is running with the identity {role}/{name}; press Ctrl-C to stop it"
         ));
-        let is_opened = tls.is_none() && !self.no_browser;
+        let is_opened = is_new && tls.is_none() && !self.no_browser;
         // The redirect file is deleted when the console stops.
         let _redirect = is_opened.then(|| browser::open(&door.link)).transpose()?;
         let router = routes::router(Arc::clone(&site), door.guard);
         tokio::select! {
-            never = listen::serve(door.listener, tls, router) => match never {},
+            never = listen::serve(&door.listener, tls, router) => match never {},
             never = Box::pin(renewal::watch(&site, identity, door.certificate)) => match never {},
             never = Box::pin(site.pulse.beat(&site.global, &site.holder)) => match never {},
             asked = stop_asked() => asked?,

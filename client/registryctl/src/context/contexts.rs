@@ -138,13 +138,26 @@ impl Contexts {
     /// Applies `edit` to the contexts file and returns the resulting contexts. If `edit` fails, the
     /// file is unchanged.
     pub(crate) fn change(edit: impl FnOnce(&Self, &mut DocumentMut) -> Result<()>) -> Result<Self> {
+        Self::change_at(&Self::writable_path()?, edit)
+    }
+
+    /// Returns the path to which changes are written. Fails for a device such as `/dev/null`, which
+    /// a change would replace with a regular file.
+    pub(crate) fn writable_path() -> Result<PathBuf> {
         let Some(path) = path() else {
             bail!(Usage(format!(
                 "cannot find your home folder, where contexts are stored: set {VARIABLE} to the \
                  path of a contexts file"
             )));
         };
-        Self::change_at(&path, edit)
+        if fs::metadata(&path).is_ok_and(|found| !found.is_file() && !found.is_dir()) {
+            let path = path.display();
+            bail!(Usage(format!(
+                "contexts cannot be saved in {path}, which is not a regular file: set {VARIABLE} \
+                 to the path of a contexts file"
+            )));
+        }
+        Ok(path)
     }
 
     fn change_at(

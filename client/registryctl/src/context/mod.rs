@@ -193,15 +193,20 @@ impl Caller {
         }
     }
 
-    /// Returns this caller with a different CA for verifying the nodes.
-    fn believing(self, ca: PathBuf) -> Result<Self> {
-        let [_, cert, key] = match self {
+    /// Returns the paths of the CA certificate, the TLS certificate and its key.
+    pub(crate) fn files(self) -> Result<[PathBuf; 3]> {
+        Ok(match self {
             Self::Files { ca, cert, key } => [ca, cert, key],
             Self::User(identity) => {
                 let (dir, user) = parts(&identity)?;
                 Identity::files_in_pki(dir, user)
             }
-        };
+        })
+    }
+
+    /// Returns this caller with a different CA for verifying the nodes.
+    fn believing(self, ca: PathBuf) -> Result<Self> {
+        let [_, cert, key] = self.files()?;
         Ok(Self::Files { ca, cert, key })
     }
 }

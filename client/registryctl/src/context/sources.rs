@@ -125,6 +125,22 @@ impl Args for Connection {
 }
 
 impl Connection {
+    /// Returns the settings of one context alone, read again from the contexts file.
+    pub(crate) fn of_context(name: &str) -> Self {
+        Self { context: Some(name.to_owned()), ..Self::default() }
+    }
+
+    /// Returns whether no flag, environment variable or current context gives any setting.
+    pub(crate) fn is_empty(&self) -> bool {
+        let is_unset = |settings: &Settings| *settings == Settings::default();
+        is_unset(&self.typed) && is_unset(&self.environment) && matches!(self.context(), Ok(None))
+    }
+
+    /// Returns whether `--context` was given.
+    pub(crate) fn names_context(&self) -> bool {
+        self.context.is_some()
+    }
+
     /// Returns the node addresses, or `None` if no source gives any.
     pub(crate) fn endpoints(&self) -> Result<Option<(Source, Vec<String>)>> {
         self.first(|settings| {

@@ -13,9 +13,10 @@ use registry_client::hex;
 use sha2::{Digest as _, Sha256};
 
 /// Below `docs`; the Chinese page has the same path below `docs/zh`.
-const PAGES: [&str; 9] = [
+const PAGES: [&str; 10] = [
     "concepts.md",
     "controls.md",
+    "getting-started/desktop.md",
     "getting-started/first-hour.md",
     "guides/bank.md",
     "guides/exchange.md",

@@ -200,6 +200,12 @@ fn node(text: &str) -> Result<(u64, String), String> {
 
 impl PkiCommand {
     pub(crate) fn run(&self) -> Result<Page> {
+        if cfg!(windows) && matches!(self, Self::Init(_) | Self::Issue(_)) {
+            crate::output::note(
+                "new keys are encrypted for your Windows account: to create keys for nodes or for \
+                 other users, run this command on Linux",
+            );
+        }
         match self {
             Self::Init(init) => init.run(),
             Self::Issue(issue) => issue.run(),

@@ -68,7 +68,7 @@ pub(crate) struct Chosen {
 
 /// Validates a context name. Names appear in commands that users copy, so they must not need shell
 /// quoting.
-fn name(text: &str) -> Result<String, String> {
+pub(crate) fn name(text: &str) -> Result<String, String> {
     let fits = |letter: char| letter.is_alphanumeric() || "._-".contains(letter);
     let is_name = text.chars().all(fits) && !text.is_empty() && !text.starts_with('-');
     match is_name && text.chars().count() <= LONGEST_NAME {
@@ -182,7 +182,7 @@ fn whole(path: &Path) -> Result<PathBuf> {
 }
 
 /// Writes a context's settings into the TOML document. Unknown keys are preserved.
-fn write(document: &mut DocumentMut, name: &str, settings: &Settings) -> Result<()> {
+pub(crate) fn write(document: &mut DocumentMut, name: &str, settings: &Settings) -> Result<()> {
     let mut of_contexts = Table::new();
     of_contexts.set_implicit(true);
     let contexts = document.entry("contexts").or_insert(Item::Table(of_contexts));

@@ -1,7 +1,8 @@
 //! The rules for modes, links, pipes and devices, for both ways of writing an output file.
 
+use std::fs::Permissions;
 use std::os::fd::AsRawFd as _;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::process::Command;
 
 use super::*;

@@ -1,0 +1,63 @@
+//! Stores private keys so that only their owner can use them.
+//!
+//! On Unix, a key file has the mode 0600. On Windows, its PEM text is encrypted for the current
+//! user with the Data Protection API (DPAPI), and the result is stored as a PEM section with the
+//! label `DPAPI PROTECTED KEY`. [`crate::pem::read`] reads both forms.
+
+use std::io::{self, Write as _};
+use std::path::Path;
+
+use data_encoding::BASE64_MIME;
+
+use crate::backup::private_file;
+
+const BEGIN: &str = "-----BEGIN DPAPI PROTECTED KEY-----";
+const END: &str = "-----END DPAPI PROTECTED KEY-----";
+
+/// Writes PEM text with private keys to a new file, and flushes the file to disk.
+///
+/// # Errors
+/// Fails if the file exists, or if the key cannot be encrypted or written.
+pub fn create(path: &Path, pem: &str) -> io::Result<()> {
+    #[cfg(windows)]
+    let pem = &protect(pem)?;
+    let mut file = private_file().create_new(true).open(path)?;
+    file.write_all(pem.as_bytes())?;
+    file.sync_all()
+}
+
+/// Decrypts the text of a key file that was written on Windows. Returns any other text unchanged.
+///
+/// # Errors
+/// Fails if the key was encrypted for another user, or is damaged.
+pub fn unprotect(text: String) -> io::Result<String> {
+    let Some((_, rest)) = text.split_once(BEGIN) else { return Ok(text) };
+    let encoded = rest.split_once(END).map(|(encoded, _)| encoded.trim());
+    let encrypted = encoded.and_then(|encoded| BASE64_MIME.decode(encoded.as_bytes()).ok());
+    let pem = encrypted.and_then(|bytes| String::from_utf8(decrypt(&bytes)?).ok());
+    pem.ok_or_else(|| {
+        io::Error::other(
+            "the key is encrypted for another user or computer running Windows, or is damaged: \
+             import the original key again, or create a new key",
+        )
+    })
+}
+
+#[cfg(windows)]
+fn protect(pem: &str) -> io::Result<String> {
+    let encrypted = windows_dpapi::encrypt_data(pem.as_bytes(), windows_dpapi::Scope::User, None)
+        .map_err(|error| {
+        io::Error::other(format!("Windows cannot encrypt the key: {error:#}"))
+    })?;
+    Ok([BEGIN, "\r\n", &BASE64_MIME.encode(&encrypted), END, "\r\n"].concat())
+}
+
+#[cfg(windows)]
+fn decrypt(encrypted: &[u8]) -> Option<Vec<u8>> {
+    windows_dpapi::decrypt_data(encrypted, windows_dpapi::Scope::User, None).ok()
+}
+
+#[cfg(unix)]
+fn decrypt(_encrypted: &[u8]) -> Option<Vec<u8>> {
+    None
+}
