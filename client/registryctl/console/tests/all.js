@@ -12,6 +12,7 @@ import { otherBrowsers } from './other-browsers.js';
 import { pages } from './pages.js';
 import { publicWall } from './public.js';
 import { setAside } from './set-aside.js';
+import { setup } from './setup.js';
 import { truth } from './truth.js';
 import { verifier } from './verifier.js';
 import { walls } from './walls.js';
@@ -28,6 +29,7 @@ describe('registryctl console', () => {
     await cluster.stop();
   });
   describe('guards', guards);
+  describe('setup', setup);
   describe('pages', pages);
   describe('live', live);
   describe('exceptions', exceptions);
