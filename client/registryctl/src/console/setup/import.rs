@@ -66,7 +66,7 @@ impl Files {
         let (cert, holder) = Field::Cert.check(|| {
             let cert = upload::certificates(&upload::text(form.cert.as_deref(), old_cert)?)?;
             let holder = holder(&cert)?;
-            Menu::of_role(&holder.role)?;
+            Menu::of_role(&holder.role, true)?;
             Ok((cert, holder))
         })?;
         let key = Field::Key.check(|| {
