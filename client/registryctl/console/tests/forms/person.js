@@ -40,7 +40,7 @@ export const confirmButton = (page) => page.getByRole('button', { name: '确认�
 
 /** Submits the form, and fails with the form's problems unless the review appears. */
 export async function review(page) {
-  await page.locator('form button.main').click();
+  await Promise.all([page.waitForResponse('**/api/review*'), page.locator('form button.main').click()]);
   const problems = page.locator('.refusal, .field strong');
   await confirmButton(page).or(problems).first().waitFor();
   if (await problems.count()) throw new Error(`the form was refused: ${await page.locator('form').innerText()}`);

@@ -77,8 +77,8 @@ function Form({ command, again, given }) {
     if (isBusy) return;
     setBusy(true);
     const opened = location.hash;
-    const { files, problems } = await encoded(/** @type {HTMLFormElement} */ (event.currentTarget));
-    const reply = problems ? { fields: problems } : await post('review', { command, entered: values, files });
+    const { files, problems: fields } = await encoded(/** @type {HTMLFormElement} */ (event.currentTarget));
+    const reply = fields ? { fields } : await post('review', { command, entered: values, files });
     setBusy(false);
     if (location.hash !== opened) return;
     if (!reply.id) return setRefusal(reply);
@@ -86,15 +86,16 @@ function Form({ command, again, given }) {
     if (!reply.is_earlier) history.replaceState(null, '', link('forms', { do: command, again: reply.id }));
     openRequest(reply);
   };
+  const { fields: problems, error, problem } = isBusy ? /** @type {Row} */ ({}) : refusal;
   const action = form.is_read ? t('Continue') : t('Review');
   return html`<section ref=${section} class="entry">
     <p class="note"><a href=${link('forms')}>${t('All forms')}</a></p>
     <h2 tabindex="-1">${form.title}</h2>
     <form onSubmit=${submit} noValidate aria-label=${form.title}>
       ${form.fields.map((/** @type {Row} */ field) => html`<${Field} key=${field.name} field=${field} value=${values[field.name] ?? ''}
-        problem=${refusal.fields?.[field.name]} onEntered=${(/** @type {string} */ value) => enter(field.name, value)} onSettled=${refresh} />`)}
-      ${(refusal.error || refusal.problem) && html`<div class="refusal" role="alert" tabindex="-1">
-        <${Fault} fault=${refusal.error} />${refusal.problem && html`<${Result} page=${refusal.problem} />`}
+        problem=${problems?.[field.name]} onEntered=${(/** @type {string} */ value) => enter(field.name, value)} onSettled=${refresh} />`)}
+      ${(error || problem) && html`<div class="refusal" role="alert" tabindex="-1">
+        <${Fault} fault=${error} />${problem && html`<${Result} page=${problem} />`}
       </div>`}
       <p class="actions">
         <button class="main" aria-disabled=${isBusy}>${isBusy ? t('Checking…') : action}</button>

@@ -24,6 +24,7 @@ function App() {
       <p class="name">${t('National carbon registry')}</p>
       <nav>${pages().map(([name, words]) => html`
         <a href=${link(name)} aria-current=${name === page ? 'page' : undefined}>${words}</a>`)}
+        <a href="v1/verifier.html" download>${t('Certificate verifier')}</a>
       </nav>
       <${Choices} onChoice=${() => redraw({})} />
     </header>

@@ -18,15 +18,16 @@ pub(super) fn after(
 ) -> State {
     let not_applied = if is_only { State::Refused } else { State::Unknown };
     let is_applied = writes.last_applied.is_some();
+    // A delivery has no request id, so its writes are not tracked.
+    let is_begun = is_applied || task == Task::Deliver || (task.has_several_steps() && !is_only);
     let error = match result {
         _ if !writes.unresolved.is_empty() => return State::Unknown,
         Ok(page) if page.alarm().is_none() || is_applied => return State::Done,
-        Ok(_) if task.has_several_steps() => return State::Stopped,
+        Ok(_) if is_begun => return State::Stopped,
         // The command found a problem, and reported it instead of sending its write.
         Ok(_) => return not_applied,
         Err(error) => client_error(error),
     };
-    let is_begun = is_applied || task.has_several_steps();
     match error {
         Some(ClientError::Unknown { .. }) => State::Unknown,
         Some(ClientError::Unavailable { .. } | ClientError::Protocol(_)) if is_begun => {
@@ -100,7 +101,10 @@ mod tests {
         let mut pending = WriteSummary::default();
         pending.unresolved.insert("a".to_owned());
         assert_eq!(after(&Ok(Page::default()), &pending, Task::Import, true), State::Unknown);
-        // A delivery has no request id, so its writes are not tracked.
+        assert_eq!(
+            after(&rejected("OTHER", true), &WriteSummary::default(), Task::Import, false),
+            State::Stopped
+        );
         assert_eq!(
             after(&unavailable(), &WriteSummary::default(), Task::Deliver, true),
             State::Unknown

@@ -189,7 +189,7 @@ async fn run(store: &Store, site: &Site, request: &Request, task: Task) -> Resul
     let line = match task {
         Task::Submit => fields::with_flag(
             &request.line,
-            format!("--run={}", &sha256(request.id.as_bytes())[..32]),
+            format!("--run={}", &sha256(request.id.as_bytes())[..24]),
         ),
         _ => request.line.clone(),
     };

@@ -3,6 +3,7 @@
 import { html, useEffect, useRef, useState } from '../../vendor/ui.js';
 import { Download, openRequest, post } from '../../actions.js';
 import { moment } from '../../format.js';
+import { useLine } from '../../line.js';
 import { Empty, Fault } from '../../parts.js';
 import { useView } from '../../read.js';
 import { Particulars, Result } from '../../result.js';
@@ -96,6 +97,7 @@ export function Request({ id, isEarlier }) {
   // The time of the last confirmation whose response was lost, or Infinity while a confirmation awaits its response.
   const [unsureSince, setUnsureSince] = useState(0);
   const { data: request, fault, askedAt = 0 } = useView('request', { id }, { version, everyMs: 500 });
+  const isRunning = useLine(({ state }) => state === 'heard');
   const heading = useRef(/** @type {HTMLElement | null} */ (null));
   useEffect(() => heading.current?.focus(), [request?.summary.state]);
   if (!request) return html`<section>${fault ? html`<${Fault} fault=${fault} />` : html`<${Empty}>${t('Reading…')}<//>`}</section>`;
@@ -117,7 +119,7 @@ export function Request({ id, isEarlier }) {
     <h2 ref=${heading} tabindex="-1">${isDraft ? t('Review: {form}', { form: summary.title }) : summary.title}</h2>
     ${isEarlier && html`<p class="fault"><strong>${t('Your new entry was not sent, because it could repeat this earlier request.')}</strong></p>`}
     <div aria-live="polite">
-      ${!isDraft && html`<${Outcome} request=${request} onRepeated=${send('confirm')} onAbandoned=${send('abandon')} />`}
+      ${!isDraft && html`<${Outcome} request=${{ ...request, is_sending: request.is_sending && isRunning }} onRepeated=${send('confirm')} onAbandoned=${send('abandon')} />`}
     </div>
     ${isDraft && html`<${Review} review=${review} />`}
     <${Fault} fault=${refusal} />
