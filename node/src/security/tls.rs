@@ -178,8 +178,10 @@ pub(super) fn certificate_pem(path: &Path) -> Result<Vec<u8>, TlsError> {
     Ok(pem)
 }
 
+/// Reads a PEM file as UTF-8 without byte order marks, however an editor saved it.
 fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
-    std::fs::read(path).map_err(|source| TlsError::Read { path: path.to_owned(), source })
+    let text = registry_core::pem::read(path).map(String::into_bytes);
+    text.map_err(|source| TlsError::Read { path: path.to_owned(), source })
 }
 
 fn contains(bytes: &[u8], wanted: &[u8]) -> bool {

@@ -52,6 +52,27 @@ fn a_node_starts_on_its_own_two_certificates() {
 }
 
 #[test]
+fn files_that_were_saved_with_a_byte_order_mark_are_loaded() {
+    let encodings: [fn(&str) -> Vec<u8>; 3] = [
+        |text| text.into(),
+        |text| text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        |text| text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+    ];
+    for encode in encodings {
+        let files = Files::new();
+        fs::write(files.path("peer.key"), rcgen::KeyPair::generate().unwrap().serialize_pem())
+            .unwrap();
+        for name in ["client.pem", "peer.pem", "peer-ca.pem", "peer.key"] {
+            let text = fs::read_to_string(files.path(name)).unwrap().replace('\n', "\r\n");
+            fs::write(files.path(name), encode(&format!("\u{feff}{text}"))).unwrap();
+        }
+        files.check("client.pem", "peer.pem").expect("the certificates load");
+        let key = key_pem(&files.path("peer.key")).unwrap();
+        rustls::pki_types::PrivateKeyDer::from_pem_slice(&key).expect("the key loads");
+    }
+}
+
+#[test]
 fn the_client_port_s_certificate_does_not_do_for_the_peer_port() {
     let files = Files::new();
     let told = files.check("client.pem", "client.pem").unwrap_err().to_string();

@@ -50,8 +50,8 @@ impl RevocationList {
     /// # Errors
     /// Fails if the file has no revocation list, or if any list in it is damaged or incomplete.
     pub fn parse_file(bytes: &[u8]) -> Result<Vec<Arc<Self>>, InvalidList> {
-        let is_marker = |window: &&[u8]| *window == PEM_BEGIN.as_bytes();
-        let sections = bytes.windows(PEM_BEGIN.len()).filter(is_marker).count();
+        let text = crate::pem::decode(bytes);
+        let sections = text.matches(PEM_BEGIN).count();
         let mut lists = Vec::new();
         if sections == 0 {
             let mut rest = bytes;
@@ -62,8 +62,6 @@ impl RevocationList {
             }
             return if lists.is_empty() { Err(InvalidList) } else { Ok(lists) };
         }
-        // The PEM reader skips a section whose first line starts with a byte order mark.
-        let text = String::from_utf8_lossy(bytes).replace('\u{feff}', "");
         for der in CertificateRevocationListDer::pem_slice_iter(text.as_bytes()) {
             lists.push(Arc::new(Self::from_der(&der.map_err(|_| InvalidList)?)?));
         }

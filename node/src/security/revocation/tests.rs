@@ -119,7 +119,8 @@ fn every_list_of_a_file_counts_in_der_and_in_pem_saved_on_windows() {
         .replace('\n', "\r\n");
     let lists = RevocationList::parse_file(pem.as_bytes()).unwrap();
     let der: Vec<u8> = lists.iter().flat_map(|list| list.der().to_vec()).collect();
-    for content in [pem.into_bytes(), der] {
+    let utf16 = pem.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for content in [pem.into_bytes(), utf16, der] {
         let node = TestNode::new(&one);
         node.write(FILE, content);
         assert!(holders.iter().all(|holder| node.refuses(Port::Client, holder)));
