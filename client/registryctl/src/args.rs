@@ -120,8 +120,8 @@ pub(crate) enum Origin {
     CommandLine,
     /// A form of the console, which the person has not confirmed yet.
     FormPreview,
-    /// A form of the console, which the person has confirmed.
-    Form,
+    /// A page of the console, or a form that the person has confirmed.
+    Console,
 }
 
 fn request_id(text: &str) -> Result<String, String> {

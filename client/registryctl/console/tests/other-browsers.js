@@ -8,7 +8,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { ESLint } from 'eslint';
 import { recorded } from '../verifier/tests/vectors.js';
 import { serve } from './browser.js';
-import { OUT, market, until } from './cluster.js';
+import { OUT, market, officer, until } from './cluster.js';
+import { newCode } from './market.js';
 import { chromium102, firefox } from './drivers.js';
 import { dropInPage } from './offline.js';
 import { pageFor } from './verifier.js';
@@ -90,6 +91,30 @@ export function otherBrowsers() {
         // Only the price board fills the window.
         assert.equal(await driver.evaluate(() => getComputedStyle(document.body).display), name === 'prices' ? 'flex' : 'block', name);
       }
+      assert.deepEqual(driver.errors, []);
+    });
+
+    it(`submits a form in ${browser.name}`, async (t) => {
+      const driver = await drive(t, browser);
+      const uscc = newCode();
+      await driver.open((await serve(t, 'registry-officer-1')).link);
+      /** @param {string} selector */
+      const press = (selector) => until(selector, () => driver.evaluate((which) => {
+        const button = /** @type {HTMLElement | null} */ (document.querySelector(which));
+        button?.click();
+        return Boolean(button);
+      }, selector));
+      await press('header nav a[href="#/forms"]');
+      await press('a[href="#/forms?do=account+open"]');
+      await press('input[name="uscc"]');
+      await driver.evaluate((entered) => Object.entries(entered).forEach(([name, value]) => {
+        Object.assign(document.getElementsByName(name)[0], { value }).dispatchEvent(new Event('input'));
+      }), { uscc, name: browser.name });
+      await driver.screenshot(join(OUT, 'pictures', `${browser.name}-form.png`));
+      await press('form button.main');
+      await press('.entry > .actions button.main:enabled');
+      await press('.verdict[data-state="done"]');
+      assert.equal((await officer(`account find ${uscc}`)).accounts[0].name, browser.name);
       assert.deepEqual(driver.errors, []);
     });
 

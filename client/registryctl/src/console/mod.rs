@@ -55,7 +55,7 @@ use self::menu::Menu;
 use self::pulse::StatusPoller;
 use self::server_certificate::ServerCertificate;
 use self::wall::Wall;
-use crate::args::{Cli, Global};
+use crate::args::{Cli, Global, Origin};
 use crate::commands::common::stop::stop_asked;
 use crate::exit::Usage;
 use crate::language::{self, Language};
@@ -184,7 +184,10 @@ impl Console {
         published_days.as_deref().map(views::published_days).transpose()?;
         let is_chinese = language::chosen() == Language::Zh;
         Ok(Site {
-            global: global.holding(global.connector()?.with_timeout(VIEW_TIMEOUT)),
+            global: Global {
+                origin: Origin::Console,
+                ..global.holding(global.connector()?.with_timeout(VIEW_TIMEOUT))
+            },
             pulse: StatusPoller::new(holder.expires_at_ms),
             holder,
             menu,

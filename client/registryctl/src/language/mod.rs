@@ -172,6 +172,12 @@ pub(crate) fn translate(text: &str) -> Cow<'_, str> {
     }
 }
 
+/// Replaces `: ` and `; ` with their full-width forms. The translation splits a sentence at these
+/// separators, so a user's text that contains them would leave the sentence in English.
+pub(crate) fn without_separators(text: &str) -> String {
+    text.replace(": ", "：").replace("; ", "；")
+}
+
 /// Marks a single word as needing a translation. The test for missing translations finds sentences
 /// automatically, but finds a single word only inside a call to this function.
 pub(crate) fn worded(word: &'static str) -> String {

@@ -12,6 +12,8 @@ use crate::language::{self, Language, say};
 
 /// The most rows of a list that are shown.
 const MAX_ROWS: usize = 200;
+/// Values that mean nothing in a browser: the name of a command, and the path of a stored file.
+const INTERNAL: [&str; 2] = ["command", "file"];
 /// The unit in a key, and how an English title shows it.
 const UNITS: [(&str, &str); 5] =
     [(" tco2e", ", t"), (" yuan", ", CNY"), (" bp", ""), (" ms", ""), (" id", "")];
@@ -41,7 +43,10 @@ impl Page {
     pub(crate) fn for_browser(&self, reword: &dyn Fn(&str) -> String) -> Value {
         let sentence = |text: &str| reword(&words::plain(&say(text)));
         let single = self.rows("").pop().unwrap_or_default();
-        let cells = single.shown.iter().filter(|cell| !is_about_pages(cell));
+        let cells = single
+            .shown
+            .iter()
+            .filter(|cell| !is_about_pages(cell) && !INTERNAL.contains(&&*cell.key));
         let facts: Vec<_> = cells
             .map(|cell| (title(&cell.key), seen(cell)))
             .filter(|(_, text)| !text.is_empty())

@@ -118,7 +118,11 @@ pub(super) fn content(of: &FirmOrder) -> Option<Record> {
     let is_news = |(key, value): &(String, Value)| {
         key != "request_id" && !(key == "account_id" && *value == of.account_id)
     };
-    Some(flat.filter(is_news).fold(record, |record, (key, value)| record.with(key, value)))
+    let translated = message::translated_alternative(of, "order");
+    Some(flat.filter(is_news).fold(record, |record, (key, value)| match translated.get(&key) {
+        Some(Value::String(word)) if value != *word => record.with_words(key, value, word.clone()),
+        _ => record.with(key, value),
+    }))
 }
 
 /// Returns the step that another party must take after the order is approved, if any.

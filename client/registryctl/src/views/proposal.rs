@@ -33,11 +33,20 @@ pub(crate) fn line(proposal: &Proposal) -> Record {
 
 /// Returns the record of an open proposal, with its description and the command that the caller can
 /// run next.
-pub(crate) fn waiting(proposal: &Proposal, caller: &str, present_name: Option<&str>) -> Record {
+pub(crate) fn waiting(
+    proposal: &Proposal,
+    caller: &str,
+    present_name: Option<&str>,
+    is_for_pages: bool,
+) -> Record {
     let id = proposal.proposal_id;
     let command = command(proposal);
     let does = command.as_ref().map(|command| proposal_words::does_to(command, present_name));
-    let told = does.clone().unwrap_or_else(|| {
+    let told = command.as_ref().map(proposal_words::translatable);
+    let told = told.map(|command| proposal_words::does_to(&command, present_name));
+    // Only the console's pages translate the value itself. JSON and CSV keep the user's exact text.
+    let does = if is_for_pages { told.clone() } else { does };
+    let told = told.unwrap_or_else(|| {
         "do what this version does not know; upgrade before you approve it".to_owned()
     });
     let (maker, until) = (&proposal.maker, moment(proposal.expires_at_ms));
@@ -232,7 +241,7 @@ mod tests {
             let content = ControlledCommand { command: Some(command.clone()) }.encode_to_vec();
             let proposal =
                 Proposal { content: content.into(), maker: maker.to_owned(), ..Default::default() };
-            let next = waiting(&proposal, caller, None).into_json();
+            let next = waiting(&proposal, caller, None, false).into_json();
             let approves =
                 next["next_command"].as_str().is_some_and(|next| next.contains("control approve"));
             assert_eq!(approves, may, "{command:?} {caller}");

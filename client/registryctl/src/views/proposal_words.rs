@@ -1,5 +1,6 @@
 //! Describes a proposed command in one sentence for the checker.
 
+use registry_client::proto::ControlledCommand;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
@@ -165,6 +166,18 @@ pub(crate) fn does(command: &Command) -> String {
             format!("put version {} of the rules in force ({})", of.rules_version, of.document)
         }
     })
+}
+
+/// Returns a copy of a command whose description can be translated, whatever its document is called.
+pub(crate) fn translatable(command: &Command) -> Command {
+    let content = ControlledCommand { command: Some(command.clone()) };
+    let edited = super::message::with_edited_texts(&content, crate::language::without_separators);
+    edited.unwrap_or(content).command.unwrap_or_else(|| command.clone())
+}
+
+/// Describes the command as `does` does, for a sentence that is not a value in JSON or CSV output.
+pub(crate) fn does_for_people(command: &Command) -> String {
+    does(&translatable(command))
 }
 
 /// Describes the command as `does` does, and appends the account holder's current name if it is

@@ -14,7 +14,7 @@ const representative = (t, letter) => person(t, `firm-${market.FIRM}-${letter}`)
 /** Fails if a Chinese page shows a command, a flag or an English sentence. */
 async function isPlainChinese(page) {
   const text = (await page.locator('main').innerText()).replaceAll(MARKUP, '').replace(/[A-Z][\w ]+(Bank[\w ]*|No\. \d+)/g, '');
-  assert.doesNotMatch(text, /registryctl|`|--[a-z]|[a-z]{2,} [a-z]{2,} [a-z]{2,}|毫秒|基点/);
+  assert.doesNotMatch(text, /registryctl|`|--[a-z]|[a-z]{2,} [a-z]{2,}|\b(REGISTERED|TRADING)\b|毫秒|基点/);
 }
 
 async function checked(page, name) {
@@ -77,7 +77,7 @@ export function journeys() {
     const pledge = await officer(`pledge verify --pledge ${id}`);
     assert.deepEqual([pledge.status, pledge.contract_loan_to_value_bp, pledge.cure_period_ms, pledge.principal_yuan, pledge.contract], ['ACTIVE', 5_000, 259_200_000, '15000.00', MARKUP]);
 
-    await submit(bank, '开具质押登记凭证', { 质押: new RegExp(`^${id} `) });
+    await submit(bank, '开具质押存证证书', { 质押: new RegExp(`^${id} `) });
     await fits(bank, 'journey-certificate');
     const certificate = await saved(bank, '保存 certificate.tlog-proof');
     const [printed] = await Promise.all([bank.context().waitForEvent('page'), bank.getByRole('link', { name: '打开打印页' }).click()]);
@@ -91,11 +91,11 @@ export function journeys() {
     await sees(court, 'body', FIRM_NAME);
 
     const proof = readFileSync(certificate, 'utf8');
-    await openForm(second, '核验凭证');
-    await fill(second, { 凭证文件: file('凭证.txt', proof.replace(/^index (\d+)/m, (_, index) => `index ${index - 1}`)) });
+    await openForm(second, '核验证书');
+    await fill(second, { 证书文件: file('凭证.txt', proof.replace(/^index (\d+)/m, (_, index) => `index ${index - 1}`)) });
     await second.locator('form button.main').click();
     await sees(second, '.refusal', /凭证\.txt.*CERTIFICATE_REFUSED/s);
-    await fill(second, { 凭证文件: file('凭证.txt', proof) });
+    await fill(second, { 证书文件: file('凭证.txt', proof) });
     await second.locator('form button.main').click();
     await ends(second);
     await sees(second, '.result', FIRM_NAME);
@@ -135,7 +135,7 @@ export function journeys() {
       await checked(page, `day-${button}`);
       await confirm(page);
     };
-    await submit(registry, '开启结算日', { 交易日: DAY });
+    await submit(registry, '日初处理', { 交易日: DAY });
 
     await fromInbox(exchange, DAY, '上传成交数据');
     assert.equal(readFileSync(await saved(exchange, '下载模板'), 'latin1').slice(0, 2), 'PK');
@@ -152,11 +152,11 @@ export function journeys() {
     await step(exchange, '确认清算结果或提出异议', good);
     await step(registry, '执行交收');
     await step(registry, '发送结算单');
-    await step(registry, '日终确认');
+    await step(registry, '日终处理');
     const day = await officer(`day show --date ${DAY}`);
     assert.deepEqual([day.state, day.delivered_count, day.quantity_tco2e], ['FINAL', 2, '35']);
     await menu(registry, '办理记录');
-    await sees(registry, 'tbody', /日终确认.*执行交收.*开启结算日/s);
+    await sees(registry, 'tbody', /日终处理.*执行交收.*日初处理/s);
     await checked(registry, 'requests');
   });
 }

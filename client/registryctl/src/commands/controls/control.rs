@@ -204,7 +204,7 @@ async fn propose_and_show(
 ) -> Result<Page> {
     let name = Box::pin(present_name(global, &command)).await;
     let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
-    let does = proposal_words::does_to(&command, name.as_deref());
+    let does = proposal_words::does_to(&proposal_words::translatable(&command), name.as_deref());
     let command = ControlledCommand { command: Some(command) };
     if preview::is_wanted(global) {
         let page = Page::default().with_headline(once_approved(&does));
@@ -308,7 +308,7 @@ async fn shown(global: &Global, found: &Proposal) -> Result<Page> {
     let page = Page::default().one(proposal::line(found));
     let page = match &command {
         Some(order @ Command::FirmOrder(_)) => {
-            page.with_headline(once_approved(&proposal_words::does(order)))
+            page.with_headline(once_approved(&proposal_words::does_for_people(order)))
         }
         _ => page,
     };
@@ -361,7 +361,9 @@ impl List {
         let names =
             commands.iter().map(async |command| present_name(global, command.as_ref()?).await);
         let waiting = reply.proposals.iter().zip(join_all(names).await);
-        let waiting = waiting.map(|(open, name)| proposal::waiting(open, &caller, name.as_deref()));
+        let waiting = waiting.map(|(open, name)| {
+            proposal::waiting(open, &caller, name.as_deref(), global.origin != Origin::CommandLine)
+        });
         let page = Page::default();
         let page = match reply.proposals.is_empty() {
             true => page.note("no proposal is waiting for approval".to_owned()),
@@ -403,7 +405,8 @@ impl Approve {
         }
         if preview::is_wanted(global) {
             let page = shown(global, &found).await?;
-            let does = proposal::command(&found).map(|command| proposal_words::does(&command));
+            let does =
+                proposal::command(&found).map(|command| proposal_words::does_for_people(&command));
             return preview::end_with(
                 does.iter().map(|does| once_approved(does)).fold(page, Page::with_headline),
             );

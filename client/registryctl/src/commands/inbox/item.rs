@@ -136,11 +136,5 @@ pub(super) struct Findings {
 
 /// Prepares a user's text for use inside a sentence.
 pub(super) fn embedded(text: &str) -> String {
-    without_separators(&plain(text))
-}
-
-/// Replaces `: ` and `; ` with their full-width forms. The translation splits a sentence at these
-/// separators, so a user's text that contains them would leave the sentence in English.
-pub(super) fn without_separators(text: &str) -> String {
-    text.replace(": ", "：").replace("; ", "；")
+    crate::language::without_separators(&plain(text))
 }

@@ -5,14 +5,14 @@ use registry_client::hex;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::freeze_target::Target;
-use registry_client::proto::{ControlledCommand, ListProposalsRequest, Proposal};
+use registry_client::proto::{ListProposalsRequest, Proposal};
 use sha2::{Digest as _, Sha256};
 
 use super::action::Action;
-use super::item::{Findings, Item, List, Step, without_separators};
+use super::item::{Findings, Item, List, Step};
 use super::names::Party;
 use super::reader::{Entries, Reader, Role};
-use crate::views::{message, pledge, proposal, proposal_words};
+use crate::views::{pledge, proposal, proposal_words};
 use crate::words::moment;
 
 /// The largest page of proposals.
@@ -57,7 +57,7 @@ fn items(reader: &Reader, proposal: &Proposal, command: Option<&Command>) -> Vec
     let expiry = Item::new(List::Deadlines, "proposal_expiry", expiry);
     let told = command.map_or_else(
         || "do what this version does not know; upgrade before you approve it".to_owned(),
-        effect,
+        proposal_words::does_for_people,
     );
     let may_read_names = matches!(reader.role, Role::Registry | Role::Auditor);
     let item = match command.and_then(party).filter(|_| may_read_names) {
@@ -76,13 +76,6 @@ fn items(reader: &Reader, proposal: &Proposal, command: Option<&Command>) -> Vec
     let item = item.about_pledge(command.is_some_and(pledge::concerns_pledge));
     let expiry = expiry.with_actions([action("show")]);
     [item.with_actions(actions), expiry].map(|item| item.due(proposal.expires_at_ms)).into()
-}
-
-/// Describes a command's effect so that it can be translated, whatever its document is called.
-pub(super) fn effect(command: &Command) -> String {
-    let content = ControlledCommand { command: Some(command.clone()) };
-    let edited = message::with_edited_texts(&content, without_separators);
-    proposal_words::does(edited.and_then(|it| it.command).as_ref().unwrap_or(command))
 }
 
 /// Returns the firm that a command mainly concerns, if the command names an account or a pledge.

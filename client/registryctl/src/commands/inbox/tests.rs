@@ -108,7 +108,7 @@ fn a_name_with_separators_is_translated_around() {
 #[test]
 fn a_proposal_is_translated_even_if_its_document_has_separators() {
     let lifting = FreezeLifting { freeze_id: 3, document: "A: 7; 8".to_owned() };
-    let effect = super::proposals::effect(&Command::FreezeLifting(lifting));
+    let effect = crate::views::proposal_words::does_for_people(&Command::FreezeLifting(lifting));
     assert_eq!(effect, "end freeze 3 (A：7；8)");
     let chinese = Language::Zh.say(&effect);
     assert!(chinese.contains("A：7；8") && !chinese.contains("freeze"), "{chinese}");

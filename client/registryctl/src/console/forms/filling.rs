@@ -158,7 +158,7 @@ impl Filled {
 
     /// Returns whether the field appears in the form and in the review.
     pub(super) fn is_visible(&self) -> bool {
-        !matches!(self.field.input.source, Source::Output(_) | Source::Policy)
+        !self.field.input.label.is_empty()
     }
 
     /// Describes the field for the page.

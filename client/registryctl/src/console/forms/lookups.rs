@@ -68,6 +68,10 @@ impl<'a> Lookups<'a> {
     ) -> Result<(Vec<Choice>, bool)> {
         let Some(line) = line(lookup.command, arguments) else { return Ok((Vec::new(), true)) };
         let page = self.run(line).await?;
+        let named = match lookup.names {
+            Some(names) => Box::pin(self.choices(names, arguments)).await?.0,
+            None => Vec::new(),
+        };
         let is_wanted = |row: &Record| {
             let Some((key, patterns)) = lookup.only else { return true };
             let found = raw(row, key);
@@ -80,7 +84,7 @@ impl<'a> Lookups<'a> {
         };
         let rows = page.rows(lookup.list).into_iter().filter(is_wanted);
         let choices =
-            rows.map(|row| choice(&row, lookup)).filter(|choice| !choice.value.is_empty());
+            rows.map(|row| choice(&row, lookup, &named)).filter(|choice| !choice.value.is_empty());
         Ok((choices.collect(), !page.has_more()))
     }
 
@@ -122,10 +126,12 @@ fn raw(row: &Record, key: &str) -> String {
     }
 }
 
-fn choice(row: &Record, lookup: &Lookup) -> Choice {
+fn choice(row: &Record, lookup: &Lookup, named: &[Choice]) -> Choice {
     let value = raw(row, lookup.key);
     let name = match row.words(lookup.name) {
-        name if name.is_empty() => value.clone(),
+        name if name.is_empty() => {
+            named.iter().find(|of| of.value == value).map_or(&value, |of| &of.name).clone()
+        }
         name => format!("{name} ({value})"),
     };
     let details = lookup.details.iter().filter_map(|key| row.described(key));

@@ -194,6 +194,7 @@ impl Review<'_> {
         let (mut entered, mut known) = (serde_json::Map::new(), serde_json::Map::new());
         for filled in all {
             let message = match filled.problem.take() {
+                Some(error) if !filled.is_visible() && entered.is_empty() => return Err(error),
                 Some(error) if client_error(&error).is_some_and(is_about_the_connection) => {
                     return Err(error);
                 }

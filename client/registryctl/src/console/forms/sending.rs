@@ -13,7 +13,7 @@ use tokio::runtime::Handle;
 use super::request::{DAY_MS, MINUTE_MS, Request, State, sha256};
 use super::store::Store;
 use super::{Forms, catalogue, fields, outcome, review, wording};
-use crate::args::{Cli, Global, Origin};
+use crate::args::{Cli, Global};
 use crate::commands;
 use crate::commands::cluster::drill::now_ms;
 use crate::console::{Site, parser};
@@ -195,7 +195,7 @@ async fn run(store: &Store, site: &Site, request: &Request, task: Task) -> Resul
     };
     let connector = site.global.connector()?.with_timeout(Duration::from_secs(site.global.timeout));
     let request_id = (task == Task::Write).then(|| request.id.clone());
-    let global = Global { origin: Origin::Form, request_id, ..site.global.holding(connector) };
+    let global = Global { request_id, ..site.global.holding(connector) };
     commands::run(&Cli { global, command: parser::parse(&line)? }).await
 }
 

@@ -67,7 +67,7 @@ function Outcome(props) {
   const isOpen = ['unknown', 'abandoned'].includes(state);
   return html`
     <div class="verdict" data-answer=${isFirstAttempt ? 'asking' : (SHAPES[state] ?? 'unknown')} data-state=${state}>
-      <h2>${isFirstAttempt ? t('Sending…') : outcome(summary)}</h2>
+      <h2>${isFirstAttempt ? t('Sending…') : (summary.is_read && result.headline) || outcome(summary)}</h2>
       ${state === 'unknown' && html`<${Unknown} ...${props} />`}
       ${state === 'abandoned' && html`<p>${t('You have stopped following this request. It may have been booked.')}</p>`}
       ${state === 'refused' && html`<p>${t('This request booked nothing.')}</p>`}
@@ -75,12 +75,12 @@ function Outcome(props) {
       ${summary.is_proposal && html`<p>${t('Nothing is booked until a second person approves it. The inbox shows whether it is still waiting.')}</p>`}
     </div>
     <${Fault} fault=${isOpen && fault ? { message: t('The last attempt got no result.'), reason: fault.reason } : fault} />
-    ${result && !isOpen && html`<${Result} page=${result} />`}
     <p class="actions">
       ${files.map((/** @type {string} */ name) => html`<${Download} route="download" asked=${{ id, name }} name=${name}>${t('Save {name}', { name })}<//>`)}
       ${key && html`<a href=${`print?${new URLSearchParams({ id, key })}`} target="_blank" rel="noopener">${t('Open for printing')}</a>`}
       ${['refused', 'stopped'].includes(state) && html`<a href=${link('forms', { do: command, again: id })}>${t('Change the entries')}</a>`}
-    </p>`;
+    </p>
+    ${result && !isOpen && html`<${Result} page=${summary.is_read ? { ...result, headline: null } : result} />`}`;
 }
 
 /** @param {{ review: Row }} props */

@@ -21,7 +21,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .inputs(&[ACCOUNT, ANY_BANK, input("until", "Last day of the consent")])
         .effect("{bank} can see your emissions, surrenders and shortfall until {until}."),
     form("consent end", &[FIRM], "End a bank's access to your compliance figures")
-        .inputs(&[ACCOUNT, ANY_BANK.chosen(lookup(CONSENTS, "consents", "bank_id").details(&["until_date"]))])
+        .inputs(&[ACCOUNT, ANY_BANK.chosen(lookup(CONSENTS, "consents", "bank_id").of_banks().details(&["until_date"]))])
         .effect("Your consent to {bank} ends immediately."),
     form("account open", &[OFFICER], "Open an account")
         .inputs(&[CREDIT_CODE, NAME, input("kind", "Type of holder")])

@@ -16,10 +16,7 @@ const PROPOSAL: Input = input("proposal", "Proposal")
 
 pub(super) const PROPOSALS: &[Operation] = &[
     form("control approve", &[FIRM, OFFICER], "Approve a proposal")
-        .inputs(&[
-            PROPOSAL,
-            input("sha256", "Content hash").known(lookup(SHOW, "", "content_sha256")),
-        ])
+        .inputs(&[PROPOSAL, input("sha256", "").known(lookup(SHOW, "", "content_sha256"))])
         .effect("Proposal {proposal} is executed immediately, exactly as it is shown below."),
     form("control decline", &[FIRM, OFFICER], "Decline a proposal")
         .inputs(&[PROPOSAL.chosen(OPEN_PROPOSALS), REASON])

@@ -7,6 +7,7 @@ use super::FIRM;
 pub(in crate::console::forms) struct Input {
     /// The flag's name without dashes, or the name of a positional argument.
     pub flag: &'static str,
+    /// Empty for a value that the form does not show.
     pub label: &'static str,
     pub hint: &'static str,
     pub unit: Unit,
@@ -57,6 +58,8 @@ pub(in crate::console::forms) struct Lookup {
     pub key: &'static str,
     /// The column that names the value in a sentence, if any.
     pub name: &'static str,
+    /// Another lookup of the same values that has their names.
+    pub names: Option<&'static Self>,
     /// Further columns that help a person to choose.
     pub details: &'static [&'static str],
     /// A column, and the values that it must have. A final `*` matches any remaining text.
@@ -69,10 +72,15 @@ pub(super) const fn input(flag: &'static str, label: &'static str) -> Input {
 }
 
 pub(super) const fn lookup(command: &'static str, list: &'static str, key: &'static str) -> Lookup {
-    Lookup { command, list, key, name: "", details: &[], only: None }
+    Lookup { command, list, key, name: "", names: None, details: &[], only: None }
 }
 
 impl Lookup {
+    /// Marks the values as the codes of banks.
+    pub(super) const fn of_banks(self) -> Self {
+        Self { names: Some(&BANKS), ..self }
+    }
+
     pub(super) const fn details(self, details: &'static [&'static str]) -> Self {
         Self { details, ..self }
     }
@@ -131,7 +139,7 @@ pub(super) const ANY_BANK: Input =
     input("bank", "Settlement bank").chosen(BANKS).own_for(super::BANK);
 /// A bank at which the form's account has money.
 pub(super) const ACCOUNTS_BANK: Input =
-    ANY_BANK.chosen(lookup(OVERVIEW, "cash", "bank_id").details(&["available_yuan"]));
+    ANY_BANK.chosen(lookup(OVERVIEW, "cash", "bank_id").of_banks().details(&["available_yuan"]));
 pub(super) const OWN_PROVINCE: Input = input("province", "Province")
     .hint("The two-digit division code, such as 42 for Hubei.")
     .own_for(super::PROVINCE);

@@ -20,8 +20,7 @@ const OFFERED: Input = pledge_that_is(&["PROPOSED", "ACCEPTED"]);
 const IN_FORCE: Input = pledge_that_is(&["ACTIVE", "MARGIN_CALL", "DEFAULTED", "ENFORCING"]);
 /// It comes from the same response as the pledge that is shown, so the ledger rejects the request if
 /// the pledge changes after the person has seen it.
-const VERSION: Input =
-    input("version", "Version of the pledge").known(lookup(VERIFY, "", "version"));
+const VERSION: Input = input("version", "").known(lookup(VERIFY, "", "version"));
 
 const LAST_CLOSE: Lookup = INSTRUMENTS.only("instrument", &["{instrument}"]);
 const REFERENCE_PRICE: Input = input("reference-price", "Last closing price")
