@@ -99,9 +99,12 @@ export function setup() {
       await page.locator(`#field-${field}:focus[aria-invalid=true]`).waitFor();
     }
     await fits(page, 'setup-mistake');
+    await page.fill('#field-endpoints', '127.0.0.1:port');
+    await submit(page, {});
+    await sees(page, '#about-endpoints [role=alert]', '127.0.0.1:port');
     await page.fill('#field-endpoints', (await endpoints()).join());
     await submit(page, { ca: join(WORK, 'pki/peer-ca.pem') });
-    await sees(page, 'form > [role=alert]', 'Nothing was saved');
+    await sees(page, 'form > [role=alert]', 'No secure connection');
     await fits(page, 'setup-wrong-ca');
     assert.deepEqual(jsonIn(home, 'context', 'list').contexts, []);
     assert.deepEqual(readdirSync(join(home.folder, 'identities')), []);

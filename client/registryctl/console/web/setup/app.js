@@ -4,7 +4,7 @@ import { Choices } from '../header.js';
 import { language, t } from '../words.js';
 
 /** @typedef {{ name: string, endpoints: string[], contexts: string[] }} Defaults */
-/** @typedef {{ field?: string | null, message: string }} Fault */
+/** @typedef {{ field?: string | null, reason?: string, message: string }} Fault */
 
 /** The largest file that is uploaded. A certificate or a key has a few thousand bytes. */
 const FILE_BYTES_LIMIT = 200_000;
@@ -71,6 +71,20 @@ function Field({ name, label, help, fault, ...attributes }) {
   </div>`;
 }
 
+/** A failure that belongs to no single field. @param {{ fault: Fault }} props */
+function Failure({ fault }) {
+  /** @type {Record<string, string | undefined>} */
+  const remedies = {
+    SETUP: t('No secure connection could be made. Check that you chose the registry\'s CA certificate, and that your own certificate is still valid.'),
+    UNAVAILABLE: t('The registry does not respond. Check the addresses and your network connection.'),
+  };
+  const remedy = remedies[fault.reason ?? ''];
+  return html`<div class="fault" role="alert">
+    <p><strong>${t('Nothing was saved.')}</strong> ${remedy ?? fault.message}</p>
+    ${remedy && html`<p class="note">${fault.message}</p>`}
+  </div>`;
+}
+
 /** @param {{ defaults: Defaults }} props */
 function Form({ defaults }) {
   const [name, setName] = useState(defaults.name);
@@ -101,7 +115,7 @@ function Form({ defaults }) {
     <${Field} name="signing_key" type="file" fault=${fault} label=${t('Your signing key (optional)')} help=${t('Needed only if the registry requires you to sign requests. Example: bank-102.signing.key')} />
     <${Field} name="endpoints" value=${endpoints} onInput=${typed(setEndpoints)} spellcheck=${false} fault=${fault} label=${t('The registry\'s addresses')} help=${t('Separate them with commas, nearest first. Example: 10.1.0.11:7100, 10.2.0.21:7100')} />
     <${Field} name="name" value=${name} onInput=${typed(setName)} spellcheck=${false} fault=${fault} label=${t('Name of this connection')} help=${t('Change it only if you use several certificates on this computer.')} />
-    ${fault && !fault.field && html`<p class="fault" role="alert"><strong>${t('Nothing was saved.')}</strong> ${fault.message}</p>`}
+    ${fault && !fault.field && html`<${Failure} fault=${fault} />`}
     <p>
       <button aria-disabled=${isBusy}>${t('Check and open the console')}</button>
       <span role="status">${isBusy ? t('Connecting to the registry…') : ''}</span>

@@ -140,6 +140,7 @@ async fn try_on_node(settings: &Settings, identity: Identity) -> Result<()> {
     cluster.cluster_id.clone_from(&settings.cluster_id);
     cluster.call_timeout = VIEW_TIMEOUT;
     let request = ListInstrumentTotalsRequest { consistency: Consistency::StaleOk.into() };
-    ReadClient::new(cluster.connector()?).list_instrument_totals(request).await?;
+    let connector = Field::Endpoints.check(|| Ok(cluster.connector()?))?;
+    ReadClient::new(connector).list_instrument_totals(request).await?;
     Ok(())
 }

@@ -145,7 +145,8 @@ fn describe(error: anyhow::Error) -> Value {
     };
     let report = exit::as_json(&error, &AdviceContext { task: Task::Read, role: String::new() });
     let message = words::with_readable_times(report["message"].as_str().unwrap_or_default());
-    told::for_people(json!({ "error": { "field": field, "message": message } }))
+    let error = json!({ "field": field, "reason": report["reason"], "message": message });
+    told::for_people(json!({ "error": error }))
 }
 
 fn json_response(value: &Value) -> Response {
