@@ -181,7 +181,7 @@ async fn position(
     let consistency = consistency.into();
     // These roles may not read the number of events, so detect changes by the Raft log index
     // instead.
-    if ["operator", "display"].contains(&role) {
+    if ["operator", "display", "clearing"].contains(&role) {
         let reply =
             reads.list_instrument_totals(ListInstrumentTotalsRequest { consistency }).await?;
         return Ok((reply.stamp, reply.stamp.map_or(0, |stamp| stamp.log_index)));

@@ -13,7 +13,7 @@ use registry_client::hex;
 use sha2::{Digest as _, Sha256};
 
 /// Below `docs`; the Chinese page has the same path below `docs/zh`.
-const PAGES: [&str; 10] = [
+const PAGES: [&str; 11] = [
     "concepts.md",
     "controls.md",
     "getting-started/desktop.md",
@@ -21,6 +21,7 @@ const PAGES: [&str; 10] = [
     "guides/bank.md",
     "guides/exchange.md",
     "guides/firm.md",
+    "guides/forms.md",
     "guides/officer.md",
     "guides/province.md",
     "reference/errors.md",

@@ -33,9 +33,9 @@ impl Page {
         Vec::from_iter(list.is_empty().then_some(single))
     }
 
-    /// Returns whether the result is one page of a longer list.
-    pub(crate) fn has_more(&self) -> bool {
-        self.next().flatten().is_some()
+    /// Returns the flag that selects the next page of a list, such as `--after=17`.
+    pub(crate) fn next_flag(&self) -> Option<String> {
+        Some(self.next()??.argument().replacen(' ', "=", 1))
     }
 
     /// Converts the result to text in the user's language. `reword` is applied to each sentence, but

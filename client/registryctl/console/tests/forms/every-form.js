@@ -22,6 +22,7 @@ export function everyForm() {
         await picture(page, `form-${command.replaceAll(' ', '-')}`);
         assert.deepEqual(await axe(page), [], command);
       }
+      assert.deepEqual(await page.locator('.band').allInnerTexts(), [], who);
       await page.setViewportSize(PHONE);
       assert.ok(!(await overflows(page)), who);
       await page.close();

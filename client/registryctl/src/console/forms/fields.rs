@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 use clap::{Arg, ArgAction};
 use serde::Serialize;
 
-use super::catalogue::{Input, Operation, Unit};
+use super::catalogue::{Input, Operation, Source, Unit};
 use crate::account_arg::AccountArg;
 use crate::console::parser;
 use crate::date::{Day, DaySelector};
@@ -42,6 +42,9 @@ pub(super) struct Field {
 pub(super) fn of(operation: &Operation, role: &str) -> Result<Vec<Field>> {
     let arguments = parser::arguments(operation.command).unwrap_or_default();
     let field = |input: &'static Input| {
+        if matches!(input.source, Source::Filter) {
+            return Ok(Field { input, kind: Kind::Account, argument: Arg::new(input.flag) });
+        }
         let argument = arguments.iter().find(|argument| name(argument) == input.flag);
         let argument = argument.context(input.flag)?.clone();
         Ok(Field { input, kind: kind(&argument, input.unit), argument })
@@ -103,7 +106,8 @@ pub(super) fn command_line<'a>(
 ) -> Vec<String> {
     let mut line: Vec<String> = operation.command.split(' ').map(str::to_owned).collect();
     let mut positional = vec!["--".to_owned()];
-    for (field, value) in values {
+    for (field, value) in values.filter(|(field, _)| !matches!(field.input.source, Source::Filter))
+    {
         match field.argument.get_long() {
             None => positional.push(value.clone()),
             Some(flag) if field.kind == Kind::Switch => line.push(format!("--{flag}")),

@@ -18,6 +18,9 @@ use crate::console::parser;
 use crate::exit::{Usage, client_error};
 use crate::output::{Page, Record};
 
+/// The most pages of a list that a lookup reads.
+const MAX_PAGES: usize = 20;
+
 /// The argument of each field that has one so far, by flag.
 pub(super) type Arguments = BTreeMap<&'static str, String>;
 
@@ -67,7 +70,16 @@ impl<'a> Lookups<'a> {
         arguments: &Arguments,
     ) -> Result<(Vec<Choice>, bool)> {
         let Some(line) = line(lookup.command, arguments) else { return Ok((Vec::new(), true)) };
-        let page = self.run(line).await?;
+        let (mut rows, mut next) = (Vec::new(), None);
+        for _ in 0..MAX_PAGES {
+            let page = self.run(line.iter().cloned().chain(next).collect()).await?;
+            rows.extend(page.rows(lookup.list));
+            // Only a list of days continues with `--before`, and a form needs only the latest days.
+            next = page.next_flag().filter(|flag| flag.starts_with("--after"));
+            if next.is_none() {
+                break;
+            }
+        }
         let named = match lookup.names {
             Some(names) => Box::pin(self.choices(names, arguments)).await?.0,
             None => Vec::new(),
@@ -82,10 +94,10 @@ impl<'a> Lookups<'a> {
                 None => found == pattern,
             })
         };
-        let rows = page.rows(lookup.list).into_iter().filter(is_wanted);
+        let rows = rows.into_iter().filter(is_wanted);
         let choices =
             rows.map(|row| choice(&row, lookup, &named)).filter(|choice| !choice.value.is_empty());
-        Ok((choices.collect(), !page.has_more()))
+        Ok((choices.collect(), next.is_none()))
     }
 
     /// Resolves an account's number, credit code or name. The holder's name is omitted if the caller

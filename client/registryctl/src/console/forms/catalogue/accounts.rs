@@ -24,7 +24,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .inputs(&[ACCOUNT, ANY_BANK.chosen(lookup(CONSENTS, "consents", "bank_id").of_banks().details(&["until_date"]))])
         .effect("Your consent to {bank} ends immediately."),
     form("account open", &[OFFICER], "Open an account")
-        .inputs(&[CREDIT_CODE, NAME, input("kind", "Type of holder")])
+        .inputs(&[CREDIT_CODE, NAME, input("kind", "Type of holder").required()])
         .effect("An empty account is opened for {name}."),
     form("account change", &[OFFICER], "Change a holder's name or credit code")
         .inputs(&[ACCOUNT, NAME.hint(UNCHANGED), CREDIT_CODE.hint(UNCHANGED), DOCUMENT])

@@ -10,14 +10,19 @@ const OBLIGATION: &str = "compliance obligation --account={account} --year={year
 /// A year for which the form's account has an obligation.
 pub(super) const YEAR_OWED: Input = YEAR
     .chosen(lookup(OVERVIEW, "obligations", "year").details(&["shortfall_tco2e", "deadline_date"]));
-pub(super) const SURRENDERS: Lookup =
+const SURRENDERS: Lookup =
     lookup("compliance surrenders --page-size=1000", "surrenders", "surrender_id").details(&[
         "account_id",
         "year",
         "instrument",
         "quantity_tco2e",
     ]);
-pub(super) const SURRENDER: Input =
+/// An approved surrender of the form's account.
+pub(super) const APPROVED_SURRENDER: Input = SURRENDER.chosen(Lookup {
+    command: "compliance surrenders --account={account} --page-size=1000",
+    ..SURRENDERS.only("state", &["APPROVED"])
+});
+const SURRENDER: Input =
     input("surrender", "Application to surrender").chosen(SURRENDERS.only("state", &["PENDING"]));
 const HELP_REQUEST: Input = SURRENDER.chosen(SURRENDERS.only("state", &["ASKED"]));
 const OFFSET: Input = input("offset", "Offset").chosen(

@@ -1,8 +1,9 @@
 //! The forms for proposals, court orders, corrections and parameters.
 
-use super::compliance::{SURRENDER, SURRENDERS};
+use super::compliance::APPROVED_SURRENDER;
 use super::input::{
-    ACCOUNT, AMOUNT, ANY_BANK, DOCUMENT, EVIDENCE, INSTRUMENT, QUANTITY, REASON, input, lookup,
+    ACCOUNT, ACCOUNT_FILTER, AMOUNT, ANY_BANK, DOCUMENT, EVIDENCE, INSTRUMENT, QUANTITY, REASON,
+    input, lookup,
 };
 use super::pledges::PLEDGE;
 use super::settlement::{DAY, TRADE};
@@ -82,8 +83,8 @@ pub(super) const CORRECTIONS: &[Operation] = &[
         .effect("The buyer of trade {trade} of {date} returns the allowances, and the seller returns the money, once a second officer approves."),
     form("compliance correct-emissions", &[OFFICER], "Correct recorded emissions")
         .inputs(&[
-            input("corrects", "Entry to correct").chosen(
-                lookup("compliance emissions --page-size=1000", "emissions", "emissions_id").details(&["account_id", "year", "verified_tco2e"]),
+            ACCOUNT_FILTER, input("corrects", "Entry to correct").chosen(
+                lookup("compliance emissions --account={account} --page-size=1000", "emissions", "emissions_id").details(&["account_id", "year", "verified_tco2e"]),
             ),
             QUANTITY.named("tonnes", "Verified emissions"),
             DOCUMENT,
@@ -91,7 +92,7 @@ pub(super) const CORRECTIONS: &[Operation] = &[
         ])
         .effect("{tonnes} replace the figure of entry {corrects} once a second officer approves."),
     form("compliance return-excess", &[OFFICER], "Return an excess surrender")
-        .inputs(&[SURRENDER.chosen(SURRENDERS.only("state", &["APPROVED"])), QUANTITY, DOCUMENT])
+        .inputs(&[ACCOUNT_FILTER, APPROVED_SURRENDER, QUANTITY, DOCUMENT])
         .effect("{quantity} of surrender {surrender} are returned once a second officer approves."),
     form("parameter set", &[OFFICER], "Change a parameter")
         .inputs(&[

@@ -1,6 +1,6 @@
 //! The forms that issue, save and verify documents.
 
-use super::compliance::{SURRENDER, SURRENDERS, YEAR_OWED};
+use super::compliance::{APPROVED_SURRENDER, YEAR_OWED};
 use super::input::{ACCOUNT, ANY_BANK, input, lookup};
 use super::pledges::PLEDGE;
 use super::settlement::DAY;
@@ -28,7 +28,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .inputs(&[ACCOUNT, YEAR_OWED, PROOF, PRINTED])
         .effect(ISSUES),
     form("certificate surrender", &[FIRM, OFFICER], "Issue a surrender certificate")
-        .inputs(&[ACCOUNT, SURRENDER.chosen(SURRENDERS.only("state", &["APPROVED"])), PROOF, PRINTED])
+        .inputs(&[ACCOUNT, APPROVED_SURRENDER, PROOF, PRINTED])
         .effect(ISSUES),
     form("certificate cancellation", &[FIRM, OFFICER], "Issue a cancellation certificate")
         .inputs(&[

@@ -35,6 +35,8 @@ pub(in crate::console::forms) enum Unit {
 #[derive(Clone, Copy)]
 pub(in crate::console::forms) enum Source {
     Typed,
+    /// An account that only narrows the choices of later fields. The command does not receive it.
+    Filter,
     /// The person chooses one of the lookup's rows.
     Chosen(Lookup),
     /// The field starts with all of the lookup's rows, and the person may remove some.
@@ -135,6 +137,7 @@ pub(super) const INSTRUMENTS: Lookup = lookup("query instruments", "instruments"
 pub(super) const BANKS: Lookup = Lookup { name: "name", ..lookup("bank list", "banks", "bank_id") };
 
 pub(super) const ACCOUNT: Input = input("account", "Account").own_for(FIRM);
+pub(super) const ACCOUNT_FILTER: Input = ACCOUNT.from(Source::Filter).required();
 pub(super) const ANY_BANK: Input =
     input("bank", "Settlement bank").chosen(BANKS).own_for(super::BANK);
 /// A bank at which the form's account has money.

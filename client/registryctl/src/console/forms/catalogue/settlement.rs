@@ -29,7 +29,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .inputs(&[
             OWN_PROVINCE.only_for(&[PROVINCE]),
             input("date", "Trading day"),
-            ACCOUNT.named("account", "Applicant's account number"),
+            ACCOUNT.named("account", "Applicant's account number").only_for(&[EXCHANGE]),
+            ACCOUNT.known(lookup("compliance province", "", "account_id")).only_for(&[PROVINCE]),
             input("side", "Side"),
             INSTRUMENT,
             QUANTITY,
