@@ -2,11 +2,24 @@
 
 use registry_core::holder;
 pub use registry_core::holder::Holder;
+use registry_core::ids::hex;
+use sha2::{Digest as _, Sha256};
 
 use crate::error::ClientError;
 use crate::identity::Identity;
 
 impl Identity {
+    /// Returns a hash of each CA certificate with which this identity verifies nodes. Two registries
+    /// have different hashes even if their CAs have the same name.
+    #[must_use]
+    pub fn authority_fingerprints(&self) -> Vec<String> {
+        let blocks =
+            self.ca_pem.split("-----BEGIN").skip(1).filter_map(|block| block.split("-----").nth(1));
+        blocks
+            .map(|base64| hex(&Sha256::digest(String::from_iter(base64.split_whitespace()))))
+            .collect()
+    }
+
     /// Returns the holder that the TLS certificate names.
     ///
     /// # Errors

@@ -3,6 +3,7 @@
 
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
+use registry_client::amount::{format_fen, parse_fen};
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     AcceptRepoRequest, DeclineRepoRequest, ListReposRequest, ProposeRepoRequest, RepoReply,
@@ -12,6 +13,8 @@ use registry_client::proto::{
 use super::holder::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
+use crate::commands::common::preview;
+use crate::commands::controls::effect;
 use crate::commands::settlement::calendar::closed_return_period;
 use crate::date::Day;
 use crate::duration::{self, Period};
@@ -19,6 +22,7 @@ use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::own;
 use crate::views::{repo, stamp};
+use crate::words::grouped;
 
 /// Repos (碳回购).
 #[derive(Debug, Subcommand)]
@@ -204,6 +208,9 @@ impl Propose {
             return_date: self.return_date.to_string(),
             grace_ms,
         };
+        if preview::is_wanted(global) {
+            return previewed(global, &terms).await;
+        }
         let seller = terms.seller_account;
         let request = ProposeRepoRequest {
             request_id: self.second.request_id(global),
@@ -226,6 +233,17 @@ impl Accept {
             repo_id: self.party.repo,
             account_id: self.party.account.number(global).await?,
         };
+        if preview::is_wanted(global) {
+            let (account_id, after_repo_id) =
+                (request.account_id, request.repo_id.saturating_sub(1));
+            let list = ListReposRequest { account_id, after_repo_id, ..Default::default() };
+            let mut repos = global.reads()?.list_repos(list).await?.repos.into_iter();
+            if let Some(terms) =
+                repos.find(|repo| repo.repo_id == request.repo_id).and_then(|repo| repo.terms)
+            {
+                return previewed(global, &terms).await;
+            }
+        }
         if self.second.propose {
             return order::propose(global, request.account_id, Order::RepoAcceptance(request))
                 .await;
@@ -259,6 +277,20 @@ impl List {
             .one(next)
             .stamp(stamp(reply.stamp)))
     }
+}
+
+/// Ends a preview with the amounts of both legs, and a warning if the return period has no trading
+/// day.
+async fn previewed(global: &Global, terms: &RepoTerms) -> Result<Page> {
+    let total = |price: &str| {
+        Some(grouped(format_fen(parse_fen(price).ok()?.checked_mul(terms.quantity_tco2e)?)))
+    };
+    let totals = total(&terms.opening_price_yuan).zip(total(&terms.return_price_yuan));
+    let date = &terms.return_date;
+    let payments = totals.map(|(opening, back)| format!("the buyer pays {opening} yuan when it accepts, and the seller pays {back} yuan on {date}"));
+    let page = effect::listing(Page::default(), Vec::from_iter(payments));
+    let warning = closed_return_period(&global.reads()?, date, terms.grace_ms).await;
+    preview::end_with(warning.into_iter().fold(page, Page::with_warning))
 }
 
 fn page(reply: &RepoReply) -> Page {

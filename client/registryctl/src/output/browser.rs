@@ -10,8 +10,9 @@ use super::record::{Cell, Record};
 use super::words;
 use crate::language::{self, Language, say};
 
-/// The most rows of a list that are shown.
-const MAX_ROWS: usize = 200;
+/// The most rows of a list that are shown. It exceeds the size of every proposal, because a checker
+/// must see all of a proposal.
+const MAX_ROWS: usize = 2_000;
 /// Values that mean nothing in a browser: the name of a command, and the path of a stored file.
 const INTERNAL: [&str; 2] = ["command", "file"];
 /// The unit in a key, and how an English title shows it.
@@ -57,6 +58,11 @@ impl Page {
         let (mut notes, mut tables) = (Vec::new(), Vec::new());
         for section in &self.sections {
             match section {
+                Section::Note(text)
+                    if single.value("warning").is_some_and(|warning| warning == text) =>
+                {
+                    warnings.push(sentence(text))
+                }
                 Section::Note(text) => notes.push(sentence(text)),
                 Section::Many(Many { records, is_told: true, .. }) => {
                     let texts = records.iter().flat_map(|record| &record.texts);

@@ -50,7 +50,7 @@ export function bookedOnce() {
 
     await page.goBack();
     await review(page);
-    await sees(page, '.fault', '提交过相同的业务');
+    await sees(page, '.fault', '提交的业务重复');
     await fits(page, 'once-repeated');
     assert.ok(await confirmButton(page).isDisabled());
     assert.equal(await booked('21.00'), 1);

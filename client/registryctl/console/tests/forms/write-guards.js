@@ -67,6 +67,22 @@ export function writeGuards() {
     assert.match(fault.message, /has changed since you reviewed it/);
   });
 
+  it('refuses or warns in the review where a confirmation would mislead', async (t) => {
+    const [first, second, bank] = await Promise.all([`firm-${market.FIRM}-a`, `firm-${market.FIRM}-b`, 'bank-102'].map((who) => serve(t, who)));
+    const refusal = (command, entered) => post(bank, 'review', { command, entered });
+    // The command would release everything for a quantity of 0.
+    assert.match((await refusal('pledge release', { pledge: '1', quantity: '0' })).fields.quantity, /greater than 0/);
+    assert.match((await refusal('cash confirm-withdrawal', { withdrawal: '9999' })).fields.withdrawal, /no longer available/);
+    assert.match((await refusal('cash deposit', { account: `${market.FIRM}`, amount: '1', 'bank-reference': 'x' })).error.message, /basic controls/);
+
+    const proposal = withdrawal('15.00', { propose: 'on' });
+    const { id } = await post(first, 'review', proposal);
+    await post(first, 'confirm', { id, content_sha256: (await request(first, id)).content_sha256 });
+    await until('the proposal', async () => (await request(first, id)).summary.state === 'done');
+    const { review } = await request(second, (await post(second, 'review', proposal)).id);
+    assert.match(review.pages[0].warnings.join(), /has the same content/);
+  });
+
   it('has no write routes with --read-only, or for an operator', async (t) => {
     for (const site of [await serve(t, `firm-${market.FIRM}-a`, READ_ONLY), await serve(t, 'operator-1')]) {
       for (const route of ROUTES) assert.equal((await send(site, route, withdrawal('14.00'))).status, 405, route);

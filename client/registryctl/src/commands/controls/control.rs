@@ -166,12 +166,17 @@ pub(in crate::commands) struct OpenProposals(HashMap<Vec<u8>, ProposeReply>);
 impl OpenProposals {
     pub(in crate::commands) async fn read(global: &Global) -> Result<Self> {
         let caller = global.holder()?.map(|of| format!("{}/{}", of.role, of.name));
+        Self::of_maker(global, Some(&caller.unwrap_or_default())).await
+    }
+
+    /// Reads one maker's open proposals, or all that the caller may see.
+    async fn of_maker(global: &Global, maker: Option<&str>) -> Result<Self> {
         let (reads, mut open) = (global.reads()?, HashMap::new());
         let mut request = ListProposalsRequest { page_size: PAGE_SIZE, ..Default::default() };
         loop {
             let page = reads.list_proposals(request).await?;
             for proposal in page.proposals {
-                if !proposal.expired && Some(&proposal.maker) == caller.as_ref() {
+                if !proposal.expired && maker.is_none_or(|maker| proposal.maker == maker) {
                     let Proposal { proposal_id, content_sha256, expires_at_ms, .. } = proposal;
                     let (key, stamp) = (content_sha256.to_vec(), page.stamp);
                     let reply = ProposeReply { stamp, proposal_id, content_sha256, expires_at_ms };
@@ -208,6 +213,11 @@ async fn propose_and_show(
     let command = ControlledCommand { command: Some(command) };
     if preview::is_wanted(global) {
         let page = Page::default().with_headline(once_approved(&does));
+        let content_sha256 = Sha256::digest(command.encode_to_vec());
+        let page = match OpenProposals::of_maker(global, None).await?.0.get(&content_sha256[..]) {
+            Some(ProposeReply { proposal_id, .. }) => page.with_warning(format!("proposal {proposal_id} has the same content and still waits for approval, so approving both would book it twice")),
+            None => page,
+        };
         return preview::end_with(with_effects_of(page, global, &command).await);
     }
     let (reply, record) = send(global, &command, open, request_id).await?;

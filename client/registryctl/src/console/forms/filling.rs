@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::catalogue::{Lookup, Operation, Source};
 use super::fields::{self, Field, Kind};
-use super::lookups::{Arguments, Choice, Lookups};
+use super::lookups::{Arguments, Choice, Lookups, is_denied};
 use super::{values, wording};
 use crate::account_arg::own_account;
 use crate::exit::Usage;
@@ -78,9 +78,14 @@ impl Filler<'_> {
         match input.source {
             _ if filled.field.is_upload() => return Ok(()),
             Source::Known(lookup) => return self.fill_known(filled, &lookup).await,
-            // If the choices cannot be read, the person can still type the value.
+            // A person who may not read the choices can still type the value.
             Source::Chosen(lookup) => {
-                filled.choices = self.lookups.choices(&lookup, &self.arguments).await.ok();
+                filled.choices = match self.lookups.choices(&lookup, &self.arguments).await {
+                    Err(error) if !is_denied(&error) && !self.suggests && text.is_some() => {
+                        return Err(error);
+                    }
+                    found => found.ok(),
+                };
             }
             Source::AllOf(lookup) if self.suggests => {
                 let (all, _) = self.lookups.choices(&lookup, &self.arguments).await?;
@@ -98,6 +103,10 @@ impl Filler<'_> {
         }
         let arguments =
             values::arguments(kind, input.unit, &text.unwrap_or_default()).map_err(Usage)?;
+        // Some commands read a quantity of 0 as "everything".
+        if input.flag == "quantity" && arguments == ["0"] {
+            bail!(Usage("the quantity must be greater than 0".to_owned()));
+        }
         let mut choices = filled.choices.iter().flat_map(|(choices, _)| choices);
         let chosen = match &arguments[..] {
             [account] if kind == Kind::Account => Some(self.lookups.account(account).await?),
@@ -107,6 +116,10 @@ impl Filler<'_> {
         match chosen {
             Some(Choice { value, label, name }) => {
                 (filled.arguments, filled.label, filled.name) = (vec![value], label, name);
+            }
+            // A review must not show a bare number instead of the record's terms.
+            None if !arguments.is_empty() && !self.suggests && filled.offers_all_records() => {
+                bail!(Usage("this entry is no longer available: choose again".to_owned()));
             }
             None => filled.set(arguments),
         }
@@ -154,6 +167,13 @@ impl Filled {
         let shown: Vec<String> =
             arguments.iter().map(|value| values::shown(kind, unit, value)).collect();
         (self.label, self.name, self.arguments) = (shown.join(", "), shown.join(", "), arguments);
+    }
+
+    /// Returns whether the field names a record by its number, and offers every record that fits.
+    fn offers_all_records(&self) -> bool {
+        let is_record =
+            matches!(self.field.input.source, Source::Chosen(of) if of.key.ends_with("_id"));
+        is_record && matches!(self.choices, Some((_, true)))
     }
 
     /// Returns whether the field appears in the form and in the review.

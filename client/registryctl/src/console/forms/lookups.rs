@@ -85,6 +85,10 @@ impl<'a> Lookups<'a> {
             None => Vec::new(),
         };
         let is_wanted = |row: &Record| {
+            if lookup.account_in.is_some_and(|key| arguments.get("account") != Some(&raw(row, key)))
+            {
+                return false;
+            }
             let Some((key, patterns)) = lookup.only else { return true };
             let found = raw(row, key);
             let fill =
@@ -108,14 +112,21 @@ impl<'a> Lookups<'a> {
         let find = ["account", "find", "--", &account.to_string()].map(str::to_owned);
         let rows = match self.run(find.to_vec()).await {
             Ok(page) => page.rows("accounts"),
-            Err(error) if matches!(client_error(&error), Some(ClientError::Denied { .. })) => {
-                Vec::new()
-            }
+            Err(error) if is_denied(&error) => Vec::new(),
             Err(error) => return Err(error),
         };
         let found = rows.iter().find(|row| raw(row, "account_id") == value);
         let label = wording::account(&value, found.map(|row| row.words("name")));
         Ok(Choice { value, name: label.clone(), label })
+    }
+
+    /// Returns whether the registry uses strict controls today.
+    pub(super) async fn is_strict(&mut self) -> Result<bool> {
+        let page = self.run(vec!["parameter".to_owned(), "list".to_owned()]).await?;
+        Ok(page
+            .rows("parameters")
+            .iter()
+            .any(|row| raw(row, "name") == "controls" && raw(row, "value") == "strict"))
     }
 
     /// Saves the policy that is in force. Returns false if the registry has none.
@@ -127,6 +138,10 @@ impl<'a> Lookups<'a> {
         line.push(format!("--out={}", file.display()));
         self.run(line).await.map(|_| true)
     }
+}
+
+pub(super) fn is_denied(error: &anyhow::Error) -> bool {
+    matches!(client_error(error), Some(ClientError::Denied { .. }))
 }
 
 /// Returns a column's value as JSON output has it.

@@ -23,6 +23,8 @@ pub(super) fn after(
     let error = match result {
         _ if !writes.unresolved.is_empty() => return State::Unknown,
         Ok(page) if page.alarm().is_none() || is_applied => return State::Done,
+        // An import that ran to its end lists the entries that it left out.
+        Ok(_) if task == Task::Import => return State::Done,
         Ok(_) if is_begun => return State::Stopped,
         // The command found a problem, and reported it instead of sending its write.
         Ok(_) => return not_applied,
@@ -97,6 +99,11 @@ mod tests {
         assert_eq!(after(&unavailable(), &applied, Task::Write, true), State::Unknown);
         assert_eq!(after(&rejected("OTHER", true), &applied, Task::Write, true), State::Stopped);
         assert_eq!(after(&Ok(alarmed()), &applied, Task::Write, true), State::Done);
+
+        assert_eq!(
+            after(&Ok(alarmed()), &WriteSummary::default(), Task::Import, true),
+            State::Done
+        );
 
         let mut pending = WriteSummary::default();
         pending.unresolved.insert("a".to_owned());

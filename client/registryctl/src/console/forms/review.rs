@@ -12,7 +12,7 @@ use registry_client::{WriteTracker, new_request_id};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::catalogue::{Operation, Source};
+use super::catalogue::{Operation, Source, UnderStrict};
 use super::fields::{self, Kind};
 use super::filling::{Entered, Filled, Filler};
 use super::lookups::{self, Lookups};
@@ -114,6 +114,7 @@ impl Review<'_> {
             Ok(command) => command,
             Err(error) => return Ok(Some(json!({ "fields": refused_fields(&error, operation)? }))),
         };
+        let needs_second_person = self.needs_second_person(&mut filler.lookups).await?;
         let mut pages = Vec::new();
         if operation.is_read() {
             let page = filler.lookups.run(self.request.line.clone()).await?;
@@ -132,6 +133,7 @@ impl Review<'_> {
             pages.push(filler.lookups.run(line).await?);
         }
         self.describe(&all, &pages, recent);
+        self.request.review["needs_second_person"] = needs_second_person.into();
         Ok(None)
     }
 
@@ -213,6 +215,21 @@ impl Review<'_> {
         Ok([entered, known].into_iter().find(|of| !of.is_empty()).map(|of| json!({ "fields": of })))
     }
 
+    /// Returns whether the request becomes a proposal although its effect does not say so. Fails if
+    /// the registry's controls assign the operation to the other role.
+    async fn needs_second_person(&self, lookups: &mut Lookups<'_>) -> Result<bool> {
+        let is_officer = self.site.holder.role == "registry";
+        match self.operation.under_strict {
+            UnderStrict::SecondOfficer if is_officer => lookups.is_strict().await,
+            UnderStrict::BankOnly => match (is_officer, lookups.is_strict().await?) {
+                (true, true) => bail!(Usage("the registry uses strict controls, so only the bank itself can book money that it receives".to_owned())),
+                (false, false) => bail!(Usage("the registry uses basic controls, so only its officers can book money that a bank receives".to_owned())),
+                _ => Ok(false),
+            },
+            _ => Ok(self.request.line.iter().any(|word| word == "--propose")),
+        }
+    }
+
     /// Runs the command as far as that is possible without a write, and returns what it found.
     async fn preview(&self, task: Task, lookups: &mut Lookups<'_>) -> Result<Option<Page>> {
         let line = &self.request.line;
@@ -235,17 +252,13 @@ impl Review<'_> {
     /// Records what the person is shown, and what the person asked for.
     fn describe(&mut self, all: &[Filled], pages: &[Page], recent: &[Request]) {
         let chosen = all.iter().filter(|of| !of.is_known && !of.field.is_upload());
-        let chosen: Vec<_> =
-            chosen.filter(|of| of.field.input.flag != "propose").map(|of| &of.arguments).collect();
+        let is_decisive =
+            |of: &&Filled| !["propose", "document", "reason"].contains(&of.field.input.flag);
+        let chosen: Vec<_> = chosen.filter(is_decisive).map(|of| &of.arguments).collect();
         let files: Vec<&String> =
             self.request.uploads.iter().map(|upload| &upload.sha256).collect();
         let intent = sha256(json!([self.operation.command, chosen, files]).to_string().as_bytes());
-        let may_be_booked =
-            |of: &&Request| matches!(of.state, State::Done | State::Stopped | State::Abandoned);
-        let same = recent.iter().filter(may_be_booked).filter(|of| of.intent == intent);
-        let repeats = same
-            .filter_map(|of| of.confirmed_at_ms)
-            .find(|at| self.request.created_at_ms - at < 7 * DAY_MS);
+        let repeats = repeated(recent, self.operation.command, &intent, self.request.created_at_ms);
 
         let name = |flag: &str| {
             all.iter().find(|of| of.field.input.flag == flag).map(|of| of.name.clone())
@@ -255,13 +268,25 @@ impl Review<'_> {
             shown.map(|of| (wording::text(of.field.input.label), &of.label)).collect();
         self.request.review = json!({
             "effect": wording::filled(wording::text(self.operation.effect), name),
-            "needs_second_person": self.request.line.iter().any(|word| word == "--propose"),
             "facts": facts,
             "pages": pages.iter().map(|page| page.for_browser(&str::to_owned)).collect::<Value>(),
             "repeats_at_ms": repeats,
         });
         self.request.intent = intent;
     }
+}
+
+/// Returns when the person confirmed a request that the new one may repeat: an equal request of the
+/// last week, or any request of this command whose outcome they never learned.
+fn repeated(recent: &[Request], command: &str, intent: &str, now_ms: i64) -> Option<i64> {
+    let may_be_repeated = |earlier: &&Request| match earlier.state {
+        State::Abandoned => earlier.command == command,
+        State::Done | State::Stopped => {
+            earlier.intent == intent && now_ms - earlier.created_at_ms < 7 * DAY_MS
+        }
+        State::Draft | State::Unknown | State::Refused => false,
+    };
+    recent.iter().filter(may_be_repeated).find_map(|earlier| earlier.confirmed_at_ms)
 }
 
 fn is_about_the_connection(error: &registry_client::ClientError) -> bool {
@@ -318,5 +343,30 @@ pub(super) fn with_own_file_names(value: Value, uploads: &[Upload], folder: &Pat
             Value::Object(fields.into_iter().map(|(key, of)| (key, inner(of))).collect())
         }
         other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_abandoned_request_is_mentioned_whatever_its_age_and_values() {
+        let earlier = |state| {
+            [Request {
+                state,
+                command: "a".to_owned(),
+                intent: "1".to_owned(),
+                confirmed_at_ms: Some(5),
+                ..Default::default()
+            }]
+        };
+        assert_eq!(repeated(&earlier(State::Abandoned), "a", "2", 40 * DAY_MS), Some(5));
+        assert_eq!(repeated(&earlier(State::Done), "a", "1", DAY_MS), Some(5));
+        for (state, intent, days) in
+            [(State::Done, "2", 1), (State::Done, "1", 8), (State::Refused, "1", 1)]
+        {
+            assert_eq!(repeated(&earlier(state), "a", intent, days * DAY_MS), None);
+        }
     }
 }

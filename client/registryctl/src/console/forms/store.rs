@@ -49,12 +49,20 @@ fn created_at_ms(id: &str) -> Option<i64> {
 
 impl Store {
     /// Selects the store of an identity. A request id is valid only for one caller of one registry,
-    /// so the folder depends on the role, the name and the CA's name. A renewed certificate keeps it.
+    /// so the folder depends on the role, the name and the CA certificate. While the identity trusts
+    /// two CAs, because one replaces the other, the existing folder stays in use.
     pub(super) fn of(parent: Option<PathBuf>, identity: &Identity) -> Result<Self> {
         let holder = identity.holder()?;
-        let owner = sha256(format!("{}/{}/{}", holder.role, holder.name, holder.issuer).as_bytes());
         let parent = parent.map(std::path::absolute).transpose()?.or_else(usual_folder);
-        Ok(Self { folder: parent.map(|parent| parent.join(&owner[..16])) })
+        let folder_for = |authority: &String| {
+            let owner = sha256(format!("{}/{}/{authority}", holder.role, holder.name).as_bytes());
+            Some(parent.as_ref()?.join(&owner[..16]))
+        };
+        let folders: Vec<PathBuf> =
+            identity.authority_fingerprints().iter().filter_map(folder_for).collect();
+        Ok(Self {
+            folder: folders.iter().find(|folder| folder.exists()).or(folders.first()).cloned(),
+        })
     }
 
     #[cfg(test)]
@@ -177,14 +185,19 @@ impl Store {
         self.unresolved().iter().filter(is_overdue).count()
     }
 
-    /// Returns every unresolved request and the latest other requests, newest first. Fails if an
+    /// Returns every unresolved request and the latest other confirmed requests, newest first. Fails if an
     /// unresolved request cannot be read, because a new request might repeat it.
     pub(super) fn recent(&self) -> Result<Vec<Request>> {
         let unresolved = self.unresolved();
         let mut requests: Vec<Request> =
             unresolved.iter().map(|id| self.read(id)).collect::<Result<_>>()?;
         let others = self.ids("").into_iter().filter(|id| !unresolved.contains(id));
-        requests.extend(others.filter_map(|id| self.read(&id).ok()).take(RECENT));
+        requests.extend(
+            others
+                .filter_map(|id| self.read(&id).ok())
+                .filter(|of| of.confirmed_at_ms.is_some())
+                .take(RECENT),
+        );
         requests.sort_by(|one, other| other.id.cmp(&one.id));
         Ok(requests)
     }
@@ -234,7 +247,13 @@ mod tests {
         let id = store.create(NOW_MS - age_ms).expect("a folder");
         assert!(registry_client::is_valid_request_id(&id), "{id}");
         store
-            .write(&Request { format: FORMAT, id: id.clone(), state, ..Default::default() })
+            .write(&Request {
+                format: FORMAT,
+                id: id.clone(),
+                state,
+                confirmed_at_ms: Some(0),
+                ..Default::default()
+            })
             .expect("written");
         id
     }
@@ -256,6 +275,22 @@ mod tests {
 
         fs::write(folder.path().join(&unknown).join(REQUEST_FILE), "{").expect("damaged");
         assert!(store.recent().is_err());
+    }
+
+    #[test]
+    fn the_same_name_in_another_registry_has_another_store() {
+        use registry_client::pki::{self, Layout, Role};
+        let [one, other] = [0; 2].map(|_| {
+            let folder = tempfile::tempdir().expect("a folder");
+            let users = vec![(Role::Firm, "17".to_owned())];
+            pki::init(folder.path(), &Layout { nodes: Vec::new(), users }).expect("a new CA");
+            Identity::from_pki(folder.path(), "firm-17").expect("an identity")
+        });
+        let folder = |identity| {
+            Store::of(Some("requests".into()), identity).expect("a store").folder.expect("a folder")
+        };
+        assert_eq!(folder(&one), folder(&one));
+        assert_ne!(folder(&one), folder(&other));
     }
 
     #[test]

@@ -38,7 +38,7 @@ function Confirmation({ request: { summary, review, is_expired: isExpired }, onC
     return () => clearTimeout(timer);
   }, []);
   return html`
-    ${review.repeats_at_ms && html`<p class="fault"><strong>${t('You sent the same request at {time}.', { time: moment(review.repeats_at_ms) })}</strong></p>
+    ${review.repeats_at_ms && html`<p class="fault"><strong>${t('This may repeat a request that you sent at {time}. Check it under “My requests” first.', { time: moment(review.repeats_at_ms) })}</strong></p>
       <${Tick} label=${t('I want to send it a second time')} isTicked=${isMeant} onTicked=${setMeant} />`}
     ${isExpired && html`<p class="fault"><strong>${t('This review has expired, and nothing was sent. Open the form again.')}</strong></p>`}
     <p class="actions">

@@ -13,6 +13,7 @@ use super::{MAX_ITEMS_PER_PROPOSAL, READERS, file};
 use crate::account_arg::AccountArg;
 use crate::args::Global;
 use crate::commands::common::files;
+use crate::commands::common::preview;
 use crate::commands::controls::control;
 use crate::exit::{self, Alarm, Place, Usage};
 use crate::instrument_arg::instrument;
@@ -154,7 +155,7 @@ impl FixLimits {
                     .to_owned(),
             }));
         }
-        if self.dry_run {
+        if self.dry_run || (preview::is_wanted(global) && !firms.is_empty()) {
             return Ok(page.list("firms", &firms, carry_over::figures));
         }
         if firms.is_empty() {

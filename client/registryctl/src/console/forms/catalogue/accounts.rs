@@ -1,5 +1,6 @@
 //! The forms for accounts, their allowances and their representatives' limits.
 
+use super::UnderStrict::SecondOfficer;
 use super::input::{
     ACCOUNT, ANY_BANK, DOCUMENT, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, POSITION, QUANTITY,
     REASON, input, lookup,
@@ -31,7 +32,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .effect("The details of {account} change once a second officer approves."),
     form("compliance assign-province", &[OFFICER], "Assign an account to a province")
         .inputs(&[ACCOUNT, OWN_PROVINCE, DOCUMENT])
-        .effect("Province {province} can then allocate allowances to {account} and decide its surrenders."),
+        .under_strict(SecondOfficer).effect("Province {province} can then allocate allowances to {account} and decide its surrenders."),
     form("account sectors", &[OFFICER], "Record an emitter's sectors")
         .inputs(&[ACCOUNT, input("sectors", "Sectors").hint("One or more of power, steel, cement and aluminium, separated by commas."), DOCUMENT])
         .effect("These sectors replace the recorded sectors of {account} once a second officer approves."),
@@ -60,7 +61,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .effect("{account} is closed permanently once a second officer approves."),
     form("instrument register", &[OFFICER], "Register an instrument")
         .inputs(&[input("instrument", "Instrument"), input("reference-price", "First reference price").unit(Unit::YuanPerTonne)])
-        .effect("{instrument} can then be issued and traded."),
+        .under_strict(SecondOfficer).effect("{instrument} can then be issued and traded."),
     form("instrument issue", &[OFFICER], "Issue allowances")
         .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY, DOCUMENT])
         .effect("{quantity} of {instrument} are created for {account} once a second officer approves."),

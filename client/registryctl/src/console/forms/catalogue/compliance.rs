@@ -1,10 +1,11 @@
 //! The forms for emissions, allocations, surrenders, offsets and carry-over.
 
+use super::UnderStrict::SecondOfficer;
 use super::input::{
     ACCOUNT, DOCUMENT, EVIDENCE, HOLDING, INSTRUMENT, OVERVIEW, OWN_PROVINCE, QUANTITY, REASON,
     SECOND_PERSON, YEAR, input, lookup,
 };
-use super::{FIRM, Input, Lookup, OFFICER, Operation, PROVINCE, form};
+use super::{FIRM, Input, Lookup, OFFICER, Operation, PROVINCE, Source, form};
 
 const OBLIGATION: &str = "compliance obligation --account={account} --year={year}";
 /// A year for which the form's account has an obligation.
@@ -34,7 +35,7 @@ const TARGET: Input = INSTRUMENT.named("to", "Carry over to");
 pub(super) const OPERATIONS: &[Operation] = &[
     form("compliance apply", &[FIRM, OFFICER], "Surrender allowances or offsets")
         .inputs(&[ACCOUNT, YEAR_OWED, HOLDING, OFFSET.hint("Choose either an instrument or an offset."), QUANTITY, SECOND_PERSON])
-        .effect("{quantity} are set aside to cover the emissions of {year}. They are surrendered permanently when the province approves.")
+        .effect("{quantity} are set aside to cover the emissions of {year}. They are surrendered permanently when the province approves. An offset also needs the confirmation of the CCER registry.")
         .showing(&[OBLIGATION]),
     form("offset release", &[FIRM, OFFICER], "Release an unused offset")
         .inputs(&[ACCOUNT, OFFSET, QUANTITY])
@@ -43,7 +44,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .inputs(&[ACCOUNT, input("helper", "The other holder's account number"), YEAR_OWED, INSTRUMENT, QUANTITY])
         .effect("{helper} is asked to provide {quantity} of {instrument} for your obligation of {year}."),
     form("compliance give-help", &[FIRM], "Surrender for another firm")
-        .inputs(&[ACCOUNT, HELP_REQUEST, SECOND_PERSON])
+        .inputs(&[ACCOUNT, HELP_REQUEST.chosen(Lookup { account_in: Some("helper_account_id"), ..SURRENDERS.only("state", &["ASKED"]) }), SECOND_PERSON])
         .effect("Your own allowances are set aside for the other firm's application {surrender}. You lose them when its province approves."),
     form("compliance decline-help", &[FIRM], "Decline or withdraw a request to surrender")
         .inputs(&[ACCOUNT, HELP_REQUEST, REASON])
@@ -65,17 +66,17 @@ pub(super) const OPERATIONS: &[Operation] = &[
             ),
             REASON,
         ])
-        .effect("Application {application} ends, and its allowances are free again."),
+        .under_strict(SecondOfficer).effect("Application {application} ends, and its allowances are free again."),
     form("compliance record-emissions", &[PROVINCE, OFFICER], "Record verified emissions")
         .inputs(&[OWN_PROVINCE.only_for(&[PROVINCE]), ACCOUNT, YEAR, QUANTITY.named("tonnes", "Verified emissions"), EVIDENCE.named("file", "Verification report")])
-        .effect("{account} must then surrender {tonnes} for {year}. Only two registry officers can correct this figure."),
+        .under_strict(SecondOfficer).effect("{account} must then surrender {tonnes} for {year}. Only two registry officers can correct this figure."),
     form("compliance allocate", &[PROVINCE, OFFICER], "Allocate allowances")
         .inputs(&[OWN_PROVINCE, ACCOUNT, input("kind", "Kind of allocation"), INSTRUMENT, QUANTITY, DOCUMENT])
         .effect("{quantity} of {instrument} move from the province's account to {account} once a registry officer approves.")
         .showing(&["compliance province --province={province}"]),
     form("compliance approve", &[PROVINCE], "Approve a surrender")
         .inputs(&[OWN_PROVINCE, SURRENDER])
-        .effect("The allowances of application {surrender} are surrendered. This cannot be undone."),
+        .effect("The allowances of application {surrender} are surrendered. An offset counts only once the CCER registry has confirmed it. The approval cannot be undone."),
     form("compliance decline", &[PROVINCE], "Decline a surrender")
         .inputs(&[OWN_PROVINCE, SURRENDER, REASON])
         .effect("The allowances of application {surrender} return to their holder."),
@@ -104,9 +105,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .template("carry-over"),
     form("carry-over process", &[OFFICER], "Process carry-over applications")
         .inputs(&[
-            input("applications", "Application numbers").hint("Separate several with commas."),
-            input("applied-until", "Or all applications made by this day"),
-            DOCUMENT,
+            input("applications", "Application numbers").hint("All pending applications. Remove those that you do not want to process.").from(Source::AllOf(lookup("carry-over applications --page-size=1000", "applications", "application_id").only("state", &["PENDING"]))).required(), DOCUMENT,
         ])
         .effect("The applications are carried out once a second officer approves."),
 ];

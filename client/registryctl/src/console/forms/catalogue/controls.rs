@@ -72,10 +72,7 @@ const EVENT: Input = input("event", "Event number")
     .hint("The number of the wrong entry, as the events page shows it.");
 
 pub(super) const CORRECTIONS: &[Operation] = &[
-    form("cash reverse", &[OFFICER], "Reverse a deposit or a fee")
-        .inputs(&[EVENT, DOCUMENT])
-        .effect("Event {event} is reversed in full once a second officer approves."),
-    form("instrument reverse", &[OFFICER], "Reverse an issuance")
+    form("cash reverse", &[OFFICER], "Reverse a deposit, a fee or an issuance")
         .inputs(&[EVENT, DOCUMENT])
         .effect("Event {event} is reversed in full once a second officer approves."),
     form("day reverse-trade", &[OFFICER], "Reverse a delivered trade")

@@ -66,6 +66,8 @@ pub(in crate::console::forms) struct Lookup {
     pub details: &'static [&'static str],
     /// A column, and the values that it must have. A final `*` matches any remaining text.
     pub only: Option<(&'static str, &'static [&'static str])>,
+    /// A column that must have the value of the form's field `account`.
+    pub account_in: Option<&'static str>,
 }
 
 pub(super) const fn input(flag: &'static str, label: &'static str) -> Input {
@@ -74,7 +76,7 @@ pub(super) const fn input(flag: &'static str, label: &'static str) -> Input {
 }
 
 pub(super) const fn lookup(command: &'static str, list: &'static str, key: &'static str) -> Lookup {
-    Lookup { command, list, key, name: "", names: None, details: &[], only: None }
+    Lookup { command, list, key, name: "", names: None, details: &[], only: None, account_in: None }
 }
 
 impl Lookup {
@@ -162,4 +164,4 @@ pub(super) const EVIDENCE: Input = input("file", "Supporting document")
     .hint("The registry stores only the file's hash, so keep the file.")
     .required();
 pub(super) const SECOND_PERSON: Input = input("propose", "A second person must approve this")
-    .hint("Needed above the account's daily limits. Nothing is booked before the approval.");
+    .hint("Needed above the account's daily limits, and under strict controls for an account without limits. Nothing is booked before the approval.");

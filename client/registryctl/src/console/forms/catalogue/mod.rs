@@ -47,6 +47,17 @@ pub(super) struct Operation {
     pub(super) context: &'static [&'static str],
     /// The argument of `registryctl template` for the table that the form uploads.
     pub(super) template: Option<&'static str>,
+    pub(super) under_strict: UnderStrict,
+}
+
+/// How strict controls change an operation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum UnderStrict {
+    Unchanged,
+    /// An officer's request becomes a proposal.
+    SecondOfficer,
+    /// Only the bank may do it. Under basic controls, only an officer may.
+    BankOnly,
 }
 
 /// Starts the description of an operation.
@@ -55,7 +66,16 @@ const fn form(
     roles: &'static [&'static str],
     title: &'static str,
 ) -> Operation {
-    Operation { command, roles, title, inputs: &[], effect: "", context: &[], template: None }
+    Operation {
+        command,
+        roles,
+        title,
+        inputs: &[],
+        effect: "",
+        context: &[],
+        template: None,
+        under_strict: UnderStrict::Unchanged,
+    }
 }
 
 impl Operation {
@@ -73,6 +93,10 @@ impl Operation {
 
     const fn template(self, template: &'static str) -> Self {
         Self { template: Some(template), ..self }
+    }
+
+    const fn under_strict(self, under_strict: UnderStrict) -> Self {
+        Self { under_strict, ..self }
     }
 
     pub(super) fn is_read(&self) -> bool {

@@ -1,5 +1,6 @@
 //! The forms for deposits, withdrawals, fees and the reserve.
 
+use super::UnderStrict::{BankOnly, SecondOfficer};
 use super::input::{
     ACCOUNT, ACCOUNTS_BANK, AMOUNT, ANY_BANK, DOCUMENT, INSTRUMENT, QUANTITY, REASON,
     SECOND_PERSON, input, lookup,
@@ -36,29 +37,29 @@ pub(super) const OPERATIONS: &[Operation] = &[
             input("skip", "Bank references to leave out").hint("Separate several with commas."),
             input("accept-gap", "Import even if the opening balance does not continue the last statement"),
         ])
-        .effect("The incoming payments in the statements are booked at {bank}. A payment that is already booked is not booked again.")
+        .under_strict(BankOnly).effect("The incoming payments in the statements are booked at {bank}. A payment that is already booked is not booked again.")
         .template("bank-statement"),
     form("cash deposit", &[BANK, OFFICER], "Book a deposit")
         .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE])
-        .effect("{amount} at {bank} are credited to {account}."),
+        .under_strict(BankOnly).effect("{amount} at {bank} are credited to {account}."),
     form("cash suspense deposit", &[BANK, OFFICER], "Book money whose owner is unknown")
         .inputs(&[ANY_BANK, AMOUNT, input("reference", "Sender or remittance text"), BANK_REFERENCE])
-        .effect("{amount} at {bank} are held in suspense until their owner is known."),
+        .under_strict(BankOnly).effect("{amount} at {bank} are held in suspense until their owner is known."),
     form("cash suspense allocate", &[OFFICER], "Allocate money in suspense")
         .inputs(&[ACCOUNT, ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
-        .effect("{amount} at {bank} move from suspense to {account}."),
+        .under_strict(SecondOfficer).effect("{amount} at {bank} move from suspense to {account}."),
     form("cash suspense return", &[OFFICER], "Return money in suspense")
         .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
-        .effect("{amount} in suspense at {bank} are recorded as returned to their sender."),
+        .under_strict(SecondOfficer).effect("{amount} in suspense at {bank} are recorded as returned to their sender."),
     form("cash report", &[BANK, OFFICER], "Report a bank's balance")
         .inputs(&[ANY_BANK, input("date", "Date"), AMOUNT.named("balance", "Balance at the end of that day")])
         .effect("The balance of {balance} on {date} is recorded for {bank}, and compared with the registry's books."),
     form("cash fee", &[OFFICER], "Charge a fee")
         .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT, DOCUMENT])
-        .effect("{account} pays a fee of {amount} at {bank}."),
+        .under_strict(SecondOfficer).effect("{account} pays a fee of {amount} at {bank}."),
     form("cash reserve fund", &[BANK, OFFICER], "Pay into the reserve")
         .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
-        .effect("{amount} are credited to the settlement risk reserve at {bank}."),
+        .under_strict(BankOnly).effect("{amount} are credited to the settlement risk reserve at {bank}."),
     form("cash reserve repay", &[FIRM, OFFICER], "Repay money to the reserve")
         .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT])
         .effect("{account} pays {amount} towards its debt to the reserve at {bank}."),

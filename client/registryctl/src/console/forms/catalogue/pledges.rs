@@ -85,7 +85,7 @@ pub(super) const PLEDGES: &[Operation] = &[
         .showing(&[VERIFY]),
     form("pledge decline", &[BANK, OFFICER], "Decline a pledge")
         .inputs(&[OFFERED, VERSION])
-        .effect("Pledge {pledge} is declined, and its allowances are free again.")
+        .effect("Pledge {pledge} is declined, and its allowances are free again. Under strict controls, an officer needs a second officer if the bank has already accepted the pledge.")
         .showing(&[VERIFY]),
     form("pledge release", &[BANK], "Release a pledge")
         .inputs(&[IN_FORCE, VERSION, QUANTITY.hint("Leave it empty to release all the collateral.")])
@@ -161,7 +161,7 @@ pub(super) const REPOS_AND_LOCKS: &[Operation] = &[
         ])
         .effect("You offer to sell {quantity} of {instrument} to {buyer} at {opening-price}, and to buy them back on {return-date} at {return-price}. Nothing moves until the buyer accepts."),
     form("repo accept", &[FIRM], "Accept a repo")
-        .inputs(&[ACCOUNT, REPO_OFFER, SECOND_PERSON])
+        .inputs(&[ACCOUNT, REPO_OFFER.chosen(Lookup { account_in: Some("buyer_account"), ..REPOS.only("state", &["PROPOSED"]) }), SECOND_PERSON])
         .effect("You buy and pay for the allowances of repo {repo} immediately, and must sell them back on the agreed day."),
     form("repo decline", &[FIRM], "Decline or withdraw a repo")
         .inputs(&[ACCOUNT, REPO_OFFER, REASON])
@@ -179,7 +179,7 @@ pub(super) const REPOS_AND_LOCKS: &[Operation] = &[
         .inputs(&[LOCK_OFFER])
         .effect("The allowances of lock {lock} are locked for you."),
     form("lock release", &[CLEARING_HOUSE], "Release locked allowances")
-        .inputs(&[LOCK, QUANTITY])
+        .inputs(&[LOCK.chosen(LOCKS.only("state", &["OFFERED", "LOCKED"])), QUANTITY])
         .effect("{quantity} of lock {lock} return to their holder."),
     form("lock take", &[CLEARING_HOUSE], "Take locked allowances")
         .inputs(&[LOCK, QUANTITY, input("to", "Receiving account number").hint("Your own account if you leave it empty."), DOCUMENT])

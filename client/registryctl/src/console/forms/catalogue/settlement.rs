@@ -24,7 +24,7 @@ pub(super) const TRADE: Input = input("trade", "Trade number");
 pub(super) const OPERATIONS: &[Operation] = &[
     form("day open", &[OFFICER], "Open a settlement day")
         .inputs(&[input("date", "Trading day"), input("topup-window", "Time to top up held trades").hint("Two hours if you leave it empty, and at most 7 days.")])
-        .effect("The exchange can then send the trades of {date}. An earlier trading day that was not opened can no longer be settled."),
+        .effect("The exchange can then send the trades of {date}. An earlier trading day that was not opened can no longer be settled, and firms can no longer object to the last day's statements. Under strict controls, skipping a trading day or a top-up time of more than a day needs a second officer."),
     form("auction announce", &[EXCHANGE, PROVINCE], "Announce an auction")
         .inputs(&[
             OWN_PROVINCE.only_for(&[PROVINCE]),
@@ -88,7 +88,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .effect("The objection of {account} for {date} is closed with this answer."),
     form("day finalize", &[OFFICER], "Finalize a settlement day")
         .inputs(&[DELIVERED_DAY])
-        .effect("{date} becomes final, and can no longer be changed.")
+        .effect("The settlement of {date} becomes final, and the next day can be opened. This cannot be undone.")
         .showing(&[SHOW]),
     form("day suspend", &[OFFICER], "Suspend a settlement day")
         .inputs(&[day_that_is(&["OPEN", "CLOSED", "CLEARED", "DISPUTED", "CONFIRMED", "DELIVERED"])])

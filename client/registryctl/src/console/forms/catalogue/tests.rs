@@ -19,8 +19,9 @@ pub(crate) fn texts() -> BTreeSet<&'static str> {
 }
 
 /// Flags that no form needs: alternatives for scripts, and settings that the console chooses.
-const FOR_SCRIPTS: [&str; 20] = [
+const FOR_SCRIPTS: [&str; 21] = [
     "help",
+    "applied-until",
     "policy",
     "from-day",
     "after-event",
