@@ -1,4 +1,4 @@
-// The tests of the forms. They have a cluster of their own, because they settle its only open day and kill its leader.
+// The tests of the forms. Each suite has a cluster of its own, because it settles that cluster's only open day.
 import { after, before, describe } from 'node:test';
 import * as browser from '../browser.js';
 import * as cluster from '../cluster.js';
@@ -6,9 +6,15 @@ import { bookedOnce } from './booked-once.js';
 import { everyForm } from './every-form.js';
 import { journeys } from './journeys.js';
 import { prepare } from './market.js';
+import { operations } from './operations/all.js';
 import { writeGuards } from './write-guards.js';
 
 export function forms() {
+  describe('in a browser', inBrowser);
+  describe('operations', operations);
+}
+
+function inBrowser() {
   before(async () => {
     await cluster.start(0);
     await Promise.all([prepare(), browser.launch()]);

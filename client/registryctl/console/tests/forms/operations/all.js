@@ -1,0 +1,52 @@
+// Runs every form to its end, in Chinese and without a browser.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, before, it } from 'node:test';
+import { serve } from '../../browser.js';
+import { WORK, byTwo, issue, market, officer, start, stop } from '../../cluster.js';
+import { accounts, courtOrders, money, strictControls } from './accounts.js';
+import { carryOver, documents, surrenders } from './compliance.js';
+import { BANK, EXCHANGE, OFFICER, PROVINCE, completed, json, mustHaveChoices } from './driver.js';
+import { locks, pledges, repos } from './financing.js';
+import { settlement } from './settlement.js';
+
+/** These tests have a cluster of their own, because they settle its only open day. */
+export function operations() {
+  before(async () => {
+    await start(0);
+    const policy = join(WORK, 'policy.txt');
+    await officer('journal policy draft --origin ets.example/registry --out', policy);
+    await byTwo('journal policy set', policy);
+  });
+  after(stop);
+  it('manages accounts, proposals and parameters', accounts);
+  it('books money', money);
+  it('executes court orders', courtOrders);
+  it('offers, changes and releases pledges', pledges);
+  it('opens and returns repos', repos);
+  it('locks allowances for a clearing house', locks);
+  it('records emissions and surrenders', surrenders);
+  it('carries allowances over', carryOver);
+  it('issues and verifies documents', documents);
+  it('settles a difficult day, and enforces a pledge', settlement);
+  it('books money under strict controls', strictControls);
+
+  it('has completed every form that any role has, and every role can read its choices', async (t) => {
+    await issue('clearing', market.BUYER);
+    const offered = new Set();
+    for (const who of [`firm-${market.SELLER}`, BANK, PROVINCE, EXCHANGE, OFFICER, 'auditor-1', `clearing-${market.BUYER}`]) {
+      await t.test(`${who} can read the choices of all its forms`, async () => {
+        const site = await serve(t, who);
+        const commands = (await json(site, 'operations')).groups.flatMap((group) => group.operations).map(({ command }) => command);
+        commands.forEach((command) => offered.add(command));
+        const unread = await Promise.all(commands.map(async (command) => {
+          const { fields } = await json(site, 'form', { command, entered: { account: market.SELLER } });
+          return fields.filter(({ name, known, choices }) => mustHaveChoices(command, name) && known === null && !choices).map(({ name }) => `${command}: ${name}`);
+        }));
+        assert.ok(unread.flat().length === 0, `no choices for ${unread.flat().join(', ')}`);
+      });
+    }
+    assert.ok(offered.size > 100, `${offered.size} forms`);
+    assert.deepEqual([...offered].filter((command) => !completed.has(command)), []);
+  });
+}

@@ -1,0 +1,70 @@
+// The forms of a settlement day that has a dispute, held trades and an objection. Its low close lets a pledge default.
+import { byTwo, market, officer, until } from '../../cluster.js';
+import { INSTRUMENT as instrument, holder } from '../../market.js';
+import { isWorkbook } from './compliance.js';
+import { BANK, DOCUMENT, EVIDENCE, EXCHANGE, OFFICER, PROVINCE, REASON, booked, firm, shows, steps, upload } from './driver.js';
+import { activePledge, pledgeHas } from './financing.js';
+import { deposit, hasMoney, holds, openFirm } from './firms.js';
+
+const HEADER = '成交编号,交易方式,交易品种,买方账户,卖方账户,买方结算银行,卖方结算银行,成交量（吨）,成交价（元/吨）,成交时间';
+const hasPassed = (ms) => until('a deadline to pass', () => Date.now() > ms);
+
+export async function settlement(t) {
+  const forms = steps(t);
+  const { alone, approved } = forms;
+  const date = market.DAY;
+  const [seller, buyer, late, poor, short, pledgor, reserve] = await Promise.all([
+    openFirm('十堰发电有限公司', { trading: 1000 }), openFirm('荆门水泥有限公司', { yuan: 50_000 }), openFirm('黄冈铝业有限公司'), openFirm('恩施建材有限公司'),
+    openFirm('仙桃热电有限公司'), openFirm('潜江化工有限公司', { registered: 1000, yuan: 9000 }), holder('风险准备配额账户', 1000, 'institution'),
+  ]);
+  await byTwo(`parameter set reserve-account ${reserve} --document 通知`);
+  const price = Math.floor(market.PRICE) - 2;
+  const pledge = await activePledge(forms, pledgor, { 'warning-price': price + 1, 'cure-period': '1s' });
+
+  const row = (number, from, to, tonnes) => [number, '挂牌协议', instrument, to, from, 102, 102, tonnes, price, `${date} 10:00`].join();
+  const file = (...rows) => upload('成交记录.csv', [HEADER, ...rows].join('\n'));
+  const held = [row(2, seller, late, 10), row(3, seller, poor, 10), row(4, short, buyer, 10)];
+  const [wrong, right] = [file(row(1, seller, buyer, 11), ...held), file(row(1, seller, buyer, 10), ...held)];
+  const dayHas = (values) => shows(`day show --date ${date}`, values);
+
+  const auction = { date, account: seller, side: 'sell', instrument, quantity: 100, 'lowest-price': price, hours: '09:00-09:30', reference: '竞价公告一号' };
+  await alone(EXCHANGE, 'auction announce', auction, booked('auction_announced', { quantity_tco2e: 100 }));
+  const { account_id: pool } = await officer('compliance province --province 42');
+  await approved(PROVINCE, 'auction announce', { ...auction, account: pool, quantity: 50, hours: '14:00-15:00', reference: '竞价公告二号' }, booked('auction_announced', { quantity_tco2e: 50 }));
+  await alone(OFFICER, 'day open', { date, 'topup-window': '1s' }, dayHas({ state: 'OPEN' }));
+  await approved(OFFICER, 'day suspend', { date }, dayHas({ state: 'SUSPENDED' }));
+  await approved(OFFICER, 'day resume', { date }, dayHas({ state: 'OPEN' }));
+  await alone(EXCHANGE, 'day submit', { date, trades: wrong }, dayHas({ trade_count: 4 }));
+  await alone(EXCHANGE, 'day manifest', { date, trades: wrong }, dayHas({ state: 'CLOSED' }));
+  await alone(OFFICER, 'day clear', { date }, dayHas({ state: 'CLEARED' }));
+  await alone(EXCHANGE, 'day confirm', { date, trades: right, dispute: 'on' }, dayHas({ state: 'DISPUTED' }));
+  await alone(EXCHANGE, 'day amend', { date, trade: 1, replacement: file(row(1, seller, buyer, 10)), ...REASON }, dayHas({ quantity_tco2e: '40' }));
+  await alone(EXCHANGE, 'day manifest', { date, trades: right }, dayHas({ state: 'CLOSED' }));
+  await alone(OFFICER, 'day clear', { date }, dayHas({ state: 'CLEARED' }));
+  await alone(EXCHANGE, 'day confirm', { date, trades: right }, dayHas({ state: 'CONFIRMED' }));
+  const delivered = await alone(OFFICER, 'day deliver', { date }, dayHas({ delivered_count: 1, held_count: 3 }));
+
+  await deposit(late, 10 * price);
+  await alone(OFFICER, 'day retry-held', { date, trades: 2 }, dayHas({ held_count: 2 }));
+  await alone(OFFICER, 'cash reserve fund', { bank: 102, amount: 5000, 'bank-reference': 'R1', ...DOCUMENT }, booked('reserve_funded', { amount_yuan: '5000.00' }));
+  await hasPassed(delivered.topup_deadline_ms ?? 0);
+  await approved(OFFICER, 'cash reserve use', { date, trade: 3, ...DOCUMENT }, dayHas({ held_count: 1 }));
+  await alone(OFFICER, 'day fail-held', { date, trades: 4 }, booked('tonnes_covered'));
+  await deposit(poor, 10 * price);
+  await alone(firm(poor), 'cash reserve repay', { bank: 102, amount: 10 * price }, shows(`query overview --account ${poor}`, { claims: [] }));
+  await byTwo(`instrument issue --account ${short} --instrument ${instrument} --quantity 10 --document 通知`);
+  await alone(firm(short), 'cash return-tonnes', { instrument, quantity: 10 }, holds(reserve, { registered_tco2e: '1000' }));
+
+  await alone(OFFICER, 'day statements', { date }, dayHas({ statements_issued: true }));
+  await alone(BANK, 'cash instructions', { date }, isWorkbook('payments.xlsx'));
+  await alone(firm(late), 'day objection raise', { date, text: '本单位未委托该笔交易' }, dayHas({ open_objections: 1 }));
+  await approved(OFFICER, 'day reverse-trade', { date, trade: 2, ...DOCUMENT }, hasMoney(late, `${10 * price}.00`));
+  await alone(OFFICER, 'day objection resolve', { account: late, date, text: '该笔交易已冲正' }, dayHas({ open_objections: 0 }));
+  await alone(OFFICER, 'day finalize', { date }, dayHas({ state: 'FINAL' }));
+
+  await hasPassed((await officer(`pledge verify --pledge ${pledge}`)).cure_deadline_ms);
+  await alone(BANK, 'pledge default', { pledge, claim: 9000, evidence: EVIDENCE }, pledgeHas(pledge, { status: 'DEFAULTED', claim_yuan: '9000.00' }));
+  await approved(OFFICER, 'pledge enforce', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'ENFORCING' }));
+  await alone(firm(pledgor), 'pledge pay', { pledge, amount: 9000 }, pledgeHas(pledge, { status: 'RELEASED' }));
+  await alone(BANK, 'pledge take-proceeds', { amount: 9000 }, booked('proceeds_taken', { amount_yuan: '9000.00' }));
+}
