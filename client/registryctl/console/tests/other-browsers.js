@@ -108,8 +108,8 @@ export function otherBrowsers() {
       await press('a[href="#/forms?do=account+open"]');
       await press('input[name="uscc"]');
       await driver.evaluate((entered) => Object.entries(entered).forEach(([name, value]) => {
-        Object.assign(document.getElementsByName(name)[0], { value }).dispatchEvent(new Event('input'));
-      }), { uscc, name: browser.name });
+        Object.assign(document.getElementsByName(name)[0], { value }).dispatchEvent(new Event(name === 'kind' ? 'change' : 'input'));
+      }), { uscc, name: browser.name, kind: 'institution' });
       await driver.screenshot(join(OUT, 'pictures', `${browser.name}-form.png`));
       await press('form button.main');
       await press('.entry > .actions button.main:enabled');

@@ -117,7 +117,7 @@ export function truth() {
     await turn(operator, 'approvals');
     await sees(operator, '.proposals h3', 'shanghai');
     await approve('operator-2', proposal);
-    await sees(operator, '.band', 'shanghai is out (maintenance)');
+    await sees(operator, '.band', 'shanghai is out of the quorum (maintenance)');
     await band(bank, 'one-city').waitFor();
     await sees(bank, '.verdict', 'In force, but one city is out');
     await approve('operator-2', await ctl('operator-1', 'failover return --city shanghai --document done'));

@@ -9,6 +9,7 @@ use registry_client::proto::{
 };
 
 use super::{correction, holder, order, parameter};
+use crate::language::{self, Language};
 use crate::output::plain;
 use crate::words::grouped;
 
@@ -170,8 +171,11 @@ pub(crate) fn does(command: &Command) -> String {
 
 /// Returns a copy of a command whose description can be translated, whatever its document is called.
 pub(crate) fn translatable(command: &Command) -> Command {
+    if language::chosen() == Language::En {
+        return command.clone();
+    }
     let content = ControlledCommand { command: Some(command.clone()) };
-    let edited = super::message::with_edited_texts(&content, crate::language::without_separators);
+    let edited = super::message::with_edited_texts(&content, language::without_separators);
     edited.unwrap_or(content).command.unwrap_or_else(|| command.clone())
 }
 

@@ -13,7 +13,7 @@ const representative = (t, letter) => person(t, `firm-${market.FIRM}-${letter}`)
 
 /** Fails if a Chinese page shows a command, a flag or an English sentence. */
 async function isPlainChinese(page) {
-  const text = (await page.locator('main').innerText()).replaceAll(MARKUP, '').replace(/[\w ]*(Bank[\w ]*|No\. \d+)/g, '');
+  const text = (await page.locator('main').innerText()).replace(/<img.*?<b>/g, '').replace(/[\w ]*(Bank[\w ]*|No\. \d+)/g, '');
   assert.doesNotMatch(text, /registryctl|`|--[a-z]|[a-z]{2,} [a-z]{2,}|\b(REGISTERED|TRADING)\b|毫秒|基点/);
 }
 

@@ -108,8 +108,10 @@ fn a_name_with_separators_is_translated_around() {
 #[test]
 fn a_proposal_is_translated_even_if_its_document_has_separators() {
     let lifting = FreezeLifting { freeze_id: 3, document: "A: 7; 8".to_owned() };
-    let effect = crate::views::proposal_words::does_for_people(&Command::FreezeLifting(lifting));
-    assert_eq!(effect, "end freeze 3 (A：7；8)");
+    let command = Command::FreezeLifting(lifting);
+    let describe = || crate::views::proposal_words::does_for_people(&command);
+    assert_eq!(describe(), "end freeze 3 (A: 7; 8)");
+    let effect = crate::language::reading(Language::Zh, describe);
     let chinese = Language::Zh.say(&effect);
     assert!(chinese.contains("A：7；8") && !chinese.contains("freeze"), "{chinese}");
 }
