@@ -13,3 +13,10 @@ pub(crate) fn item<T: FromStr<Err: Display>>(text: &str) -> Result<T, String> {
     }
     text.trim().parse().map_err(|error: T::Err| error.to_string())
 }
+
+/// Parses one value of a comma-separated list of numbers.
+pub(crate) fn number(text: &str) -> Result<u64, String> {
+    let text: String = item(text)?;
+    text.parse()
+        .map_err(|_| format!("`{text}` is not a number: give whole numbers, separated by commas"))
+}

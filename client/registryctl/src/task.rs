@@ -57,6 +57,11 @@ pub(crate) enum Task {
 }
 
 impl Task {
+    /// Returns whether the command sends one write, under one request id.
+    pub(crate) fn is_single_write(self) -> bool {
+        matches!(self, Self::Write | Self::SettleTrade)
+    }
+
     pub(crate) fn of(command: &Command) -> Self {
         match command {
             Command::Journal(JournalCommand::Policy(PolicyCommand::Set(_))) => Self::Write,

@@ -45,7 +45,7 @@ pub(crate) fn interrupted(
     given_id: Option<&str>,
     writes: &WriteSummary,
 ) -> Error {
-    let (name, is_single_write) = (signal.name(), is_single_write(asked.task));
+    let (name, is_single_write) = (signal.name(), asked.task.is_single_write());
     let mut request_ids: Vec<String> = writes.unresolved.iter().cloned().collect();
     let reason = if request_ids.is_empty() { "INTERRUPTED" } else { "OUTCOME_UNKNOWN" };
     let text = match (&request_ids[..], &writes.last_applied) {
@@ -87,7 +87,7 @@ pub(crate) fn annotate(
     writes: &WriteSummary,
 ) -> Error {
     let is_clear = writes.has_final_rejection || !writes.unresolved.is_empty();
-    if !is_single_write(task) || is_clear || error.is::<Usage>() {
+    if !task.is_single_write() || is_clear || error.is::<Usage>() {
         return error;
     }
     let (id, text) = match (writes.last_applied.as_deref(), given_id) {
@@ -115,10 +115,6 @@ pub(crate) fn annotate(
         (None, None) => return error,
     };
     error.context(RequestOutcome { request_id: id.to_owned(), text })
-}
-
-fn is_single_write(task: Task) -> bool {
-    matches!(task, Task::Write | Task::SettleTrade)
 }
 
 #[cfg(test)]

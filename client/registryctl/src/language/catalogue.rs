@@ -119,6 +119,12 @@ impl Catalogue {
             return Some(zh.clone());
         }
         if let Some((reason, said)) = after_reason(text) {
+            // This prefix is not a reason code, and can be part of a catalogue entry.
+            if reason == "WARNING: "
+                && let Some(zh) = self.by_template(text, depth)
+            {
+                return Some(zh);
+            }
             return self.sentence(said, depth).map(|said| format!("{reason}{said}"));
         }
         if self.translates_system_errors
@@ -126,6 +132,10 @@ impl Catalogue {
         {
             return Some(zh);
         }
+        self.by_template(text, depth)
+    }
+
+    fn by_template(&self, text: &str, depth: usize) -> Option<String> {
         let inner = |text: &str| self.sentence(text, depth.checked_sub(1)?);
         self.templates.iter().find_map(|(en, zh)| {
             let arguments = en.matched(text)?;

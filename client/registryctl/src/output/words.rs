@@ -5,7 +5,7 @@ use serde_json::Value;
 use time::OffsetDateTime;
 use time::macros::format_description;
 
-use crate::language;
+use crate::language::{self, titled};
 use crate::words::with_readable_times;
 
 /// The suffixes that mark a key as holding a count or a quantity. Only such values get thousands
@@ -49,6 +49,10 @@ const STATES: [&str; 2] = ["raft_state", "standing"];
 /// beside its description, so that the user can pass it to `registryctl explain`.
 pub(crate) const HELD_FOR: [&str; 3] = ["CASH_SHORT", "GOODS_SHORT", "ACCOUNT_FROZEN"];
 
+/// The codes that the `.proto` files do not define: a withdrawal's status and a dispute's reason.
+const CODES: [&str; 4] =
+    [titled("ASKED"), titled("PAID"), titled("REFUSED"), titled("HASH_MISMATCH")];
+
 const HOUR_MS: i64 = 3_600_000;
 
 fn has_end(key: &str, ends: &[&str]) -> bool {
@@ -63,6 +67,10 @@ pub(super) fn is_figure(key: &str) -> bool {
 /// Beijing time.
 pub(super) fn is_moment(key: &str) -> bool {
     has_end(key, &["_at_ms", "deadline_ms", "_time_ms"])
+}
+
+fn is_code(key: &str, value: &Value) -> bool {
+    matches!(key, "status" | "dispute_reason") && CODES.iter().any(|code| value == code)
 }
 
 fn is_period(key: &str) -> bool {
@@ -107,12 +115,12 @@ pub(super) fn seen(key: &str, value: &Value) -> String {
         (_, Some(moment)) => moment,
         (Some(ms), _) if is_period(key) => period(ms),
         _ if is_figure(key) => grouped(&text(value)),
-        _ if key == "reason" && HELD_FOR.iter().any(|code| value == code) => {
+        _ if matches!(key, "reason" | "shortage") && HELD_FOR.iter().any(|code| value == code) => {
             let code = text(value);
             language::chosen().field(&code).map_or(code.clone(), |why| format!("{why} {code}"))
         }
         _ if SENTENCE_KEYS.contains(&key) => said(value),
-        _ if STATES.contains(&key) => {
+        _ if STATES.contains(&key) || is_code(key, value) => {
             let state = text(value);
             language::chosen().field(&state).map_or(state.clone(), str::to_owned)
         }
@@ -131,6 +139,8 @@ pub(super) fn period(ms: i64) -> String {
         0 if hours == 1 => language::say("1 hour").into_owned(),
         0 => language::say(&format!("{hours} hours")).into_owned(),
         _ if ms % 60_000 == 0 => language::say(&format!("{} min", ms / 60_000)).into_owned(),
+        _ if ms == 1_000 => language::say("1 second").into_owned(),
+        _ if ms % 1_000 == 0 => language::say(&format!("{} seconds", ms / 1_000)).into_owned(),
         _ => language::say(&format!("{ms} ms")).into_owned(),
     }
 }
@@ -316,6 +326,7 @@ mod tests {
     fn periods_have_their_unit_and_held_trades_their_reason_in_words() {
         let period = |ms: i64| seen("cure_period_ms", &Value::from(ms));
         assert_eq!([period(259_200_000), period(1_500)], ["72 hours", "1500 ms"]);
+        assert_eq!([period(1_000), period(90_000)], ["1 second", "90 seconds"]);
         assert_eq!(title("cure_period_ms"), "cure period");
         assert_eq!(seen("reason", &Value::from("CASH_SHORT")), "CASH_SHORT");
         language::reading(language::Language::Zh, || {

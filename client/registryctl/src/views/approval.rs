@@ -7,15 +7,18 @@ use super::{
     pledge, repo, stamp,
 };
 use crate::output::{Page, Record};
+use crate::words::grouped;
 
 /// Adds the result of the approved operation to the page.
 pub(crate) fn approved(page: Page, reply: &ApproveReply) -> Page {
     let page = match &reply.result {
         Some(approve_reply::Result::Holding(holding)) => page.one(account::holding(holding)),
         Some(approve_reply::Result::Accounts(opened)) => page.one(
-            Record::default()
-                .with("first_account_id", opened.first_account_id)
-                .with("accounts", opened.account_count),
+            Record::default().with("first_account_id", opened.first_account_id).with_words(
+                "accounts",
+                opened.account_count,
+                format!("{} in total", grouped(opened.account_count)),
+            ),
         ),
         Some(approve_reply::Result::Day(settled)) => page.one(day::day(settled)),
         Some(approve_reply::Result::Covered(covered)) => page.one(
@@ -58,7 +61,11 @@ pub(crate) fn approved(page: Page, reply: &ApproveReply) -> Page {
             Record::default()
                 .with("freeze_id", step.freeze_id)
                 .with("account_id", step.account_id)
-                .with("frozen_tco2e", step.frozen_tco2e.to_string())
+                .with_words(
+                    "frozen_tco2e",
+                    step.frozen_tco2e.to_string(),
+                    unless_zero(step.frozen_tco2e),
+                )
                 .with("stayed_pledge_ids", step.stayed_pledge_ids.clone()),
         ),
         Some(approve_reply::Result::Platform(platform)) => page.one(inclusive::platform(platform)),
@@ -70,4 +77,9 @@ pub(crate) fn approved(page: Page, reply: &ApproveReply) -> Page {
         None => page,
     };
     page.stamp(stamp(reply.stamp))
+}
+
+/// Formats a frozen quantity. A freeze of money or of a pledge has none, and a zero would mislead.
+fn unless_zero(tonnes: i64) -> String {
+    if tonnes == 0 { String::new() } else { grouped(tonnes) }
 }

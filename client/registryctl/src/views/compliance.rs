@@ -8,6 +8,7 @@ use registry_client::proto::{
 use serde_json::Value;
 
 use super::message::columns;
+use crate::language::translate;
 use crate::output::Record;
 
 pub(crate) fn allocation(entry: &Allocation) -> Record {
@@ -198,7 +199,10 @@ pub(crate) fn consent(consent: &Consent) -> Record {
 
 pub(crate) fn transfer(done: &TransferDone) -> Record {
     let moved = done.moved.iter().map(|of| format!("{} t of {}", of.quantity_tco2e, of.instrument));
-    columns(done, &["from_account_id", "to_account_id"]).with("moved", moved.collect::<Vec<_>>())
+    let moved: Vec<String> = moved.collect();
+    let words: Vec<_> = moved.iter().map(|of| translate(of)).collect();
+    let words = words.join(" ");
+    columns(done, &["from_account_id", "to_account_id"]).with_words("moved", moved, words)
 }
 
 pub(crate) fn transfer_order(order: &NonTradeTransfer) -> Record {

@@ -1,6 +1,8 @@
 //! Describes corrections and officers' orders for the checker. Each description completes the
 //! sentence "it would …".
 
+use std::collections::BTreeSet;
+
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     AccountSectors, ExcessReturn, MaxSecuredAmount, OfficerOrder, PendingRecall,
@@ -8,16 +10,18 @@ use registry_client::proto::{
 };
 
 use super::{message, word};
+use crate::language;
 use crate::output::Record;
 use crate::words::{grouped, moment};
 
 /// Returns the order's kind and all of its fields, or `None` for a kind of order that only a newer
 /// release knows.
 pub(super) fn order_content(order: &OfficerOrder) -> Option<Record> {
-    let (kind, fields) = message::alternative(order, "order")?;
-    let fields = fields.into_iter().filter(|(name, _)| name != "request_id");
-    let record = Record::default().with("order", kind.replace('_', " "));
-    Some(fields.fold(record, |record, (name, value)| record.with(name, value)))
+    let (kind, _) = message::alternative(order, "order")?;
+    let english = kind.replace('_', " ");
+    let title = language::chosen().field(&kind).unwrap_or(&english).to_owned();
+    let record = Record::default().with_words("order", english, title);
+    Some(record.and(message::alternative_record(order, "order")))
 }
 
 pub(super) fn order(order: &OfficerOrder) -> String {
@@ -144,7 +148,9 @@ pub(super) fn max_secured_amount(of: &MaxSecuredAmount) -> String {
 }
 
 pub(super) fn sectors(of: &AccountSectors) -> String {
-    let names = of.sectors().map(|sector| word(sector.as_str_name(), "SECTOR_").to_lowercase());
+    // `zh/composed.po` has the sentence for each set of sectors in this order.
+    let sorted: BTreeSet<_> = of.sectors().collect();
+    let names = sorted.iter().map(|sector| word(sector.as_str_name(), "SECTOR_").to_lowercase());
     let (account, sectors, document) =
         (of.account_id, Vec::from_iter(names).join(", "), &of.document);
     format!("record the sectors of account {account} as {sectors} ({document})")

@@ -96,6 +96,24 @@ pub(super) fn translated_alternative(message: &impl Name, one_of: &str) -> Map<S
     Map::from_iter(fields)
 }
 
+/// Returns the fields of the variant that is set in a `oneof`, except its request id. Tables show
+/// enum values in the user's language.
+pub(super) fn alternative_record(message: &impl Name, one_of: &str) -> Record {
+    let (_, fields) = alternative(message, one_of).unwrap_or_default();
+    let translated = translated_alternative(message, one_of);
+    let fields = fields.into_iter().filter(|(key, _)| key != "request_id");
+    fields.fold(Record::default(), |record, (key, value)| {
+        match translated.get(&key).filter(|words| **words != value) {
+            Some(Value::String(word)) => record.with_words(key, value, word.clone()),
+            Some(Value::Array(words)) if words.iter().all(Value::is_string) => {
+                let words: Vec<&str> = words.iter().filter_map(Value::as_str).collect();
+                record.with_words(key, value, words.join(" "))
+            }
+            _ => record.with(key, value),
+        }
+    })
+}
+
 fn alternative_in(
     message: &impl Name,
     one_of: &str,

@@ -12,6 +12,7 @@ use serde_json::Value;
 use super::message::columns;
 use super::message::is_absent;
 use super::word;
+use crate::language::titled;
 use crate::output::Record;
 
 /// The legal notice that is shown with every pledge. It is defined here, because older nodes do not
@@ -176,19 +177,19 @@ pub(crate) fn substitution(offer: &Substitution) -> Record {
 /// its ids.
 pub(crate) fn target(target: Option<&Target>) -> Record {
     match target {
-        Some(Target::AccountId(id)) => {
-            Record::default().with("what", "account").with("account_id", *id)
-        }
+        Some(Target::AccountId(id)) => Record::default()
+            .with_state("what", titled("target_account"), "target_")
+            .with("account_id", *id),
         Some(Target::Tonnes(tonnes)) => Record::default()
-            .with("what", "tonnes")
+            .with_state("what", titled("target_tonnes"), "target_")
             .with("account_id", tonnes.account_id)
             .with("instrument", tonnes.instrument.as_str())
             .with("quantity_tco2e", tonnes.quantity_tco2e.to_string()),
-        Some(Target::PledgeId(id)) => {
-            Record::default().with("what", "pledge").with("pledge_id", *id)
-        }
+        Some(Target::PledgeId(id)) => Record::default()
+            .with_state("what", titled("target_pledge"), "target_")
+            .with("pledge_id", *id),
         Some(Target::Money(money)) => Record::default()
-            .with("what", "money")
+            .with_state("what", titled("target_money"), "target_")
             .and(columns(money, &["account_id", "bank_id", "amount_yuan"])),
         None => Record::default(),
     }
@@ -204,7 +205,11 @@ pub(crate) fn freeze(freeze: &Freeze) -> Record {
         Some(Target::Money(_)) => "money",
         None => "unknown to this version",
     };
-    let record = columns(freeze, &["freeze_id", "account_id"]).with("what", what);
+    let record = columns(freeze, &["freeze_id", "account_id"]).with_state(
+        "what",
+        &format!("target_{what}"),
+        "target_",
+    );
     let record = match what {
         "tonnes" => record.with("frozen_tco2e", frozen.to_string()),
         // The frozen quantity applies only if a court froze a quantity of allowances. Leave it

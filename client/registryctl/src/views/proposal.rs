@@ -201,11 +201,7 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
                 .with("document", change.document)
         }
         // For all remaining kinds of proposal, show every field.
-        _ => {
-            let fields = message::alternative(&decoded, "command").unwrap_or_default().1;
-            let with = |record: Record, (name, value)| record.with(name, value);
-            fields.into_iter().fold(Record::default(), with)
-        }
+        _ => message::alternative_record(&decoded, "command"),
     })
 }
 

@@ -24,9 +24,14 @@ pub(crate) const OFFERED: &str =
 
 pub(crate) fn repo(repo: &Repo) -> Record {
     let offered = repo.state() == RepoState::Proposed;
-    columns(repo, &["repo_id", "state"])
-        .and(terms(&repo.terms.clone().unwrap_or_default()))
-        .with("shortage", repo.shortage.as_str())
+    let record =
+        columns(repo, &["repo_id", "state"]).and(terms(&repo.terms.clone().unwrap_or_default()));
+    // The ledger keeps the shortage of a failed attempt even after a successful return.
+    let record = match repo.state() {
+        RepoState::Returned => record.with_nothing("shortage", repo.shortage.as_str()),
+        _ => record.with("shortage", repo.shortage.as_str()),
+    };
+    record
         .with("proposed_at_ms", repo.proposed_at_ms)
         .with("offer_expires_at_ms", offer_end(offered, repo.expires_at_ms))
         .with("opened_at_ms", repo.opened_at_ms)

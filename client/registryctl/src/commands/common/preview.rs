@@ -1,7 +1,10 @@
 //! Ends a command early when a form of the console only previews it.
 
+use std::path::Path;
+
 use anyhow::Result;
 
+use super::{dry_run, files};
 use crate::args::{Global, Origin};
 use crate::output::Page;
 
@@ -18,4 +21,12 @@ pub(in crate::commands) fn is_wanted(global: &Global) -> bool {
 /// Ends the command with the page that describes its effects.
 pub(in crate::commands) fn end_with<T>(page: Page) -> Result<T> {
     Err(Previewed(page).into())
+}
+
+/// Ends a previewed command with the trade in its file. Does nothing for any other command.
+pub(in crate::commands) fn end_with_trade(global: &Global, file: &Path, date: &str) -> Result<()> {
+    if !is_wanted(global) {
+        return Ok(());
+    }
+    end_with(dry_run::trades(&files::wire_trade_table(file)?, date)?)
 }

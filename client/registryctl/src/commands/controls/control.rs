@@ -445,6 +445,13 @@ impl Approve {
             Some(Command::FirmOrder(FirmOrder { order: Some(of), .. })) => order::waits_for(&of),
             _ => None,
         };
+        let done = match proposal::command(&found) {
+            Some(Command::FrozenMoneyPayment(of)) => {
+                let yuan = crate::words::grouped(&of.amount_yuan);
+                done.note(format!("{yuan} yuan of the frozen money were paid out"))
+            }
+            _ => done,
+        };
         let done = waits_for.into_iter().fold(done, Page::with_headline);
         Ok(approved(done.one(proposal::line(&found)), &reply))
     }

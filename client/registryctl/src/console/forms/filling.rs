@@ -65,14 +65,19 @@ impl Filler<'_> {
                 suggestion: None,
             };
             let flag = filled.field.input.flag;
-            filled.problem = self.fill_field(&mut filled, entered.get(flag)).await.err();
+            filled.problem = self.fill_field(operation, &mut filled, entered.get(flag)).await.err();
             self.arguments.extend(filled.arguments.first().map(|first| (flag, first.clone())));
             all.push(filled);
         }
         Ok(all)
     }
 
-    async fn fill_field(&mut self, filled: &mut Filled, entered: Option<&String>) -> Result<()> {
+    async fn fill_field(
+        &mut self,
+        operation: &Operation,
+        filled: &mut Filled,
+        entered: Option<&String>,
+    ) -> Result<()> {
         let (input, kind) = (filled.field.input, filled.field.kind);
         let mut text = entered.cloned();
         match input.source {
@@ -92,7 +97,10 @@ impl Filler<'_> {
                 let all: Vec<&str> = all.iter().map(|choice| choice.value.as_str()).collect();
                 filled.suggestion = Some(all.join(",")).filter(|all| !all.is_empty());
             }
-            _ => filled.choices = fixed_choices(&filled.field).map(|choices| (choices, true)),
+            _ => {
+                filled.choices =
+                    fixed_choices(&filled.field, operation).map(|choices| (choices, true))
+            }
         }
         if input.own_for == Some(self.holder.role.as_str()) {
             let account = own_account(self.holder).map(|number| number.to_string());
@@ -104,12 +112,14 @@ impl Filler<'_> {
         let arguments =
             values::arguments(kind, input.unit, &text.unwrap_or_default()).map_err(Usage)?;
         // Some commands read a quantity of 0 as "everything".
-        if input.flag == "quantity" && arguments == ["0"] {
+        if input.flag == "quantity" && arguments == ["0"] && !input.allows_zero {
             bail!(Usage("the quantity must be greater than 0".to_owned()));
         }
         let mut choices = filled.choices.iter().flat_map(|(choices, _)| choices);
         let chosen = match &arguments[..] {
-            [account] if kind == Kind::Account => Some(self.lookups.account(account).await?),
+            [account] if kind == Kind::Account => {
+                Some(self.lookups.account(account, self.holder).await?)
+            }
             [value] => choices.find(|choice| choice.value == *value).cloned(),
             _ => None,
         };
@@ -152,9 +162,13 @@ impl Filler<'_> {
     }
 }
 
-fn fixed_choices(field: &Field) -> Option<Vec<Choice>> {
+fn fixed_choices(field: &Field, operation: &Operation) -> Option<Vec<Choice>> {
     let choice = |(value, help): (String, String)| {
-        let label = if help.is_empty() { value.clone() } else { say(&help).into_owned() };
+        let label = if help.is_empty() {
+            value.clone()
+        } else {
+            wording::without_commands(&say(&help), operation)
+        };
         Choice { name: value.clone(), value, label }
     };
     let choices: Vec<Choice> = field.fixed_choices().into_iter().map(choice).collect();
@@ -164,8 +178,11 @@ fn fixed_choices(field: &Field) -> Option<Vec<Choice>> {
 impl Filled {
     fn set(&mut self, arguments: Vec<String>) {
         let (kind, unit) = (self.field.kind, self.field.input.unit);
-        let shown: Vec<String> =
-            arguments.iter().map(|value| values::shown(kind, unit, value)).collect();
+        let show = |value: &String| match self.field.input.flag {
+            "sectors" => values::sector(value),
+            _ => values::shown(kind, unit, value),
+        };
+        let shown: Vec<String> = arguments.iter().map(show).collect();
         (self.label, self.name, self.arguments) = (shown.join(", "), shown.join(", "), arguments);
     }
 

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::Result;
-use registry_client::ClientError;
+use registry_client::proto::{ComplianceDocumentKind, GetComplianceDocumentRequest};
+use registry_client::{ClientError, Holder};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -16,7 +17,7 @@ use crate::args::{Cli, Global};
 use crate::commands;
 use crate::console::parser;
 use crate::exit::{Usage, client_error};
-use crate::output::{Page, Record};
+use crate::output::{Page, Record, plain};
 
 /// The most pages of a list that a lookup reads.
 const MAX_PAGES: usize = 20;
@@ -106,7 +107,7 @@ impl<'a> Lookups<'a> {
 
     /// Resolves an account's number, credit code or name. The holder's name is omitted if the caller
     /// may not read it.
-    pub(super) async fn account(&mut self, typed: &str) -> Result<Choice> {
+    pub(super) async fn account(&mut self, typed: &str, caller: &Holder) -> Result<Choice> {
         let account: AccountArg = typed.parse().map_err(|error| Usage(format!("{error}")))?;
         let value = account.number(self.global).await?.to_string();
         let find = ["account", "find", "--", &account.to_string()].map(str::to_owned);
@@ -116,8 +117,27 @@ impl<'a> Lookups<'a> {
             Err(error) => return Err(error),
         };
         let found = rows.iter().find(|row| raw(row, "account_id") == value);
-        let label = wording::account(&value, found.map(|row| row.words("name")));
+        let name = match found {
+            None if caller.role == "province" => self.name_in_notice(&value, caller).await,
+            found => found.map(|row| row.words("name")),
+        };
+        let label = wording::account(&value, name);
         Ok(Choice { value, name: label.clone(), label })
+    }
+
+    /// Reads a firm's name from its compliance notice, because a province may not read accounts.
+    /// Only a firm with recorded emissions has a notice.
+    async fn name_in_notice(&mut self, account: &str, province: &Holder) -> Option<String> {
+        let line = ["compliance", "emissions", &format!("--account={account}")].map(str::to_owned);
+        let emissions = self.run(line.to_vec()).await.ok()?.rows("emissions");
+        let request = GetComplianceDocumentRequest {
+            account_id: account.parse().ok()?,
+            year: raw(emissions.last()?, "year").parse().ok()?,
+            province: province.name.parse().ok()?,
+            kind: ComplianceDocumentKind::Notice.into(),
+        };
+        let notice = self.global.reads().ok()?.get_compliance_document(request).await.ok()?;
+        Some(plain(&notice.statement?.holder))
     }
 
     /// Returns whether the registry uses strict controls today.

@@ -118,13 +118,11 @@ impl Review<'_> {
         let mut pages = Vec::new();
         if operation.is_read() {
             let page = filler.lookups.run(self.request.line.clone()).await?;
-            (self.request.state, self.request.result) =
-                (State::Done, page.for_browser(&str::to_owned));
+            (self.request.state, self.request.result) = (State::Done, self.shown(&page));
         } else {
             match self.preview(Task::of(&command), &mut filler.lookups).await? {
                 Some(page) if page.alarm().is_some() => {
-                    let reword = |text: &str| wording::without_commands(text, operation);
-                    return Ok(Some(json!({ "problem": page.for_browser(&reword) })));
+                    return Ok(Some(json!({ "problem": self.shown(&page) })));
                 }
                 previewed => pages.extend(previewed),
             }
@@ -237,7 +235,7 @@ impl Review<'_> {
             return lookups.run(fields::with_flag(line, "--dry-run".to_owned())).await.map(Some);
         }
         // Only a write with a request id can be held back.
-        if task != Task::Write {
+        if !task.is_single_write() {
             return Ok(None);
         }
         let request_id = Some(self.request.id.clone());
@@ -247,6 +245,17 @@ impl Review<'_> {
             Some(Err(error)) => error.downcast::<Previewed>().map(|previewed| Some(previewed.0)),
             ended => ended.transpose(),
         }
+    }
+
+    /// Formats a page for the person. A proposal or a verified certificate quotes another person's
+    /// words, so it is never reworded.
+    fn shown(&self, page: &Page) -> Value {
+        let is_proposal = self.operation.inputs.iter().any(|input| input.flag == "proposal");
+        if is_proposal || self.operation.command == "verify" {
+            return page.for_browser(&str::to_owned);
+        }
+        let entered = &self.request.entered;
+        page.for_browser(&|text| wording::keeping_entered(text, self.operation, entered))
     }
 
     /// Records what the person is shown, and what the person asked for.
@@ -269,7 +278,7 @@ impl Review<'_> {
         self.request.review = json!({
             "effect": wording::filled(wording::text(self.operation.effect), name),
             "facts": facts,
-            "pages": pages.iter().map(|page| page.for_browser(&str::to_owned)).collect::<Value>(),
+            "pages": pages.iter().map(|page| self.shown(page)).collect::<Value>(),
             "repeats_at_ms": repeats,
         });
         self.request.intent = intent;

@@ -147,7 +147,7 @@ fn attempt(store: &Store, site: &Site, id: &str, runtime: &Handle) -> Result<Sta
     let (task, writes) = (Task::of(&parser::parse(&request.line)?), WriteTracker::default());
     let (result, shown, fault) = language::reading(request.language, || {
         let result = runtime.block_on(writes.track(Box::pin(run(store, site, &request, task))));
-        let reword = |text: &str| wording::without_commands(text, operation);
+        let reword = |text: &str| wording::keeping_entered(text, operation, &request.entered);
         let shown = result.as_ref().map_or(Value::Null, |page| page.for_browser(&reword));
         let fault = result
             .as_ref()
@@ -194,7 +194,7 @@ async fn run(store: &Store, site: &Site, request: &Request, task: Task) -> Resul
         _ => request.line.clone(),
     };
     let connector = site.global.connector()?.with_timeout(Duration::from_secs(site.global.timeout));
-    let request_id = (task == Task::Write).then(|| request.id.clone());
+    let request_id = task.is_single_write().then(|| request.id.clone());
     let global = Global { request_id, ..site.global.holding(connector) };
     commands::run(&Cli { global, command: parser::parse(&line)? }).await
 }

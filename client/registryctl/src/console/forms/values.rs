@@ -6,7 +6,7 @@ use super::catalogue::Unit;
 use super::fields::Kind;
 use crate::date::{Day, narrow};
 use crate::duration::Period;
-use crate::language::say;
+use crate::language::{self, say};
 use crate::output::{grouped, period};
 
 /// The value of a switch that is on.
@@ -69,6 +69,12 @@ pub(super) fn shown(kind: Kind, unit: Unit, value: &str) -> String {
         (_, Unit::PerCent) => value.parse().map_or(figure, |points| format_fen(points) + "%"),
         (_, unit) => format!("{figure} {}", super::wording::unit(unit)),
     }
+}
+
+/// Names a sector in the user's language.
+pub(super) fn sector(value: &str) -> String {
+    let name = format!("SECTOR_{}", value.to_uppercase());
+    language::chosen().field(&name).unwrap_or(value).to_owned()
 }
 
 #[cfg(test)]

@@ -6,11 +6,14 @@ use std::sync::LazyLock;
 use serde_json::Value;
 
 use super::catalogue::{self, Operation, Unit};
+use super::filling::Entered;
 use crate::advice::AdviceContext;
 use crate::exit;
 use crate::language::{self, Language, say};
 use crate::task::Task;
 use crate::words::with_readable_times;
+
+const PROGRAM: &str = concat!(env!("CARGO_BIN_NAME"), " ");
 
 static CHINESE: LazyLock<BTreeMap<String, String>> = LazyLock::new(language::for_forms);
 
@@ -54,21 +57,66 @@ pub(super) fn filled(template: &str, value: impl Fn(&str) -> Option<String>) -> 
     })
 }
 
-/// Replaces the commands and flags that a message names with the titles of their forms and fields.
+/// Replaces the commands and flags that a message names with the titles of their forms, pages and
+/// fields. Other text in backticks gets quotation marks.
 pub(super) fn without_commands(message: &str, operation: &Operation) -> String {
-    let titled = catalogue::all().fold(message.to_owned(), |message, named| {
-        message.replace(&format!("`{}`", named.command), &format!("“{}”", text(named.title)))
-    });
-    let mut parts = titled.split("--");
+    let (mut reworded, mut rest) = (String::new(), message);
+    while let Some((before, after)) = rest.split_once('`')
+        && let Some((quoted, after)) = after.split_once('`')
+    {
+        let name = name_of_command(quoted).or_else(|| name_of_flag(quoted, operation));
+        reworded += &without_flags(before, operation);
+        reworded += &name.unwrap_or_else(|| format!("“{quoted}”"));
+        rest = after;
+    }
+    // A message can end with a command line that is meant to be copied.
+    let (before, line) = rest.split_at(rest.find(PROGRAM).unwrap_or(rest.len()));
+    reworded
+        + &without_flags(before, operation)
+        + &name_of_command(line).unwrap_or_else(|| line.to_owned())
+}
+
+/// Rewords a sentence as `without_commands` does, unless that could change an entered value.
+pub(super) fn keeping_entered(sentence: &str, operation: &Operation, entered: &Entered) -> String {
+    let marks = ["`", "--", PROGRAM];
+    let could_change =
+        |value: &String| marks.iter().any(|mark| value.contains(mark) && sentence.contains(mark));
+    if entered.values().any(could_change) {
+        return sentence.to_owned();
+    }
+    without_commands(sentence, operation)
+}
+
+/// Returns the form that runs a command line, or the page that shows its result.
+fn name_of_command(line: &str) -> Option<String> {
+    let line = line.strip_prefix(PROGRAM).unwrap_or(line);
+    // The form of `verify` also checks compliance documents.
+    let line = line.strip_prefix("compliance ").filter(|of| *of == "verify").unwrap_or(line);
+    let is_named = |command: &str| {
+        line.strip_prefix(command).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+    };
+    if let Some(form) = catalogue::all().find(|form| is_named(form.command)) {
+        return Some(format!("“{}”", text(form.title)));
+    }
+    let mut pages = catalogue::PAGES.iter();
+    let (page, _) = pages.find(|(_, commands)| commands.iter().any(|command| is_named(command)))?;
+    Some(text(page).to_owned())
+}
+
+fn name_of_flag(flag: &str, operation: &Operation) -> Option<String> {
+    let flag = flag.strip_prefix("--")?;
+    let input = operation.inputs.iter().find(|of| of.flag == flag && !of.label.is_empty())?;
+    Some(format!("“{}”", text(input.label)))
+}
+
+fn without_flags(message: &str, operation: &Operation) -> String {
+    let mut parts = message.split("--");
     let start = parts.next().unwrap_or_default().to_owned();
     parts.fold(start, |message, part| {
         let rest =
             part.trim_start_matches(|letter: char| letter.is_ascii_alphanumeric() || letter == '-');
-        let flag = &part[..part.len() - rest.len()];
-        match operation.inputs.iter().find(|input| input.flag == flag && !input.label.is_empty()) {
-            Some(input) => format!("{message}“{}”{rest}", text(input.label)),
-            None => format!("{message}--{part}"),
-        }
+        let flag = format!("--{}", &part[..part.len() - rest.len()]);
+        message + &name_of_flag(&flag, operation).unwrap_or(flag) + rest
     })
 }
 
@@ -102,5 +150,27 @@ mod tests {
             without_commands("add --propose, not --amounts; see `control approve`", withdraw),
             "add “A second person must approve this”, not --amounts; see “Approve a proposal”"
         );
+    }
+
+    #[test]
+    fn a_command_is_replaced_with_its_arguments() {
+        let withdraw = catalogue::find("cash withdraw", "firm").expect("a form");
+        let rows = [
+            ("use `day clear --date 2026-01-05` now", "use “Run the clearing” now"),
+            ("then: registryctl day clear --date 2026-01-05", "then: “Run the clearing”"),
+            ("see `day held --account 7`", "see the Settlement page"),
+            ("run `pki list --account 7` or `none`", "run “pki list --account 7” or “none”"),
+            ("give `--amount`, not `", "give “Amount”, not `"),
+        ];
+        for (message, reworded) in rows {
+            assert_eq!(without_commands(message, withdraw), reworded);
+        }
+    }
+
+    #[test]
+    fn an_entered_value_is_never_reworded() {
+        let withdraw = catalogue::find("cash withdraw", "firm").expect("a form");
+        let entered = Entered::from([("document".to_owned(), "7--amount".to_owned())]);
+        assert_eq!(keeping_entered("pay (7--amount)", withdraw, &entered), "pay (7--amount)");
     }
 }

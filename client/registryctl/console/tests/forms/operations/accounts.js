@@ -36,9 +36,11 @@ export async function accounts(t) {
   await approved(OFFICER, 'account close', { account: empty, successor: account, ...DOCUMENT }, shows(`account get --account ${empty}`, { successor_account_id: account }));
 
   await alone(OFFICER, 'instrument register', { instrument: 'CEA-2024', 'reference-price': '60' }, booked('instrument_registered', { instrument: 'CEA-2024' }));
+  await alone(OFFICER, 'instrument usable-until', { instrument: 'CEA-2024', date: market.MATURITY }, booked('usable_until_set', { usable_until_date: market.MATURITY }));
+  await approved(OFFICER, 'control person', { person: '工号一', identities: 'registry/officer-8,registry/officer-9', ...DOCUMENT }, booked('person_registered', { person: '工号一' }));
   const issuance = { account, instrument, quantity: 70, ...DOCUMENT };
   const { event } = await approved(OFFICER, 'instrument issue', issuance, booked('issued', { account_id: account, quantity_tco2e: 70 }));
-  await approved(OFFICER, 'instrument reverse', { event, ...DOCUMENT }, holds(account, { total_tco2e: '1000' }));
+  await approved(OFFICER, 'cash reverse', { event, ...DOCUMENT }, holds(account, { total_tco2e: '1000' }));
   for (const [who, command, values, kind] of [[CHECKER, 'control decline', REASON, 'declined'], [OFFICER, 'control withdraw', {}, 'proposal_withdrawn']]) {
     const { proposal_id: proposal } = await alone(OFFICER, 'instrument issue', issuance, booked('proposed'));
     await alone(who, command, { proposal, ...values }, booked(kind, { proposal_id: proposal }));
@@ -68,6 +70,7 @@ export async function money(t) {
   await alone(OFFICER, 'cash suspense return', { bank: 102, amount: 200, ...payment, ...DOCUMENT }, books({ suspense_yuan: '0.00' }));
   await alone(OFFICER, 'bank import', { bank: 102, files: statement('I1', account) }, hasMoney(account, '9500.00'));
   await alone(BANK, 'cash report', { date: today(), balance: '123456.78' }, books({ reported_yuan: '123456.78' }));
+  await alone(OFFICER, 'bank open', { bank: 901, name: '汉口银行' }, booked('bank_opened', { bank_id: 901 }));
   await isStoppedEarly(t, BANK, { account: `${account}` });
 }
 
@@ -84,6 +87,8 @@ export async function strictControls(t) {
   await approved(OFFICER, 'cash suspense allocate', { account, bank: 102, amount: 300, 'bank-reference': 'S2', ...DOCUMENT }, hasMoney(account, '1250.00'));
   await approved(OFFICER, 'instrument register', { instrument: 'CEA-2023', 'reference-price': 60 }, booked('instrument_registered', { instrument: 'CEA-2023' }));
   await approved(OFFICER, 'compliance record-emissions', { account, year: 2021, tonnes: 10, file: EVIDENCE }, booked('emissions_recorded', { account_id: account }));
+  await approved(OFFICER, 'instrument usable-until', { instrument: 'CEA-2023', date: market.MATURITY }, booked('usable_until_set', { instrument: 'CEA-2023' }));
+  await approved(OFFICER, 'bank open', { bank: 902, name: '湖北银行' }, booked('bank_opened', { bank_id: 902 }));
   await isStoppedEarly(t, OFFICER, { account: `${account}`, bank: '102' });
 }
 
@@ -97,5 +102,8 @@ export async function courtOrders(t) {
   await approved(OFFICER, 'freeze execute', { freeze, to, quantity: 200, file: EVIDENCE, ...DOCUMENT }, holds(to, { registered_tco2e: '200' }));
   await approved(OFFICER, 'freeze lift', { freeze, ...DOCUMENT }, holds(account, { registered_tco2e: '800', frozen_tco2e: '0' }));
   const { freeze_id: ofMoney } = await approved(OFFICER, 'freeze impose', { ...order, bank: 102, amount: 600 }, frozen);
-  await approved(OFFICER, 'freeze pay', { freeze: ofMoney, amount: 600, payee: '法院执行款专户', file: EVIDENCE, ...DOCUMENT }, booked('frozen_money_paid', { amount_yuan: '600.00' }));
+  await approved(OFFICER, 'freeze pay', { freeze: ofMoney, amount: 600, payee: '法院执行款专户', file: EVIDENCE, ...DOCUMENT }, (outcome) => {
+    assert.match(outcome.request.result.notes.join(), /600\.00/);
+    return booked('frozen_money_paid', { amount_yuan: '600.00' })(outcome);
+  });
 }

@@ -6,7 +6,7 @@ import { serve } from '../../browser.js';
 import { WORK, byTwo, issue, market, officer, start, stop } from '../../cluster.js';
 import { accounts, courtOrders, money, strictControls } from './accounts.js';
 import { carryOver, documents, surrenders } from './compliance.js';
-import { BANK, EXCHANGE, OFFICER, PROVINCE, completed, json, mustHaveChoices } from './driver.js';
+import { BANK, EXCHANGE, OFFICER, PROVINCE, completed, json, mustHaveChoices, skipped } from './driver.js';
 import { locks, pledges, repos } from './financing.js';
 import { settlement } from './settlement.js';
 
@@ -41,12 +41,12 @@ export function operations() {
         commands.forEach((command) => offered.add(command));
         const unread = await Promise.all(commands.map(async (command) => {
           const { fields } = await json(site, 'form', { command, entered: { account: market.SELLER } });
-          return fields.filter(({ name, known, choices }) => mustHaveChoices(command, name) && known === null && !choices).map(({ name }) => `${command}: ${name}`);
+          return fields.filter(({ name, known, choices }) => mustHaveChoices(who, command, name) && known === null && !choices).map(({ name }) => `${command}: ${name}`);
         }));
         assert.ok(unread.flat().length === 0, `no choices for ${unread.flat().join(', ')}`);
       });
     }
     assert.ok(offered.size > 100, `${offered.size} forms`);
-    assert.deepEqual([...offered].filter((command) => !completed.has(command)), []);
+    assert.deepEqual([...offered].filter((command) => !completed.has(command) && !skipped.has(command)), []);
   });
 }

@@ -27,8 +27,17 @@ export async function surrenders(t) {
   const owes = (values) => shows(`compliance obligation --account ${account} --year ${year}`, values);
   const entry = await alone(PROVINCE, 'compliance record-emissions', { account, year, tonnes: 2000, file: EVIDENCE }, owes({ shortfall_tco2e: '2000' }));
   await approved(PROVINCE, 'compliance allocate', { account, kind: 'true-up', instrument, quantity: 300, ...DOCUMENT }, holds(account, { registered_tco2e: '5300' }));
-  const { proposal_id: proposal } = await alone(PROVINCE, 'compliance allocate', { account, kind: 'true-up', instrument, quantity: 1, ...DOCUMENT }, booked('proposed'));
+  const { proposal_id: proposal } = await alone(PROVINCE, 'compliance allocate', { account, kind: 'true-up', instrument, quantity: 1, ...DOCUMENT }, (outcome) => {
+    assert.match(outcome.request.review.effect, /鄂州发电有限公司/);
+    return booked('proposed')(outcome);
+  });
   await alone(PROVINCE, 'control withdraw', { proposal }, booked('proposal_withdrawn', { proposal_id: proposal }));
+  for (const quantity of [100, 0]) {
+    await approved(OFFICER, 'compliance pending-recall', { account, instrument, quantity, ...DOCUMENT }, booked('pending_recall_set', { quantity_tco2e: quantity }));
+  }
+  for (const [who, values] of [[firm(account), {}], [PROVINCE, { account }]]) {
+    await alone(who, 'compliance notice', { year, ...values }, async ({ download }) => assert.match(await download('notice.txt'), /鄂州发电有限公司/));
+  }
   await approved(OFFICER, 'compliance recall', { account, instrument, quantity: 100, ...DOCUMENT }, holds(account, { registered_tco2e: '5200' }));
 
   const apply = async (values) => (await alone(firm(account), 'compliance apply', { year, ...values }, booked('surrender_applied', { quantity_tco2e: values.quantity }))).surrender_id;
@@ -41,6 +50,8 @@ export async function surrenders(t) {
   const askHelp = async () => (await alone(firm(account), 'compliance ask-help', { helper, year, instrument, quantity: 200 }, booked('help_asked', { quantity_tco2e: 200 }))).surrender_id;
   const refused = await askHelp();
   await alone(firm(helper), 'compliance decline-help', { surrender: refused, ...REASON }, booked('help_declined', { surrender_id: refused }));
+  const asked = await alone(OFFICER, 'compliance ask-help', { account, helper, year, instrument, quantity: 9 }, booked('help_asked', { quantity_tco2e: 9 }));
+  await alone(OFFICER, 'compliance decline-help', { account, surrender: asked.surrender_id, ...REASON }, booked('help_declined', { surrender_id: asked.surrender_id }));
   const helped = await askHelp();
   await alone(firm(helper), 'compliance give-help', { surrender: helped }, holds(helper, { registered_tco2e: '800' }));
   await alone(PROVINCE, 'compliance approve', { surrender: helped }, owes({ shortfall_tco2e: '1800' }));
@@ -49,8 +60,8 @@ export async function surrenders(t) {
   await approved(PROVINCE, 'compliance entrust', { account, year, instrument, quantity: 400, ...DOCUMENT }, owes({ shortfall_tco2e: '0' }));
   await alone(firm(account), 'certificate surrender', { surrender }, booked('surrender_certified'));
   await alone(firm(account), 'certificate compliance', { year }, booked('compliance_certified'));
-  await approved(OFFICER, 'compliance correct-emissions', { corrects: entry.emissions_id, tonnes: 1900, file: EVIDENCE, ...DOCUMENT }, owes({ excess_tco2e: '100' }));
-  await approved(OFFICER, 'compliance return-excess', { surrender, quantity: 100, ...DOCUMENT }, owes({ excess_tco2e: '0' }));
+  await approved(OFFICER, 'compliance correct-emissions', { account, corrects: entry.emissions_id, tonnes: 1900, file: EVIDENCE, ...DOCUMENT }, owes({ excess_tco2e: '100' }));
+  await approved(OFFICER, 'compliance return-excess', { account, surrender, quantity: 100, ...DOCUMENT }, owes({ excess_tco2e: '0' }));
   const transfer = { cause: 'division', from: helper, to: account, instrument, quantity: 50, liable: helper, file: EVIDENCE, ...DOCUMENT };
   await approved(PROVINCE, 'compliance transfer', transfer, holds(helper, { registered_tco2e: '750' }));
 }
@@ -80,6 +91,7 @@ export async function documents(t) {
     return { proof: await outcome.download('certificate.tlog-proof') };
   });
   await alone(BANK, 'verify', { file: upload('证书.txt', proof ?? '') }, ({ request }) => assert.match(JSON.stringify(request.result), /武汉马拉松/));
+  await alone(BANK, 'certificate renew', { file: upload('证书.txt', proof ?? '') }, async ({ download }) => assert.match(await download('certificate.html'), /武汉马拉松/));
   const period = { 'from-date': today(), 'to-date': today() };
   await alone(firm(account), 'certificate statement', period, booked('statement_certified'));
   await alone('auditor-1', 'journal policy page', {}, async ({ download }) => assert.match(await download('verifier.html'), /ets\.example\/registry/));

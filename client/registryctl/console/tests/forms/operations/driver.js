@@ -18,10 +18,14 @@ export const REASON = { reason: '双方另有约定' };
 
 /** The commands whose forms have reached the state `done`. */
 export const completed = new Set();
+/** The commands whose forms cannot run today, because they need a second trading day. */
+export const skipped = new Set();
 
 /** A form omits the choices if their lookup fails, so the test must know which fields have choices. */
 const CHOSEN = /^(instrument|(seller-|buyer-)?bank|pledge|repo|lock|freeze|surrender|offset|withdrawal|proposal|restriction|application|cancellation|corrects)$/;
-export const mustHaveChoices = (command, name) => (name === 'date' ? /^day (?!open)/.test(command) : CHOSEN.test(name) && command !== 'instrument register');
+/** These fields name a new record, or a record of a list that the exchange may not read. */
+const isTyped = (who, command, name) => ['instrument register', 'bank open'].includes(command) || (who === EXCHANGE && ['restriction', 'pledge'].includes(name));
+export const mustHaveChoices = (who, command, name) => (name === 'date' ? /^day (?!open)/.test(command) : CHOSEN.test(name) && !isTyped(who, command, name));
 
 /** The ledger writes these events when a deadline passes, without a request. */
 const TIMED = /expired$|^repo_return_missed$/;
@@ -51,28 +55,28 @@ async function call(site, route, body) {
 
 export const json = async (...all) => JSON.parse(await call(...all));
 
-function fieldProblems(command, fields, entered) {
+function fieldProblems(who, command, fields, entered) {
   const problems = Object.keys(entered).filter((name) => !fields.some((field) => field.name === name && field.known === null))
     .map((name) => `the form has no field ${name} to fill in`);
   for (const { name, label, help, known, choices } of fields) {
     const value = entered[name];
     problems.push(...notChinese(`the field ${name}`, [label, help, known, choices?.map((choice) => choice.label)]));
     if (choices?.some((choice) => !choice.label.trim())) problems.push(`a choice of ${name} has no label`);
-    if (value === undefined || !(choices || mustHaveChoices(command, name))) continue;
+    if (value === undefined || !(choices || mustHaveChoices(who, command, name))) continue;
     if (!choices?.some((choice) => choice.value === value)) problems.push(`${name} does not offer ${value}, but ${JSON.stringify(choices)}`);
   }
   return problems;
 }
 
 /** Runs one form to its end. Problems that do not stop it are added to `problems`. */
-async function complete({ site, countEvents }, command, values, problems) {
+async function complete({ who, site, countEvents }, command, values, problems) {
   const entries = Object.entries(values);
   const files = Object.fromEntries(entries.filter(([, value]) => Array.isArray(value)));
   const entered = Object.fromEntries(entries.filter(([name]) => !files[name]).map(([name, value]) => [name, `${value}`]));
   const count = await countEvents();
   const form = await json(site, 'form', { command, entered });
   assert.ok(form.fields, `the form did not open: ${JSON.stringify(form)}`);
-  problems.push(...fieldProblems(command, form.fields, entered));
+  problems.push(...fieldProblems(who, command, form.fields, entered));
 
   const reviewed = await json(site, 'review', { command, entered, files });
   assert.ok(reviewed.id && !reviewed.is_earlier, `the review failed: ${JSON.stringify(reviewed)}`);
@@ -130,7 +134,7 @@ export function steps(t) {
     }).catch(reject);
   });
   const countEvents = async () => (await (await journal)('GetJournal', {})).event_count;
-  const consoleOf = async (who) => ({ site: await (consoles.get(who) ?? consoles.set(who, serve(t, who)).get(who)), countEvents });
+  const consoleOf = async (who) => ({ who, site: await (consoles.get(who) ?? consoles.set(who, serve(t, who)).get(who)), countEvents });
   async function step(who, command, values, check, checker) {
     let found = {};
     await t.test(`${command} (${who})`, async () => {

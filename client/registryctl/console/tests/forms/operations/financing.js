@@ -38,6 +38,7 @@ export async function pledges(t) {
     await alone(firm(account), 'pledge substitute', substitute, pledged(2700));
     await alone(who, command, { pledge }, pledged(tonnes));
   }
+  await approved(OFFICER, 'pledge max-secured', { pledge, amount: 12_000, ...DOCUMENT }, booked('pledge_ceiling_set', { max_secured_yuan: '12000.00' }));
   await alone(BANK, 'pledge release', { pledge, quantity: 100 }, pledged(1400));
   await alone(BANK, 'pledge certificate', { pledge }, booked('pledge_certified', { pledge_id: pledge }));
   await approved(OFFICER, 'pledge court-release', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'RELEASED' }));
@@ -67,6 +68,7 @@ export async function locks(t) {
   const terms = { house, instrument, quantity: 300, reference: '保证金一号' };
   const offerLock = async () => (await alone(firm(account), 'lock offer', terms, booked('lock_offered', { quantity_tco2e: 300 }))).lock_id;
   await alone(firm(account), 'lock withdraw', { lock: await offerLock() }, holds(account, { registered_tco2e: '1000' }));
+  await alone(OFFICER, 'lock withdraw', { account, lock: await offerLock() }, holds(account, { registered_tco2e: '1000' }));
   const lock = await offerLock();
   await alone(`clearing-${house}`, 'lock accept', { lock }, booked('lock_accepted', { lock_id: lock }));
   await alone(`clearing-${house}`, 'lock release', { lock, quantity: 100 }, holds(account, { registered_tco2e: '800' }));

@@ -1,13 +1,53 @@
 // The forms of a settlement day that has a dispute, held trades and an objection. Its low close lets a pledge default.
+import assert from 'node:assert/strict';
 import { byTwo, market, officer, until } from '../../cluster.js';
 import { INSTRUMENT as instrument, holder } from '../../market.js';
 import { isWorkbook } from './compliance.js';
-import { BANK, DOCUMENT, EVIDENCE, EXCHANGE, OFFICER, PROVINCE, REASON, booked, firm, shows, steps, upload } from './driver.js';
+import { BANK, DOCUMENT, EVIDENCE, EXCHANGE, OFFICER, PROVINCE, REASON, booked, firm, shows, skipped, steps, today, upload } from './driver.js';
 import { activePledge, pledgeHas } from './financing.js';
 import { deposit, hasMoney, holds, openFirm } from './firms.js';
 
 const HEADER = '成交编号,交易方式,交易品种,买方账户,卖方账户,买方结算银行,卖方结算银行,成交量（吨）,成交价（元/吨）,成交时间';
 const hasPassed = (ms) => until('a deadline to pass', () => Date.now() > ms);
+
+const rowsOf = (date, price) => (number, from, to, tonnes) => [number, '挂牌协议', instrument, to, from, 102, 102, tonnes, price, `${date} 10:00`].join();
+const file = (...rows) => upload('成交记录.csv', [HEADER, ...rows].join('\n'));
+
+/** Expects the review to show a text, and then applies the next check. */
+const reviewed = (pattern, check) => (outcome) => {
+  assert.match(JSON.stringify(outcome.request.review), pattern);
+  return check(outcome);
+};
+
+/** Runs the forms that need a day after the pledge's default. Returns the proceeds of the sold collateral. */
+async function nextDay(t, { alone, approved }, { seller, buyer, short, pledgor, pledge, price }) {
+  const date = today();
+  const isOpen = await officer(`day open --date ${date}`).then(() => true, (error) => {
+    assert.match(`${error.message}${error.stdout}`, /NOT_TRADING_DAY|DAY_ORDER/);
+    return false;
+  });
+  if (!isOpen) {
+    for (const command of ['price set-previous-close', 'pledge sell', 'day settle', 'day shorten-topups']) {
+      skipped.add(command);
+      await t.test(command, { skip: 'no further settlement day can be opened today' });
+    }
+    return 0;
+  }
+  const row = rowsOf(date, price);
+  const dayHas = (values) => shows(`day show --date ${date}`, values);
+  await officer('instrument register --instrument CEA-2022 --reference-price 60.00');
+  await approved(EXCHANGE, 'price set-previous-close', { date, instrument: 'CEA-2022', price: 45, ...DOCUMENT }, booked('previous_close_set', { price_yuan: '45.00' }));
+  const [sale, single, held] = [row(11, pledgor, buyer, 100), row(12, seller, buyer, 17), row(13, short, buyer, 10)];
+  await alone(EXCHANGE, 'pledge sell', { pledge, date, trade: file(sale) }, reviewed(/"100"/, holds(pledgor, { pledged_tco2e: '900' })));
+  await alone(EXCHANGE, 'day settle', { date, trade: file(single) }, reviewed(/"17"/, holds(buyer, { total_tco2e: '137' })));
+  await alone(EXCHANGE, 'day submit', { date, trades: file(held) }, dayHas({ state: 'OPEN' }));
+  await alone(EXCHANGE, 'day manifest', { date, trades: file(held) }, dayHas({ state: 'CLOSED' }));
+  await officer(`day clear --date ${date}`);
+  await alone(EXCHANGE, 'day confirm', { date, trades: file(sale, single, held) }, dayHas({ state: 'CONFIRMED' }));
+  await alone(EXCHANGE, 'day deliver', { date }, dayHas({ held_count: 1 }));
+  await approved(OFFICER, 'day shorten-topups', { date, minutes: 45, ...DOCUMENT }, booked('topups_shortened'));
+  return 100 * price;
+}
 
 export async function settlement(t) {
   const forms = steps(t);
@@ -18,19 +58,19 @@ export async function settlement(t) {
     openFirm('仙桃热电有限公司'), openFirm('潜江化工有限公司', { registered: 1000, yuan: 9000 }), holder('风险准备配额账户', 1000, 'institution'),
   ]);
   await byTwo(`parameter set reserve-account ${reserve} --document 通知`);
+  await byTwo(`parameter set trading-fee 1 --from ${date} --document 通知`);
   const price = Math.floor(market.PRICE) - 2;
   const pledge = await activePledge(forms, pledgor, { 'warning-price': price + 1, 'cure-period': '1s' });
 
-  const row = (number, from, to, tonnes) => [number, '挂牌协议', instrument, to, from, 102, 102, tonnes, price, `${date} 10:00`].join();
-  const file = (...rows) => upload('成交记录.csv', [HEADER, ...rows].join('\n'));
+  const row = rowsOf(date, price);
   const held = [row(2, seller, late, 10), row(3, seller, poor, 10), row(4, short, buyer, 10)];
   const [wrong, right] = [file(row(1, seller, buyer, 11), ...held), file(row(1, seller, buyer, 10), ...held)];
   const dayHas = (values) => shows(`day show --date ${date}`, values);
 
-  const auction = { date, account: seller, side: 'sell', instrument, quantity: 100, 'lowest-price': price, hours: '09:00-09:30', reference: '竞价公告一号' };
-  await alone(EXCHANGE, 'auction announce', auction, booked('auction_announced', { quantity_tco2e: 100 }));
+  const auction = { date, side: 'sell', instrument, quantity: 100, 'lowest-price': price, hours: '09:00-09:30', reference: '竞价公告一号' };
+  await alone(EXCHANGE, 'auction announce', { ...auction, account: seller }, booked('auction_announced', { quantity_tco2e: 100 }));
   const { account_id: pool } = await officer('compliance province --province 42');
-  await approved(PROVINCE, 'auction announce', { ...auction, account: pool, quantity: 50, hours: '14:00-15:00', reference: '竞价公告二号' }, booked('auction_announced', { quantity_tco2e: 50 }));
+  await approved(PROVINCE, 'auction announce', { ...auction, quantity: 50, hours: '14:00-15:00', reference: '竞价公告二号' }, booked('auction_announced', { account_id: pool, quantity_tco2e: 50 }));
   await alone(OFFICER, 'day open', { date, 'topup-window': '1s' }, dayHas({ state: 'OPEN' }));
   await approved(OFFICER, 'day suspend', { date }, dayHas({ state: 'SUSPENDED' }));
   await approved(OFFICER, 'day resume', { date }, dayHas({ state: 'OPEN' }));
@@ -38,7 +78,7 @@ export async function settlement(t) {
   await alone(EXCHANGE, 'day manifest', { date, trades: wrong }, dayHas({ state: 'CLOSED' }));
   await alone(OFFICER, 'day clear', { date }, dayHas({ state: 'CLEARED' }));
   await alone(EXCHANGE, 'day confirm', { date, trades: right, dispute: 'on' }, dayHas({ state: 'DISPUTED' }));
-  await alone(EXCHANGE, 'day amend', { date, trade: 1, replacement: file(row(1, seller, buyer, 10)), ...REASON }, dayHas({ quantity_tco2e: '40' }));
+  await alone(EXCHANGE, 'day amend', { date, trade: 1, replacement: file(row(1, seller, buyer, 10)), ...REASON }, reviewed(/挂牌协议/, dayHas({ quantity_tco2e: '40' })));
   await alone(EXCHANGE, 'day manifest', { date, trades: right }, dayHas({ state: 'CLOSED' }));
   await alone(OFFICER, 'day clear', { date }, dayHas({ state: 'CLEARED' }));
   await alone(EXCHANGE, 'day confirm', { date, trades: right }, dayHas({ state: 'CONFIRMED' }));
@@ -59,12 +99,16 @@ export async function settlement(t) {
   await alone(BANK, 'cash instructions', { date }, isWorkbook('payments.xlsx'));
   await alone(firm(late), 'day objection raise', { date, text: '本单位未委托该笔交易' }, dayHas({ open_objections: 1 }));
   await approved(OFFICER, 'day reverse-trade', { date, trade: 2, ...DOCUMENT }, hasMoney(late, `${10 * price}.00`));
-  await alone(OFFICER, 'day objection resolve', { account: late, date, text: '该笔交易已冲正' }, dayHas({ open_objections: 0 }));
+  await alone(OFFICER, 'day objection resolve', { account: late, date, text: '该笔交易已冲正' }, reviewed(/本单位未委托该笔交易/, dayHas({ open_objections: 0 })));
   await alone(OFFICER, 'day finalize', { date }, dayHas({ state: 'FINAL' }));
+  const fees = { account_id: buyer, fee_yuan: (20 * price / 100).toFixed(2) };
+  await alone(OFFICER, 'cash charge-trading-fees', { account: buyer, bank: 102, through: date }, booked('trading_fees_charged', fees));
+  await approved(OFFICER, 'cash payout', { from: 'fees', bank: 102, amount: 1, ...DOCUMENT }, booked('paid_out', { amount_yuan: '1.00' }));
 
   await hasPassed((await officer(`pledge verify --pledge ${pledge}`)).cure_deadline_ms);
   await alone(BANK, 'pledge default', { pledge, claim: 9000, evidence: EVIDENCE }, pledgeHas(pledge, { status: 'DEFAULTED', claim_yuan: '9000.00' }));
   await approved(OFFICER, 'pledge enforce', { pledge, ...DOCUMENT }, pledgeHas(pledge, { status: 'ENFORCING' }));
-  await alone(firm(pledgor), 'pledge pay', { pledge, amount: 9000 }, pledgeHas(pledge, { status: 'RELEASED' }));
+  const proceeds = await nextDay(t, forms, { seller, buyer, short, pledgor, pledge, price });
+  await alone(firm(pledgor), 'pledge pay', { pledge, amount: 9000 - proceeds }, pledgeHas(pledge, { status: 'RELEASED' }));
   await alone(BANK, 'pledge take-proceeds', { amount: 9000 }, booked('proceeds_taken', { amount_yuan: '9000.00' }));
 }

@@ -22,7 +22,6 @@ use crate::commands::controls::officer_order::propose_if_needed;
 use crate::date::Day;
 use crate::exit::Usage;
 use crate::instrument_arg::instrument;
-use crate::lists::item;
 use crate::output::Page;
 use crate::views::{carry_over, stamp};
 use crate::words::moment;
@@ -104,7 +103,7 @@ pub(crate) struct Process {
     #[arg(
         long,
         value_delimiter = ',',
-        value_parser = item::<u64>,
+        value_parser = crate::lists::number,
         required_unless_present = "applied_until"
     )]
     applications: Vec<u64>,

@@ -8,7 +8,6 @@ use super::QueryDate;
 use super::short::Holders;
 use crate::args::Global;
 use crate::date::Day;
-use crate::lists::item;
 use crate::output::{Page, Record};
 use crate::views::{day, stamp};
 
@@ -21,7 +20,7 @@ pub(crate) struct Numbers {
     #[arg(long)]
     date: Day,
     /// Numbers of the trades, comma separated, at most 1000, as `day held` shows them.
-    #[arg(long, value_delimiter = ',', value_parser = item::<u64>, required = true)]
+    #[arg(long, value_delimiter = ',', value_parser = crate::lists::number, required = true)]
     trades: Vec<u64>,
 }
 

@@ -10,7 +10,7 @@ use registry_client::proto::{
 
 use crate::args::Global;
 use crate::commands::common::confirmation;
-use crate::commands::common::files;
+use crate::commands::common::{files, preview};
 use crate::commands::controls::effect;
 use crate::date::{Day, DaySelector};
 use crate::output::{Page, Record};
@@ -113,6 +113,9 @@ impl List {
 impl Amend {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let replacement = self.replacement.as_deref().map(files::single_trade).transpose()?;
+        if let Some(file) = &self.replacement {
+            preview::end_with_trade(global, file, &self.date)?;
+        }
         // Only voiding needs confirmation: a replaced trade can be replaced again, but a voided
         // trade cannot be restored.
         if replacement.is_none() && confirmation::is_asked(global) {
@@ -143,6 +146,7 @@ impl Settle {
             date: self.date.to_string(),
             trade: Some(files::single_trade(&self.trade)?),
         };
+        preview::end_with_trade(global, &self.trade, &self.date)?;
         let reply = global.exchange()?.settle_trade(request).await?;
         Ok(Page::default()
             .one(day::result(&reply.result.unwrap_or_default()))

@@ -51,7 +51,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("account lift", &[OFFICER, EXCHANGE], "Lift a restriction")
         .inputs(&[
             ACCOUNT,
-            input("restriction", "Restriction").chosen(lookup(OVERVIEW, "restrictions", "restriction_id").details(&["scope", "reason"])),
+            input("restriction", "Restriction").hint("The exchange cannot list restrictions, so it must ask the registry for the number.").chosen(lookup(OVERVIEW, "restrictions", "restriction_id").details(&["scope", "reason"])),
             BY_EXCHANGE,
             DOCUMENT,
         ])
@@ -62,6 +62,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("instrument register", &[OFFICER], "Register an instrument")
         .inputs(&[input("instrument", "Instrument"), input("reference-price", "First reference price").unit(Unit::YuanPerTonne)])
         .under_strict(SecondOfficer).effect("{instrument} can then be issued and traded."),
+    form("instrument usable-until", &[OFFICER], "Set an instrument's last usable day")
+        .inputs(&[INSTRUMENT, input("date", "Last usable day").hint("Leave it empty to remove the limit.")])
+        .under_strict(SecondOfficer).effect("After its last usable day, {instrument} cannot be carried over, and can be surrendered only for arrears. Without a day, it has no such limit."),
     form("instrument issue", &[OFFICER], "Issue allowances")
         .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY, DOCUMENT])
         .effect("{quantity} of {instrument} are created for {account} once a second officer approves."),

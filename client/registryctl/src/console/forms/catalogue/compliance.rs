@@ -40,13 +40,13 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("offset release", &[FIRM, OFFICER], "Release an unused offset")
         .inputs(&[ACCOUNT, OFFSET, QUANTITY])
         .effect("{quantity} of offset {offset} are released to the CCER registry, and can no longer be surrendered here."),
-    form("compliance ask-help", &[FIRM], "Ask another holder to surrender for you")
+    form("compliance ask-help", &[FIRM, OFFICER], "Ask another holder to surrender for you")
         .inputs(&[ACCOUNT, input("helper", "The other holder's account number"), YEAR_OWED, INSTRUMENT, QUANTITY])
-        .effect("{helper} is asked to provide {quantity} of {instrument} for your obligation of {year}."),
+        .effect("{helper} is asked to provide {quantity} of {instrument} for the obligation of {account} for {year}."),
     form("compliance give-help", &[FIRM], "Surrender for another firm")
         .inputs(&[ACCOUNT, HELP_REQUEST.chosen(Lookup { account_in: Some("helper_account_id"), ..SURRENDERS.only("state", &["ASKED"]) }), SECOND_PERSON])
         .effect("Your own allowances are set aside for the other firm's application {surrender}. You lose them when its province approves."),
-    form("compliance decline-help", &[FIRM], "Decline or withdraw a request to surrender")
+    form("compliance decline-help", &[FIRM, OFFICER], "Decline or withdraw a request to surrender")
         .inputs(&[ACCOUNT, HELP_REQUEST, REASON])
         .effect("The request for help with application {surrender} ends."),
     form("compliance cancel", &[FIRM, OFFICER], "Cancel allowances voluntarily")
@@ -82,7 +82,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .effect("The allowances of application {surrender} return to their holder."),
     form("compliance entrust", &[PROVINCE, OFFICER], "Surrender a firm's withheld allocation")
         .inputs(&[OWN_PROVINCE, ACCOUNT, YEAR, INSTRUMENT, QUANTITY, DOCUMENT])
-        .effect("{quantity} of {instrument} from the province's account are surrendered for {account} and {year} once a registry officer approves."),
+        .effect("Once a registry officer approves, {quantity} of {instrument} leave the province's account. They are surrendered up to what {account} owes for {year}, and the firm receives the rest."),
     form("compliance transfer", &[PROVINCE, OFFICER], "Transfer allowances without a trade")
         .inputs(&[
             input("cause", "Cause"),
@@ -96,6 +96,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
             EVIDENCE,
         ])
         .effect("The allowances pass from {from} to {to} once a registry officer approves."),
+    form("compliance pending-recall", &[OFFICER], "Record allowances that are still to be recalled")
+        .inputs(&[ACCOUNT, INSTRUMENT, QUANTITY.allowing_zero().hint("Enter 0 to cancel the pending recall."), DOCUMENT])
+        .effect("The pending recall of {instrument} from {account} is set to {quantity} once a second officer approves. While a recall is pending, the firm cannot move allowances to its trading position, pledge them, lock them or give them away."),
     form("compliance recall", &[OFFICER], "Recall allowances")
         .inputs(&[ACCOUNT, HOLDING, QUANTITY, DOCUMENT])
         .effect("{quantity} of {instrument} are recalled from {account} once a second officer approves."),

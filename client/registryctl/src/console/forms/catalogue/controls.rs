@@ -28,6 +28,13 @@ pub(super) const PROPOSALS: &[Operation] = &[
             .chosen(OPEN_PROPOSALS.only("next_command", &["registryctl control withdraw *"]))])
         .effect("Proposal {proposal} ends without effect.")
         .showing(&[SHOW]),
+    form("control person", &[OFFICER], "Record the identities of one person")
+        .inputs(&[
+            input("person", "Staff number or other identifier"),
+            input("identities", "All of the person's identities").hint("Such as registry/officer-1, separated by commas. Leave it empty to delete the person's record."),
+            DOCUMENT,
+        ])
+        .effect("The record of {person} is replaced once a second officer approves. One person's identities cannot approve each other's proposals."),
 ];
 
 const FREEZE: Input = input("freeze", "Freeze").chosen(

@@ -1,7 +1,7 @@
 //! The forms that issue, save and verify documents.
 
 use super::compliance::{APPROVED_SURRENDER, YEAR_OWED};
-use super::input::{ACCOUNT, ANY_BANK, input, lookup};
+use super::input::{ACCOUNT, ANY_BANK, OWN_PROVINCE, YEAR, input, lookup};
 use super::pledges::PLEDGE;
 use super::settlement::DAY;
 use super::{
@@ -43,6 +43,10 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("certificate statement", &[FIRM, OFFICER], "Issue a certified statement")
         .inputs(&[ACCOUNT, FIRST_DAY, LAST_DAY, PROOF, PRINTED])
         .effect(ISSUES),
+    form("certificate renew", EVERYBODY, "Have a certificate signed with the current keys")
+        .inputs(&[input("file", "Certificate file"), PROOF, PRINTED]),
+    form("compliance notice", &[FIRM, PROVINCE, OFFICER, AUDITOR], "Save a compliance notice")
+        .inputs(&[OWN_PROVINCE.only_for(&[PROVINCE]), ACCOUNT.required(), YEAR, output("out", "notice.txt")]),
     form("verify", EVERYBODY, "Verify a certificate").inputs(&[
         input("file", "Certificate file"),
         input("policy", "").from(Source::Policy),

@@ -14,6 +14,8 @@ pub(in crate::console::forms) struct Input {
     pub source: Source,
     /// Set if the form requires a flag for which the command line also has an alternative.
     pub is_required: bool,
+    /// Set for a quantity that may be 0.
+    pub allows_zero: bool,
     /// The role for which the value is the caller's own account, bank or province.
     pub own_for: Option<&'static str>,
     /// The only roles that have this field. `None` means all roles of the form.
@@ -72,7 +74,17 @@ pub(in crate::console::forms) struct Lookup {
 
 pub(super) const fn input(flag: &'static str, label: &'static str) -> Input {
     let (unit, source) = (Unit::None, Source::Typed);
-    Input { flag, label, hint: "", unit, source, is_required: false, own_for: None, roles: None }
+    Input {
+        flag,
+        label,
+        hint: "",
+        unit,
+        source,
+        is_required: false,
+        allows_zero: false,
+        own_for: None,
+        roles: None,
+    }
 }
 
 pub(super) const fn lookup(command: &'static str, list: &'static str, key: &'static str) -> Lookup {
@@ -122,6 +134,10 @@ impl Input {
 
     pub(super) const fn required(self) -> Self {
         Self { is_required: true, ..self }
+    }
+
+    pub(super) const fn allowing_zero(self) -> Self {
+        Self { allows_zero: true, ..self }
     }
 
     pub(super) const fn own_for(self, role: &'static str) -> Self {

@@ -123,6 +123,18 @@ pub(super) const GROUPS: [(&str, &[Operation]); 10] = [
     ("Certificates and statements", documents::OPERATIONS),
 ];
 
+/// The console's pages, each with the read-only commands whose results it shows.
+pub(super) const PAGES: [(&str, &[&str]); 8] = [
+    ("the Settlement page", &["day show", "day list", "day held", "day trades", "day clearing"]),
+    ("the Bank page", &["cash reconciliation", "cash withdrawals", "bank list"]),
+    ("the Pledges page", &["pledge list", "pledge show", "pledge verify"]),
+    ("the Account page", &["query overview", "account get"]),
+    ("the Compliance page", &["compliance obligation", "compliance surrenders"]),
+    ("the Approvals page", &["control list", "control show"]),
+    ("the Events page", &["events list"]),
+    ("the Prices page", &["query instruments"]),
+];
+
 pub(super) fn all() -> impl Iterator<Item = &'static Operation> {
     GROUPS.iter().flat_map(|(_, operations)| operations.iter())
 }

@@ -5,6 +5,7 @@ use super::input::{
     ACCOUNT, ACCOUNTS_BANK, AMOUNT, ANY_BANK, DOCUMENT, INSTRUMENT, QUANTITY, REASON,
     SECOND_PERSON, input, lookup,
 };
+use super::settlement::FINAL_DAY;
 use super::{BANK, FIRM, Input, OFFICER, Operation, form};
 
 /// The forms require it, because it keeps two persons from booking the same payment.
@@ -57,6 +58,15 @@ pub(super) const OPERATIONS: &[Operation] = &[
     form("cash fee", &[OFFICER], "Charge a fee")
         .inputs(&[ACCOUNT, ACCOUNTS_BANK, AMOUNT, DOCUMENT])
         .under_strict(SecondOfficer).effect("{account} pays a fee of {amount} at {bank}."),
+    form("cash charge-trading-fees", &[OFFICER], "Charge an account's trading fees")
+        .inputs(&[ACCOUNT.required(), ACCOUNTS_BANK.required(), FINAL_DAY.named("through", "Last day to charge")])
+        .effect("{account} pays at {bank} the trading fees of all days through {through} that it has not paid for. No day is charged twice."),
+    form("cash payout", &[OFFICER], "Pay out fees or money of the reserve")
+        .inputs(&[input("from", "Source"), ANY_BANK, AMOUNT, DOCUMENT])
+        .effect("{amount} at {bank} leave the market once a second officer approves."),
+    form("bank open", &[OFFICER], "Admit a settlement bank")
+        .inputs(&[input("bank", "Bank code").hint("The first three digits of the bank's interbank code."), input("name", "Name of the bank")])
+        .under_strict(SecondOfficer).effect("Accounts can then hold money at {name}, under the code {bank}."),
     form("cash reserve fund", &[BANK, OFFICER], "Pay into the reserve")
         .inputs(&[ANY_BANK, AMOUNT, BANK_REFERENCE, DOCUMENT])
         .under_strict(BankOnly).effect("{amount} are credited to the settlement risk reserve at {bank}."),

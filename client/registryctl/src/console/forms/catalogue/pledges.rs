@@ -4,10 +4,10 @@ use super::input::{
     ACCOUNT, AMOUNT, ANY_BANK, BANKS, DOCUMENT, EVIDENCE, HOLDING, INSTRUMENT, INSTRUMENTS,
     POSITION, QUANTITY, REASON, SECOND_PERSON, input, lookup,
 };
+use super::settlement::{OPEN_DAY, SINGLE_TRADE};
 use super::{BANK, CLEARING_HOUSE, EXCHANGE, FIRM, Input, Lookup, OFFICER, Operation, Unit, form};
 
 const VERIFY: &str = "pledge verify --pledge={pledge}";
-const STORY: &str = "pledge show --pledge={pledge}";
 const OPEN_PLEDGES: Lookup = lookup("pledge list --open --page-size=1000", "pledges", "pledge_id")
     .details(&["status", "pledgor_account", "instrument", "quantity_tco2e"]);
 pub(super) const PLEDGE: Input = input("pledge", "Pledge").chosen(OPEN_PLEDGES);
@@ -74,7 +74,7 @@ pub(super) const PLEDGES: &[Operation] = &[
     form("pledge take-back-substitution", &[FIRM], "Withdraw substitute collateral")
         .inputs(&[IN_FORCE, VERSION])
         .effect("The substitute collateral for pledge {pledge} is free again. The pledge itself does not change.")
-        .showing(&[VERIFY, STORY]),
+        .showing(&[VERIFY]),
     form("pledge pay", &[FIRM], "Pay a bank's claim after a default")
         .inputs(&[pledge_that_is(&["DEFAULTED", "ENFORCING"]), VERSION, AMOUNT, SECOND_PERSON])
         .effect("{amount} are paid towards the bank's claim under pledge {pledge}. Once the claim is paid in full, the collateral is released.")
@@ -94,11 +94,11 @@ pub(super) const PLEDGES: &[Operation] = &[
     form("pledge accept-substitution", &[BANK], "Accept substitute collateral")
         .inputs(&[IN_FORCE, VERSION])
         .effect("The substitute becomes the collateral of pledge {pledge}, and the current collateral is released.")
-        .showing(&[VERIFY, STORY]),
+        .showing(&[VERIFY]),
     form("pledge decline-substitution", &[BANK, OFFICER], "Decline substitute collateral")
         .inputs(&[IN_FORCE, VERSION])
         .effect("The substitute collateral for pledge {pledge} is free again. The pledge itself does not change.")
-        .showing(&[VERIFY, STORY]),
+        .showing(&[VERIFY]),
     form("pledge default", &[BANK], "Declare a default, to enforce a pledge")
         .inputs(&[pledge_that_is(&["ACTIVE", "MARGIN_CALL"]), VERSION, AMOUNT.named("claim", "Amount that the firm owes"), EVIDENCE.named("evidence", "Evidence of the default")])
         .effect("The loan under pledge {pledge} is declared in default, with a claim of {claim}. The registry can then allow the sale of the collateral. This cannot be undone.")
@@ -113,6 +113,19 @@ pub(super) const PLEDGES: &[Operation] = &[
     form("pledge enforce", &[OFFICER], "Allow the sale of collateral")
         .inputs(&[pledge_that_is(&["DEFAULTED"]), VERSION, DOCUMENT])
         .effect("The exchange may sell the collateral of pledge {pledge} once a second officer approves.")
+        .showing(&[VERIFY]),
+    form("pledge sell", &[EXCHANGE], "Settle a sale of collateral")
+        .inputs(&[
+            input("pledge", "Pledge").hint("The number of the pledge whose sale the registry has allowed."),
+            OPEN_DAY,
+            SINGLE_TRADE.hint("The seller must be the pledgor, and the seller's bank must be the lending bank."),
+        ])
+        .effect("The trade below sells collateral of pledge {pledge}, and is delivered immediately. The bank receives the money up to its unpaid claim, and the firm gets the rest. This cannot be undone.")
+        .showing(&[VERIFY])
+        .template("trades"),
+    form("pledge max-secured", &[OFFICER], "Record a maximum secured amount that a court has set")
+        .inputs(&[pledge_that_is(&["ACTIVE", "MARGIN_CALL"]), AMOUNT.named("amount", "Maximum secured amount"), DOCUMENT])
+        .effect("Pledge {pledge} secures at most {amount} once a second officer approves. The amount cannot be changed afterwards.")
         .showing(&[VERIFY]),
     form("pledge court-release", &[OFFICER], "Release a pledge on a court's order")
         .inputs(&[IN_FORCE, VERSION, DOCUMENT])
@@ -172,8 +185,8 @@ pub(super) const REPOS_AND_LOCKS: &[Operation] = &[
     form("lock offer", &[FIRM], "Lock allowances for a clearing house")
         .inputs(&[ACCOUNT, input("house", "Clearing house's account number"), HOLDING, QUANTITY, input("reference", "Contract or margin account"), SECOND_PERSON])
         .effect("{quantity} of {instrument} are set aside. Once the clearing house accepts, only it can release them, and it can take them."),
-    form("lock withdraw", &[FIRM], "Withdraw the offer of a lock")
-        .inputs(&[LOCK_OFFER])
+    form("lock withdraw", &[FIRM, OFFICER], "Withdraw the offer of a lock")
+        .inputs(&[ACCOUNT.required(), LOCK_OFFER.chosen(Lookup { account_in: Some("account_id"), ..LOCKS.only("state", &["OFFERED"]) })])
         .effect("The allowances of lock {lock} are free again."),
     form("lock accept", &[CLEARING_HOUSE], "Accept a lock")
         .inputs(&[LOCK_OFFER])

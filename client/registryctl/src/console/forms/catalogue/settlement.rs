@@ -1,6 +1,8 @@
 //! The forms for the steps of a settlement day.
 
-use super::input::{ACCOUNT, DOCUMENT, INSTRUMENT, OWN_PROVINCE, QUANTITY, REASON, input, lookup};
+use super::input::{
+    ACCOUNT, DOCUMENT, INSTRUMENT, OVERVIEW, OWN_PROVINCE, QUANTITY, REASON, input, lookup,
+};
 use super::{EXCHANGE, FIRM, Input, Lookup, OFFICER, Operation, PROVINCE, Source, Unit, form};
 
 const SHOW: &str = "day show --date={date}";
@@ -14,6 +16,9 @@ const fn day_that_is(states: &'static [&'static str]) -> Input {
     DAY.chosen(DAYS.only("state", states))
 }
 
+pub(super) const OPEN_DAY: Input = day_that_is(&["OPEN"]);
+pub(super) const FINAL_DAY: Input = day_that_is(&["FINAL"]);
+pub(super) const SINGLE_TRADE: Input = input("trade", "File with exactly one trade");
 const DELIVERED_DAY: Input = day_that_is(&["DELIVERED"]);
 const TRADES: Input = input("trades", "File of the day's trades").hint("CSV or xlsx.").required();
 const HELD_TRADES: Input = input("trades", "Trade numbers")
@@ -39,14 +44,21 @@ pub(super) const OPERATIONS: &[Operation] = &[
             input("hours", "Hours").hint("Beijing time, such as 10:00-11:00. The whole day if you leave it empty."),
             input("reference", "Number of the notice"),
         ])
-        .effect("An auction of {quantity} of {instrument} on {date} is registered. Its trades must keep to these terms."),
+        .effect("An auction of {quantity} of {instrument} on {date} is registered, and its trades must keep to these terms. A province's auction is registered only once a registry officer approves."),
+    form("price set-previous-close", &[OFFICER, EXCHANGE], "Set a previous close after a gap in trading")
+        .inputs(&[OPEN_DAY, INSTRUMENT, input("price", "Previous closing price").unit(Unit::YuanPerTonne), DOCUMENT])
+        .effect("The price limits of {instrument} on {date} are computed from {price} once an officer approves. That price also becomes the close if the day has no listed trade."),
+    form("day settle", &[EXCHANGE], "Settle one trade immediately")
+        .inputs(&[OPEN_DAY, SINGLE_TRADE])
+        .effect("The trade below is delivered against payment immediately, as a trade of {date}. If allowances or money are short, nothing moves and the trade is not held.")
+        .template("trades"),
     form("day submit", &[EXCHANGE], "Upload a day's trades")
-        .inputs(&[day_that_is(&["OPEN"]), TRADES])
+        .inputs(&[OPEN_DAY, TRADES])
         .effect("The trades below are sent for {date}. An accepted trade cannot be withdrawn, and no trade is accepted twice.")
         .template("trades"),
     form("day manifest", &[EXCHANGE], "Declare that all trades are sent")
         .inputs(&[day_that_is(&["OPEN", "DISPUTED"]), TRADES, input("any-order", "The file lists the trades in another order")])
-        .effect("{date} is closed with the trades of this file, and no further trade can be added.")
+        .effect("{date} is closed with the trades of this file, and no further trade can be added. This fixes the closing prices, which can cause margin calls on pledges.")
         .showing(&[READ_TRADES]),
     form("day clear", &[OFFICER], "Run the clearing")
         .inputs(&[day_that_is(&["CLOSED"])])
@@ -68,6 +80,10 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .inputs(&[DELIVERED_DAY, HELD_TRADES])
         .effect("Each of these trades is delivered if its parties now have enough allowances and money.")
         .showing(&[HELD]),
+    form("day shorten-topups", &[OFFICER], "End the time to top up earlier")
+        .inputs(&[DELIVERED_DAY, input("minutes", "Minutes from now").hint("At least 30."), DOCUMENT])
+        .effect("The time to top up the held trades of {date} ends earlier once a second officer approves. Their parties are notified, and still have at least 30 minutes after the approval.")
+        .showing(&[HELD]),
     form("day fail-held", &[OFFICER], "Fail held trades")
         .inputs(&[DELIVERED_DAY, HELD_TRADES])
         .effect("Each of these trades is covered if the rules allow it, and otherwise fails permanently.")
@@ -84,7 +100,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         .effect("The objection to the statement of {date} is recorded, and the registry must answer it.")
         .showing(&["day statement --date={date} --account={account}"]),
     form("day objection resolve", &[OFFICER], "Answer an objection")
-        .inputs(&[ACCOUNT, DAY, input("text", "Answer")])
+        .inputs(&[ACCOUNT, DAY.chosen(lookup(OVERVIEW, "objections", "date").details(&["text"])), input("text", "Answer")])
         .effect("The objection of {account} for {date} is closed with this answer."),
     form("day finalize", &[OFFICER], "Finalize a settlement day")
         .inputs(&[DELIVERED_DAY])

@@ -15,7 +15,7 @@ pub(crate) fn texts() -> BTreeSet<&'static str> {
     let of_inputs = all().flat_map(|of| of.inputs).flat_map(|input| [input.label, input.hint]);
     let of_forms = all().flat_map(|of| [of.title, of.effect]);
     let texts = GROUPS.iter().map(|(title, _)| *title).chain(of_forms).chain(of_inputs);
-    texts.filter(|text| !text.is_empty()).collect()
+    texts.chain(PAGES.map(|(page, _)| page)).filter(|text| !text.is_empty()).collect()
 }
 
 /// Flags that no form needs: alternatives for scripts, and settings that the console chooses.
@@ -42,9 +42,10 @@ const FOR_SCRIPTS: [&str; 21] = [
     "checkpoint",
     "out",
 ];
-/// Flags that the caller's TLS certificate supplies if they are omitted.
-const IMPLIED: [(&str, &str); 4] = [
-    ("lock withdraw", "account"),
+/// Flags that the caller's TLS certificate supplies if they are omitted, and a flag whose many
+/// requests cannot be repeated under one request id.
+const LEFT_OUT: [(&str, &str); 4] = [
+    ("cash charge-trading-fees", "traded-since"),
     ("lock accept", "account"),
     ("lock release", "account"),
     ("lock take", "account"),
@@ -89,7 +90,7 @@ fn every_flag_of_a_command_has_a_field() {
             let is_optional = !argument.is_required_set()
                 && (flag.ends_with("-ms")
                     || FOR_SCRIPTS.contains(&flag)
-                    || IMPLIED.contains(&(operation.command, flag)));
+                    || LEFT_OUT.contains(&(operation.command, flag)));
             if !is_optional && operation.inputs.iter().all(|input| input.flag != flag) {
                 missing.push(format!("{} --{flag}", operation.command));
             }
@@ -122,11 +123,16 @@ fn a_form_needs_a_confirmation_exactly_if_its_command_writes() {
         let task = Task::of(&command.expect(operation.command));
         assert_eq!(task.is_read(), operation.is_read(), "{}", operation.command);
         // The sender knows how to repeat only these kinds of command.
-        assert!(matches!(
-            task,
-            Task::Read | Task::Write | Task::Submit | Task::Import | Task::Deliver
-        ));
+        let is_repeatable = matches!(task, Task::Submit | Task::Import | Task::Deliver);
+        assert!(task.is_read() || task.is_single_write() || is_repeatable);
     });
+}
+
+#[test]
+fn the_commands_of_the_pages_exist() {
+    for command in PAGES.iter().flat_map(|(_, commands)| *commands) {
+        assert!(parser::arguments(command).is_some(), "{command}");
+    }
 }
 
 #[test]
