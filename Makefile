@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-console console-vendor examples chaos simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-console console-vendor examples chaos simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -108,7 +108,7 @@ nightly: ## Runs the checks that take hours: fuzzing, planted bugs, many seeds, 
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
 	@$(MAKE) --no-print-directory test-released-changes test-installation
-	@$(MAKE) --no-print-directory bench-guard bench dist test-install
+	@$(MAKE) --no-print-directory bench-guard bench dist test-desktop test-install
 	@$(MAKE) --no-print-directory test-kubernetes
 	@BUDGETS=1 WALL_MINUTES=30 $(MAKE) --no-print-directory test-console
 
@@ -138,8 +138,11 @@ alerts: ## Tests the alert rules for Prometheus
 	@promtool=$$(.ci/setup-promtool) && $$promtool check rules deploy/prometheus/registry.rules.yml && \
 	  $$promtool test rules deploy/prometheus/registry.test.yml
 
-dist: ## Builds a release's packages, archive and checksums in target/dist
-	@.ci/dist
+dist: ## Builds a release's packages, archives and checksums in target/dist (PLATFORMS="linux-x86_64 linux-aarch64 windows-x86_64")
+	@.ci/dist $(PLATFORMS)
+
+test-desktop: build ## Runs the Windows program under wine and the ARM64 programs under qemu, against real nodes (ARGS="-k Windows"; UNOPTIMIZED=1 builds faster)
+	@. $(REGISTRY_CACHE)/build.env && deploy/desktop/run $(BIN) $(ARGS)
 
 test-dist: build ## Installs the packages in a clean Debian system, and runs the image and the compose file (as root)
 	@deploy/packages/test $(or $(PROGRAMS),$(BIN))
