@@ -57,7 +57,7 @@ fn main() -> ExitCode {
 /// Runs a command line, and reports its result or error.
 fn execute(arguments: Vec<OsString>) -> ExitCode {
     language::choose(Language::of_arguments(arguments.iter().cloned()));
-    let mut cli = match help::parse(arguments.into_iter()) {
+    let mut cli = match help::parse(arguments) {
         Ok(cli) => cli,
         Err(refusal) => return refusal.report(),
     };
