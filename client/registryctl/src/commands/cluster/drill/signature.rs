@@ -90,17 +90,20 @@ impl Signature {
 
 /// Returns whether a report is signed, and fails if its signature is invalid.
 ///
-/// The signer must be certified by the CA `authority`. Without `authority`, and for a local
-/// cluster, the CA included in the report is used.
+/// With `authority`, the report must be signed by a node that this CA has certified. Without it, the
+/// CA included in the report is used.
 pub(in crate::commands) fn check(
     report: &Value,
     authority: Option<&PeerAuthority>,
 ) -> Result<bool> {
-    let Some(told) = report.get(KEY) else { return Ok(false) };
+    let Some(told) = report.get(KEY) else {
+        ensure!(authority.is_none(), "no node has signed this report");
+        return Ok(false);
+    };
     let told: Signature =
         serde_json::from_value(told.clone()).context("parsing the report's signature")?;
     let pem = &told.peer_authority;
-    let authority = match authority.filter(|_| report["target"] != LOCAL) {
+    let authority = match authority {
         Some(given) => given.clone(),
         None => PeerAuthority::from_pem("included in the report".to_owned(), pem.as_bytes())?,
     };
@@ -255,13 +258,16 @@ mod tests {
     }
 
     #[test]
-    fn another_authority_is_told_except_of_clusters_that_are_gone() {
+    fn a_given_authority_must_have_certified_the_signer_of_every_report() {
         let (other, local) = signed(LOCAL, &hex(&STATE));
         let other = authority(&other.path().join("pki"));
         let (folder, report) = signed("staging", &hex(&STATE));
         let told = refused(&report, Some(&other));
         assert!(told.contains("does not verify against the CA"), "{told}");
-        assert!(check(&local, Some(&authority(&folder.path().join("pki")))).expect("its own"));
-        assert!(!check(&json!({ "target": "staging" }), Some(&other)).expect("not signed"));
+        let told = refused(&local, Some(&authority(&folder.path().join("pki"))));
+        assert!(told.contains("does not verify against the CA"), "{told}");
+        let unsigned = json!({ "target": "staging" });
+        assert!(refused(&unsigned, Some(&other)).contains("no node has signed"));
+        assert!(!check(&unsigned, None).expect("not signed"));
     }
 }
