@@ -87,7 +87,7 @@ pub(crate) struct Console {
     /// addresses, for example to replace a certificate that is about to expire.
     ///
     /// The page also appears without this flag if nothing is configured and a browser is opened.
-    #[arg(long, conflicts_with = "wall")]
+    #[arg(long, conflicts_with_all = ["wall", "read_only"])]
     setup: bool,
     /// Folder in which `drill` stores its reports.
     #[arg(long, default_value = "target/drill", value_name = "DIR")]

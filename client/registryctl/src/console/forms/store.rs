@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
+use registry_client::folder::sync as sync_folder;
 use registry_client::{Identity, new_request_id};
 use tempfile::NamedTempFile;
 
@@ -230,11 +231,6 @@ fn unknown_request() -> Coded {
         text: "this console has no such request".to_owned(),
         hint: "a draft is deleted if it is not confirmed within 30 minutes, and a finished request after 90 days",
     }
-}
-
-/// Makes a folder's entries durable. Windows cannot open a folder, and journals renames itself.
-fn sync_folder(folder: &Path) -> io::Result<()> {
-    if cfg!(windows) { Ok(()) } else { File::open(folder)?.sync_all() }
 }
 
 #[cfg(test)]

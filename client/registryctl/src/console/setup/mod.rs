@@ -47,7 +47,10 @@ pub(super) fn is_wanted(console: &Console, global: &Global) -> bool {
     let opens_browser =
         !console.no_browser && console.wall.shown().is_none() && browser::is_available();
     console.setup
-        || (opens_browser && global.connection.is_empty() && Contexts::writable_path().is_ok())
+        || (opens_browser
+            && !console.read_only
+            && global.connection.is_empty()
+            && Contexts::writable_path().is_ok())
 }
 
 /// Serves the setup page until a context is saved, and then the console with that context.
