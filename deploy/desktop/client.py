@@ -28,7 +28,7 @@ LINK = r"http://127\.0\.0\.1:\d+/#key=[0-9a-f]{64}"
 OFFICER = "cluster/pki/registry-officer-1"
 
 
-def request(link: str, path: str, form: dict[str, str] | None = None) -> str:
+def request(link: str, path: str, form: dict[str, Any] | None = None) -> str:
     """Sends a request as the console's page would."""
     origin, key = link.split("/#key=")
     body = json.dumps(form).encode() if form else None
@@ -123,6 +123,23 @@ class ClientTests(unittest.TestCase):
         for _ in range(2):
             self.ctl("journal publish --out published")
         self.assertTrue((published / "checkpoint").read_text(encoding="utf-8"))
+
+    def test_a_form_stores_its_request_and_sends_it(self) -> None:
+        self.add_context()
+        line = "console --no-browser --port 0 --requests requests"
+        link = self.terminal([*self.program, *line.split()]).expect(LINK)
+        form = {"command": "bank open", "entered": {"bank": "903", "name": "表单银行"}}
+        request_id = json.loads(request(link, "/api/review", form))["id"]
+
+        def stored() -> Any:
+            return json.loads(request(link, f"/api/request?id={request_id}"))
+
+        self.assertFalse(has_bank("表单银行"))
+        confirmation = {"id": request_id, "content_sha256": stored()["content_sha256"]}
+        request(link, "/api/confirm", confirmation)
+        wait_for("the outcome", lambda: stored()["summary"]["state"] == "done" or None)
+        self.assertTrue(has_bank("表单银行"))
+        self.assertTrue(list((WORK / "requests").glob(f"*/{request_id}/request.json")))
 
     def test_the_first_page_imports_a_certificate_and_the_console_takes_over(self) -> None:
         terminal = self.terminal(
