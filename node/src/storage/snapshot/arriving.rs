@@ -189,11 +189,14 @@ impl ArrivingSnapshot {
     }
 
     /// Returns how many bytes of each file are already here and need not be sent.
+    ///
+    /// The process may have ended after a file's last byte, but before the file was verified. The
+    /// last byte of such a file is requested again, because the sender skips complete files.
     pub(crate) fn held(&self) -> Vec<(String, u64)> {
         let held = self.manifest.files.iter().map(|file| {
             let bytes = match self.verified.contains(&file.name) {
                 true => file.length_bytes,
-                false => self.part_bytes(file),
+                false => self.part_bytes(file).min(file.length_bytes.saturating_sub(1)),
             };
             (file.name.clone(), bytes)
         });

@@ -87,6 +87,24 @@ async fn an_interrupted_transfer_goes_on_where_it_stopped_even_after_a_restart()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_crash_between_a_files_last_byte_and_its_verification_does_not_stall_the_transfer() {
+    let bed = Bed::new().await;
+    let table = bed.table();
+    let part = bed.begin(&bed.snapshots()).part(&table.name);
+    std::fs::write(part, bed.bytes(table)).expect("written");
+
+    let mut resumed = bed.begin(&bed.snapshots());
+    let held: BTreeMap<_, _> = resumed.held().into_iter().collect();
+    assert_eq!(held[&table.name], table.length_bytes - 1);
+    for file in &bed.made.files {
+        let offset = held.get(&file.name).copied().unwrap_or(0);
+        resumed.file(&file.name, file.length_bytes, offset).expect("file");
+        resumed.data(&bed.bytes(file)[offset as usize..]).expect("data");
+    }
+    assert_eq!(resumed.finish().expect("complete").first_damaged().expect("readable"), None);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_damaged_file_alone_is_sent_again() {
     let bed = Bed::new().await;
     let (table, snapshots) = (bed.table(), bed.snapshots());
