@@ -105,6 +105,28 @@ async fn a_node_without_the_log_takes_nobody_s_vote() -> anyhow::Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_failed_voter_is_replaced_before_a_healthy_voter_of_its_city() -> anyhow::Result<()> {
+    let mut cluster = start("fragile-promotion", &[(14, "sh-4", "shanghai")]).await?;
+    cluster.led_from("wuhan").await?;
+    cluster.restart(14).await?;
+    cluster.admit(14, "shanghai").await?;
+    cluster.kill(12)?;
+    eventually("the leader to miss node 12", DEADLINE, || async {
+        let alarms = cluster.leader().await?.alarms;
+        Ok(format!("{alarms:?}").contains("sh-2").then_some(()))
+    })
+    .await?;
+    let refused = seat(&cluster, "14", "13").await.expect_err("12 is dead").to_string();
+    assert!(refused.contains("Start or replace node 12 first"), "{refused}");
+    let unchanged = record(&cluster, "the topology", |_| true).await?;
+    assert_eq!(unchanged.commanded, unchanged.in_force);
+    assert_eq!(voters(&unchanged)[0], [11, 12, 13]);
+    seat(&cluster, "14", "12").await?;
+    record(&cluster, "the new voter", |topology| voters(topology)[0] == [11, 13, 14]).await?;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_was_away_when_it_was_replaced_learns_it_and_can_be_wiped() -> anyhow::Result<()>
 {
     let mut cluster = start("replaced-while-away", &[(14, "sh-4", "shanghai")]).await?;

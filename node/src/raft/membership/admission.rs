@@ -1,10 +1,11 @@
 //! Checks a node before it is added as a learner, promoted to voter or moved to a new address.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::async_runtime::WatchReceiver as _;
-use registry_ledger::{ClusterMember, Standing};
+use registry_ledger::{ClusterMember, Standing, VoterSets};
 use registry_proto::peer::HelloReply;
 use tokio::time::Instant;
 
@@ -16,6 +17,8 @@ use crate::raft::peers::network::epoch_of;
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to wait for a new learner to catch up. Shorter than a client's request timeout.
 const LOG_TIMEOUT: Duration = Duration::from_secs(4);
+/// How long to wait for a voter that is only briefly unresponsive.
+const STAYING_VOTERS_TIMEOUT: Duration = Duration::from_secs(2);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 const INTERVAL: Duration = Duration::from_millis(100);
 
@@ -44,9 +47,28 @@ pub(crate) enum AdmissionError {
         /// A description of how far the learner lags.
         why: String,
     },
+    /// The change of voters could not finish if the new node failed.
+    #[error(
+        "node {node_id} was not promoted, because node {failed} does not respond or lags, and \
+         the change would be stuck if the new node failed too. Start or replace node {failed} \
+         first, then retry"
+    )]
+    Fragile {
+        node_id: u64,
+        /// A voter that stays, but has not caught up.
+        failed: u64,
+    },
     /// The node's configuration or data folder does not allow it to join.
     #[error("node {node_id} cannot join: {why}")]
     Foreign { node_id: u64, why: String },
+}
+
+/// Returns a failed voter that must be repaired before the healthy voter `replaced` may leave. That
+/// is so if the healthy voters of its set would no longer be a majority.
+fn voter_to_repair_first(sets: &VoterSets, replaced: u64, healthy: &BTreeSet<u64>) -> Option<u64> {
+    let set = sets.iter().find(|set| set.contains(&replaced) && healthy.contains(&replaced))?;
+    let staying = set.intersection(healthy).count() - 1;
+    set.difference(healthy).next().copied().filter(|_| staying * 2 <= set.len())
 }
 
 impl Consensus {
@@ -146,6 +168,36 @@ impl Consensus {
         }
     }
 
+    /// Waits until the change of voters could finish without the new node.
+    ///
+    /// A promotion cannot be cancelled, and the leader never activates a voter set without a
+    /// responding majority. If that majority depended on the new node and the node failed, only a
+    /// recovery could end the change.
+    pub(crate) async fn wait_for_staying_voters(
+        &self,
+        node_id: u64,
+        replaces: u64,
+    ) -> Result<(), AdmissionError> {
+        let deadline = Instant::now() + STAYING_VOTERS_TIMEOUT;
+        loop {
+            let Some(topology) = self.directory().topology() else { return Ok(()) };
+            let is_learner = |member: &ClusterMember| member.standing == Standing::Learner;
+            if !topology.members.get(&node_id).is_some_and(is_learner) {
+                return Ok(());
+            }
+            let metrics = self.raft().metrics().borrow_watched().clone();
+            let caught_up = leadership_transfer::caught_up(&metrics).into_iter().map(|(_, id)| id);
+            let healthy = caught_up.chain([metrics.id]).collect();
+            let Some(failed) = voter_to_repair_first(&topology.voters(), replaces, &healthy) else {
+                return Ok(());
+            };
+            if Instant::now() >= deadline {
+                return Err(AdmissionError::Fragile { node_id, failed });
+            }
+            tokio::time::sleep(INTERVAL).await;
+        }
+    }
+
     fn check_newcomer(&self, hello: &HelloReply, city: &str) -> Result<(), String> {
         let config = &self.inner.config;
         if hello.cluster_id != config.cluster_id {
@@ -178,5 +230,27 @@ impl Consensus {
             );
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_healthy_voter_stays_while_the_majority_of_its_set_needs_it() {
+        let first = |sets: &[&[u64]], replaced, healthy: &[u64]| {
+            let sets = sets.iter().map(|set| set.iter().copied().collect()).collect();
+            voter_to_repair_first(&sets, replaced, &healthy.iter().copied().collect())
+        };
+        let cities: &[&[u64]] = &[&[11, 12, 13], &[21, 22, 23]];
+        assert_eq!(first(cities, 13, &[11, 13, 21, 22]), Some(12));
+        assert_eq!(first(cities, 12, &[11, 13, 21, 22]), None, "the failed voter is replaced");
+        assert_eq!(first(cities, 13, &[11, 12, 13, 21, 22]), None, "another city has the fault");
+        assert_eq!(first(cities, 0, &[11, 13, 21, 22]), None, "a free slot is filled");
+        let witnessed: &[&[u64]] = &[&[11, 12, 21, 22, 31]];
+        assert_eq!(first(witnessed, 11, &[11, 12, 21, 22]), None);
+        assert_eq!(first(witnessed, 11, &[11, 12, 21]), Some(22));
+        assert_eq!(first(&[&[21]], 21, &[21]), None, "there is nothing to repair");
     }
 }

@@ -169,6 +169,8 @@ impl ClusterService for Cluster {
         consensus.must_lead().map_err(|reason| self.0.unavailable(&reason))?;
         let has_log = consensus.wait_for_catch_up(asked.node_id).await;
         has_log.map_err(|refused| status::not_met(&refused))?;
+        let can_finish = consensus.wait_for_staying_voters(asked.node_id, asked.replaces_node_id);
+        can_finish.await.map_err(|refused| status::not_met(&refused))?;
         self.done(&caller, Command::SeatNode(asked)).await
     }
 

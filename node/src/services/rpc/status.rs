@@ -602,7 +602,7 @@ pub(crate) fn not_met(why: &AdmissionError) -> Status {
             let not_applied = [("outcome", "not_applied")];
             status(Code::Unavailable, transport::MEMBER_UNREACHABLE, &not_applied, why.to_string())
         }
-        AdmissionError::Behind { .. } => {
+        AdmissionError::Behind { .. } | AdmissionError::Fragile { .. } => {
             status(Code::FailedPrecondition, transport::NOT_CAUGHT_UP, &[], why.to_string())
         }
         AdmissionError::Foreign { .. } => {
