@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-console console-vendor examples chaos simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-console console-vendor examples chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -79,6 +79,9 @@ chaos: build ## Tests simulated and real clusters under faults, and writes targe
 	@$(BIN)/simulate --seeds=$(or $(SEEDS),200)
 	@$(BIN)/nemesis --minutes=$(or $(MINUTES),5)
 
+soak: build ## Checks that an hour of writes on a noisy disk causes no early election (MINUTES=60)
+	@export MINUTES=$(or $(MINUTES),60) && $(CARGO) test --locked --release --workspace --test operation -- --ignored --nocapture noisy_disk
+
 simulate: build ## Simulates one cluster per seed (ARGS="--seed N --trace" prints the trace of one seed)
 	@$(BIN)/simulate $(ARGS)
 
@@ -106,6 +109,7 @@ nightly: ## Runs the checks that take hours: fuzzing, planted bugs, many seeds, 
 	@$(MAKE) --no-print-directory fuzz SECONDS_EACH=600
 	@$(MAKE) --no-print-directory planted planted-controls planted-nodes
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
+	@$(MAKE) --no-print-directory soak
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
 	@$(MAKE) --no-print-directory test-released-changes test-installation
 	@$(MAKE) --no-print-directory bench-guard bench dist test-desktop test-install

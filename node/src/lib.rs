@@ -63,9 +63,9 @@ use storage::{StorageError, StorageThreads, data_dir};
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a stopping node waits for open calls.
 const DRAIN: Duration = Duration::from_secs(5);
-/// How long a node waits for open calls before it closes its storage for a recovery. The wait is
-/// short because the node accepts no new requests in the meantime.
-const RECOVERY_DRAIN_TIMEOUT: Duration = Duration::from_millis(300);
+/// How long a node waits for open calls before a recovery, or if it stops as the leader. The wait
+/// is short because the whole cluster accepts no writes in the meantime.
+const SHORT_DRAIN_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Runs a node until it receives SIGTERM or Ctrl-C, or fails.
 ///
@@ -259,16 +259,12 @@ async fn serve_until(
         tokio::select! {
             ended = &mut peer_port => return ended.and(Err(anyhow!("the peer port closed unexpectedly"))),
             ended = &mut client_port => return Ok(ended?).and(Err(anyhow!("the client port closed unexpectedly"))),
-            stepped = leaving => {
-                if stepped.is_err() {
-                    tracing::warn!("stopping as the leader because the leadership transfer timed out; the \
-                         other nodes will hold an election");
-                }
-            }
+            _timed_out = leaving => {}
         }
     }
     drop(stop);
-    let drain = if closed.is_some() { RECOVERY_DRAIN_TIMEOUT } else { DRAIN };
+    let blocks_writes = closed.is_some() || running.consensus.abandon_leadership();
+    let drain = if blocks_writes { SHORT_DRAIN_TIMEOUT } else { DRAIN };
     // Let open calls finish before the node leaves Raft. They need the peer port to commit.
     tokio::select! {
         ended = &mut peer_port => ended?,

@@ -38,6 +38,8 @@ use super::view::LedgerView;
 use crate::config::Config;
 use crate::consensus_types::TypeConfig;
 use crate::raft::Raft;
+use crate::raft::elections::connections::PeerConnections;
+use crate::raft::elections::early::EarlyGrant;
 use crate::storage::{Journal, LogStore};
 
 /// Delay before retrying a command that this node proposes itself.
@@ -130,6 +132,8 @@ pub(super) struct Inner {
     pub(super) clock: Arc<ComparedClock>,
     pub(super) commits: Commits,
     pub(super) peer_health: PeerHealth,
+    pub(super) connections: PeerConnections,
+    pub(super) early_grant: EarlyGrant,
     pub(super) copies: Copies,
     /// Whether this node has been asked to stop.
     pub(super) stopping: AtomicBool,

@@ -28,6 +28,10 @@
 //!   responded within the last second count as caught up.
 //! - A partitioned leader accepts entries until its lease ends. Our leader returns `NO_QUORUM`
 //!   after an election timeout without a majority of each city.
+//! - Openraft refuses every pre-vote while the leader's lease runs, and a lease that was cancelled
+//!   stays off for the rest of the term. `elections::early` therefore runs its own pre-vote.
+//! - With `quorum_loss_probe_interval`, a leader that was merely stalled stops its heartbeats and is
+//!   deposed. The setting is off, and `elections::timing` applies its rule to running time.
 //! - RocksDB can silently drop a damaged tail of the log. `storage::log::durability_watermark` detects
 //!   that.
 //! - After a failed fsync the state on disk is unknown, so `storage::log::writer` ends the process.
@@ -41,6 +45,7 @@ pub(crate) mod commands;
 mod consensus;
 pub(crate) mod copies;
 mod due;
+mod elections;
 mod erased;
 pub(crate) mod founding;
 pub(crate) mod membership;

@@ -6,6 +6,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use futures::TryStreamExt as _;
 use futures::future::LocalBoxFuture;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::{Config as RaftSettings, SnapshotPolicy};
@@ -20,6 +21,9 @@ use super::clocks::clock::ComparedClock;
 use super::consensus::{Consensus, Inner};
 use super::copies::last_copied::Copies;
 use super::due;
+use super::elections::connections::PeerConnections;
+use super::elections::early::{self, EarlyGrant};
+use super::elections::timing;
 use super::erased::ErasedArc;
 use super::founding::bootstrap::Promise;
 use super::membership::directory::Directory;
@@ -142,6 +146,8 @@ async fn open_and_start(
             clock,
             commits: Commits::default(),
             peer_health: PeerHealth::default(),
+            connections: PeerConnections::default(),
+            early_grant: EarlyGrant::default(),
             copies: Copies::open(data),
             stopping: AtomicBool::new(false),
             read_gate: ReadGate::start(&raft, &peers, config.node.id),
@@ -160,6 +166,8 @@ async fn open_and_start(
             log,
         }),
     };
+    tokio::spawn(timing::run(consensus.inner.peers.timing.clone()));
+    tokio::spawn(early::run(consensus.clone()));
     tokio::spawn(due::run(consensus.clone()));
     tokio::spawn(durability::run(consensus.clone()));
     tokio::spawn(clock::run(consensus.clone()));
@@ -253,7 +261,8 @@ fn settings(config: &Config) -> RaftSettings {
         election_timeout_min: election_timeout_min_ms,
         election_timeout_max: election_timeout_max_ms,
         enable_pre_vote: Some(true),
-        quorum_loss_probe_interval: Some(2 * election_timeout_max_ms),
+        // `elections::timing` decides when a leader without a quorum stops its heartbeats.
+        quorum_loss_probe_interval: None,
         // A follower that has lost acknowledged entries is faulty. The leader must not silently
         // send it those entries again.
         allow_log_reversion: Some(false),
@@ -289,13 +298,16 @@ impl Running {
         let address = config.node.peer_listen;
         let incoming =
             listen(address).with_context(|| format!("cannot listen on peer port {address}"))?;
+        let connections = self.consensus.inner.connections.clone();
+        let incoming = secured(incoming, self.certificates.clone(), Port::Peer)
+            .map_ok(move |connection| connections.track(connection));
         Server::builder()
             .initial_stream_window_size(WINDOW_BYTES)
             .initial_connection_window_size(WINDOW_BYTES)
             .http2_keepalive_interval(Some(Duration::from_secs(5)))
             .http2_keepalive_timeout(Some(Duration::from_secs(5)))
             .add_service(service)
-            .serve_with_incoming(secured(incoming, self.certificates.clone(), Port::Peer))
+            .serve_with_incoming(incoming)
             .await?;
         Ok(())
     }

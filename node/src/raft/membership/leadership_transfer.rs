@@ -198,6 +198,19 @@ impl Consensus {
         }
     }
 
+    /// Ends the heartbeats of a stopping leader that could not transfer leadership, and returns
+    /// whether it did so. Such a leader accepts no more writes, but its heartbeats would keep the
+    /// other voters from replacing it.
+    pub(crate) fn abandon_leadership(&self) -> bool {
+        let voters = self.raft().metrics().borrow_watched().membership_config.voter_ids().count();
+        let abandons = self.leads() && voters > 1;
+        if abandons {
+            tracing::warn!("stopping as the leader; the other nodes will hold an election");
+            self.raft().runtime_config().heartbeat(false);
+        }
+        abandons
+    }
+
     /// Announces to all peers that this node is stopping, so that they do not report it as failed.
     pub(crate) async fn say_stopping(&self) {
         self.inner.stopping.store(true, Ordering::Relaxed);

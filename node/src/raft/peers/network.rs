@@ -36,6 +36,7 @@ use crate::consensus_types::wire;
 use crate::consensus_types::{TypeConfig, Vote};
 use crate::env::simulation;
 use crate::raft::Snapshot;
+use crate::raft::elections::timing::ElectionTiming;
 use crate::raft::membership::directory::{Directory, STORAGE_ID};
 use crate::raft::peers::append_stream::{ending, until_closed};
 use crate::raft::peers::commit_news::with_next_entries;
@@ -140,6 +141,7 @@ pub(crate) struct Peers {
     /// Nodes to which the latest call failed, or that rejected that call.
     unreachable: Arc<Mutex<BTreeSet<u64>>>,
     pace: SnapshotRateLimiter,
+    pub(in crate::raft) timing: Arc<ElectionTiming>,
     #[cfg(feature = "planted")]
     pub(in crate::raft) config: Arc<Config>,
     certificates: Arc<Certificates>,
@@ -174,6 +176,7 @@ impl Peers {
             own_times: Arc::default(),
             unreachable: Arc::default(),
             pace,
+            timing: Arc::new(ElectionTiming::new(&config.raft)),
             #[cfg(feature = "planted")]
             config: config.clone(),
             list_exchange: Arc::new(ListExchange::new(certificates.clone())),
@@ -390,16 +393,17 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
     type Network = Peer;
 
     async fn new_client(&mut self, target: u64, _node: &EmptyNode) -> Peer {
-        Peer { target, peers: self.clone() }
+        Peer { target, peers: self.clone(), sends_heartbeats: false }
     }
 
-    #[cfg(feature = "planted")]
     async fn new_heartbeat_client(&mut self, target: u64, _node: &EmptyNode) -> Peer {
-        let mut peers = self.clone();
-        if crate::planted::is(crate::planted::Bug::HeartbeatsApart) {
-            peers.clients = Clients::default();
-        }
-        Peer { target, peers }
+        let peers = self.clone();
+        #[cfg(feature = "planted")]
+        let peers = match crate::planted::is(crate::planted::Bug::HeartbeatsApart) {
+            true => Self { clients: Clients::default(), ..peers },
+            false => peers,
+        };
+        Peer { target, peers, sends_heartbeats: true }
     }
 }
 
@@ -407,6 +411,8 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
 pub(crate) struct Peer {
     target: u64,
     peers: Peers,
+    /// Whether openraft uses this client for heartbeats instead of log entries.
+    sends_heartbeats: bool,
 }
 
 fn unreachable(error: impl std::fmt::Display) -> Unreachable<TypeConfig> {
@@ -417,6 +423,17 @@ impl Peer {
     fn client(&self) -> Result<PeerClient, Unreachable<TypeConfig>> {
         self.peers.takes_part()?;
         self.peers.client(self.target).ok_or_else(|| self.nowhere())
+    }
+
+    /// Fails if this leader must not send the target entries or heartbeats now.
+    fn may_append(&self, vote: &Vote) -> Result<(), Unreachable<TypeConfig>> {
+        let Peers { timing, freshness, .. } = &self.peers;
+        if self.sends_heartbeats
+            && !timing.may_send_heartbeat(vote.leader_id, freshness.own_quorum_age())
+        {
+            return Err(unreachable("no quorum responds: another node should become leader"));
+        }
+        self.peers.speaks_to(self.target, vote)
     }
 
     fn nowhere(&self) -> Unreachable<TypeConfig> {
@@ -452,7 +469,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         rpc: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.peers.speaks_to(self.target, &rpc.vote)?;
+        self.may_append(&rpc.vote)?;
         let under_way = InFlightMessages::default();
         let message = self.peers.append_out(self.target, &rpc, &under_way);
         let reply = self.answer(self.client()?.append(Self::request(message, &option)).await)?;
@@ -485,7 +502,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
                 let nothing: BoxStream<'s, _> = Box::pin(futures::stream::empty());
                 return Ok(nothing);
             };
-            self.peers.speaks_to(self.target, &first.vote)?;
+            self.may_append(&first.vote)?;
             let mut client = self.client()?;
             let target = self.target;
             let let_go = self.peers.slow.streams_of(target);
@@ -530,6 +547,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        self.peers.timing.note_vote();
         let request = Self::request(wire::vote_request_out(&rpc), &option);
         let reply = self.answer(self.client()?.vote(request).await)?;
         Ok(wire::vote_reply_in(reply).map_err(unreachable)?)
@@ -540,6 +558,10 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         rpc: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let is_early = rpc.leadership_transfer;
+        if !is_early && !self.peers.timing.may_pre_vote() {
+            return Err(unreachable("this node was stalled, so the leader may be alive").into());
+        }
         let request = Self::request(wire::vote_request_out(&rpc), &option);
         let reply = self.answer(self.client()?.pre_vote(request).await)?;
         Ok(wire::vote_reply_in(reply).map_err(unreachable)?)

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::{Stream, StreamExt as _};
-use openraft::raft::StreamAppendResult;
+use openraft::raft::{StreamAppendError, StreamAppendResult};
 use prost::Message as _;
 use registry_proto::peer;
 use registry_proto::peer::raft_service_server::RaftService;
@@ -207,6 +207,9 @@ impl PeerService {
     /// Builds the response to an append request. It includes this node's local time, and the last
     /// committed entry that is durable on this node.
     fn append_reply(&self, result: &StreamAppendResult<TypeConfig>) -> peer::AppendReply {
+        if !matches!(result, Err(StreamAppendError::HigherVote(_))) {
+            self.consensus.inner.peers.timing.note_leader_message();
+        }
         let own_time = self.consensus.freshness().own_time();
         let held = self.consensus.inner.durability.own_held();
         peer::AppendReply { own_time, held, ..wire::append_result_out(result) }
@@ -286,6 +289,9 @@ impl RaftService for PeerService {
         #[cfg(feature = "planted")]
         let rpc = self.with_a_log_as_long(rpc);
         let reply = self.raft().vote(rpc).await.map_err(stopped)?;
+        if reply.vote_granted {
+            self.consensus.inner.peers.timing.note_vote();
+        }
         Ok(self.answer(wire::vote_reply_out(&reply)))
     }
 
@@ -297,7 +303,10 @@ impl RaftService for PeerService {
         let rpc = wire::vote_request_in(request.into_inner()).map_err(refused)?;
         #[cfg(feature = "planted")]
         let rpc = self.with_a_log_as_long(rpc);
-        let reply = self.raft().pre_vote(rpc).await.map_err(stopped)?;
+        let mut reply = self.raft().pre_vote(rpc.clone()).await.map_err(stopped)?;
+        if rpc.leadership_transfer {
+            reply.vote_granted = self.consensus.grants_early_pre_vote(&rpc, &reply).await;
+        }
         Ok(self.answer(wire::vote_reply_out(&reply)))
     }
 

@@ -133,7 +133,6 @@ impl LogStore {
         }
     }
 
-    #[cfg(feature = "planted")]
     pub(crate) fn last_log_id(&self) -> Option<LogId> {
         *self.shared.last_log_id.lock()
     }

@@ -1,0 +1,224 @@
+//! Starts an election without waiting for the election timeout when the leader's process has died.
+//!
+//! 1. A follower sees the last connection from its leader close, and cannot open a new one.
+//! 2. It sends an early pre-vote: a pre-vote with the flag `leadership_transfer`. A voter grants it
+//!    only if it has no connection from that leader either. An older release ignores the flag, and
+//!    refuses for as long as the leader's lease runs.
+//! 3. With a quorum of grants, the follower campaigns as if the leader had transferred leadership
+//!    to it. The voters then decide by term and log, without waiting for the lease.
+//!
+//! A refused early pre-vote changes no term, vote or lease. A leader whose machine loses power
+//! closes no connections, so the election timeout replaces it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use openraft::async_runtime::WatchReceiver as _;
+use openraft::impls::EmptyNode;
+use openraft::network::{RPCOption, RaftNetworkFactory as _, RaftNetworkV2 as _};
+use openraft::raft::{TransferLeaderRequest, VoteRequest, VoteResponse};
+use parking_lot::Mutex;
+use registry_ledger::VoterSets;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::consensus_types::{LogId, TypeConfig, Vote};
+use crate::raft::consensus::Consensus;
+use crate::raft::membership::hello::{self, HelloError};
+
+/// Delay between the first attempts of two successive candidates, and between the attempts of one
+/// candidate. A voter also waits this long for its own connections from the leader to close.
+const ATTEMPT_INTERVAL: Duration = Duration::from_millis(60);
+/// How long a grant excludes other candidates. Two candidates that campaign together can depose
+/// each other, which would cost a whole election timeout.
+const GRANT_TIMEOUT: Duration = Duration::from_millis(300);
+/// Timeout for the attempt to reach the leader, and for one round of early pre-votes.
+const RESPONSE_TIMEOUT: Duration = Duration::from_millis(300);
+
+/// The candidate whose early pre-vote this node granted last.
+#[derive(Default)]
+pub(in crate::raft) struct EarlyGrant(Mutex<Option<Grant>>);
+
+struct Grant {
+    candidate: u64,
+    last_log_id: Option<LogId>,
+    at: Instant,
+}
+
+impl EarlyGrant {
+    /// Grants the request unless another candidate holds a recent grant. A candidate with a longer
+    /// log takes the grant over, because the other candidate may be unable to win.
+    fn try_grant(&self, request: &VoteRequest<TypeConfig>) -> bool {
+        let (candidate, last_log_id) = (request.vote.leader_id.node_id, request.last_log_id);
+        let mut grant = self.0.lock();
+        let held = grant.as_ref().filter(|held| held.at.elapsed() < GRANT_TIMEOUT);
+        match held {
+            // A repeated request does not extend the grant, so it cannot block others for long.
+            Some(held) if held.candidate == candidate => return true,
+            Some(held) if held.last_log_id >= last_log_id => return false,
+            Some(_) | None => {}
+        }
+        *grant = Some(Grant { candidate, last_log_id, at: Instant::now() });
+        true
+    }
+}
+
+impl Consensus {
+    /// Decides an early pre-vote. `ordinary` is openraft's response to it, which refuses while the
+    /// leader's lease runs.
+    pub(in crate::raft) async fn grants_early_pre_vote(
+        &self,
+        request: &VoteRequest<TypeConfig>,
+        ordinary: &VoteResponse<TypeConfig>,
+    ) -> bool {
+        let leader = ordinary.vote.leader_id;
+        let could_win = request.vote.leader_id.term > leader.term
+            && request.last_log_id >= ordinary.last_log_id;
+        if !could_win || self.followed_vote() != Some(ordinary.vote) {
+            return false;
+        }
+        let mut counts = self.inner.connections.subscribe();
+        let closed =
+            async { counts.wait_for(|open| !open.contains_key(&leader.node_id)).await.is_ok() };
+        timeout(ATTEMPT_INTERVAL, closed).await == Ok(true)
+            && self.inner.early_grant.try_grant(request)
+    }
+
+    /// Returns the vote of the leader that this node follows, if it follows one.
+    fn followed_vote(&self) -> Option<Vote> {
+        let vote = self.raft().metrics().borrow_watched().vote;
+        (vote.committed && vote.leader_id.node_id != self.inner.config.node.id).then_some(vote)
+    }
+
+    fn voter_sets_in_log(&self) -> VoterSets {
+        let metrics = self.raft().metrics();
+        metrics.borrow_watched().membership_config.membership().get_joint_config().clone()
+    }
+
+    /// Returns how many voters may try before this node, or `None` if this node is not a voter.
+    ///
+    /// The voters of the leader's city go first, because they have the longest logs and the same
+    /// clients nearby. A witness goes last.
+    fn rank(&self, leader: u64) -> Option<u32> {
+        let city_of = |id: u64| self.directory().member(id).map(|member| member.city);
+        let topology = self.directory().topology();
+        let is_witness = |city: &str| topology.as_ref().is_some_and(|of| of.is_witness(city));
+        let voters = self.voter_sets_in_log().into_iter().flatten().filter(|id| *id != leader);
+        let ordered: BTreeSet<_> = voters
+            .map(|id| {
+                (city_of(id).is_some_and(|it| is_witness(&it)), city_of(id) != city_of(leader), id)
+            })
+            .collect();
+        let rank = ordered.iter().position(|(_, _, id)| *id == self.inner.config.node.id)?;
+        u32::try_from(rank).ok()
+    }
+
+    /// Tries to reach a node over a new connection, because a cached connection may be broken
+    /// although the node is alive.
+    async fn is_unreachable(&self, node_id: u64) -> bool {
+        let Some(member) = self.directory().member(node_id) else { return false };
+        let client = self.inner.peers.client_at(node_id, &member.peer_address);
+        matches!(hello::ask(client, false, RESPONSE_TIMEOUT).await, Err(HelloError::Unreachable(_)))
+    }
+
+    /// Runs one round of early pre-votes, and returns whether a quorum granted it.
+    async fn wins_early_pre_vote(&self, followed: Vote) -> bool {
+        let own = self.inner.config.node.id;
+        let vote = Vote::new(followed.leader_id.term + 1, own);
+        let mut request = VoteRequest::new(vote, self.inner.log.last_log_id());
+        request.leadership_transfer = true;
+        if !self.inner.early_grant.try_grant(&request) {
+            return false;
+        }
+        let sets = self.voter_sets_in_log();
+        let mut others: BTreeSet<u64> = sets.iter().flatten().copied().collect();
+        others.retain(|id| ![own, followed.leader_id.node_id].contains(id));
+        let ask = |id: u64| {
+            let (mut peers, request) = (self.inner.peers.clone(), request.clone());
+            async move {
+                let mut peer = peers.new_client(id, &EmptyNode {}).await;
+                let response = peer.pre_vote(request, RPCOption::new(RESPONSE_TIMEOUT));
+                let response = timeout(RESPONSE_TIMEOUT, response).await;
+                matches!(response, Ok(Ok(response)) if response.vote_granted).then_some(id)
+            }
+        };
+        let mut responses: FuturesUnordered<_> = others.into_iter().map(ask).collect();
+        let mut granted = BTreeSet::from([own]);
+        while let Some(voter) = responses.next().await {
+            granted.extend(voter);
+            if sets.iter().all(|set| set.intersection(&granted).count() * 2 > set.len()) {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Tries to replace the leader of `followed`, until its lease would have ended anyway.
+    async fn replace_early(&self, followed: Vote) {
+        let (leader, config) = (followed.leader_id.node_id, &self.inner.config);
+        let deadline = Instant::now() + Duration::from_millis(config.raft.election_timeout_max_ms);
+        let Some(rank) = self.rank(leader) else { return };
+        if !self.is_unreachable(leader).await {
+            return;
+        }
+        sleep(ATTEMPT_INTERVAL * rank).await;
+        let is_needed = || {
+            self.followed_vote() == Some(followed)
+                && !self.inner.connections.is_connected(leader)
+                && self.serves().is_ok()
+        };
+        while Instant::now() < deadline && is_needed() {
+            if self.wins_early_pre_vote(followed).await && is_needed() {
+                tracing::info!(
+                    leader,
+                    "a quorum has lost its connections from the leader; starting an early election"
+                );
+                let request = TransferLeaderRequest::new(followed, config.node.id, None);
+                // If this fails, Raft has stopped or the node already follows another leader.
+                let _ = self.raft().handle_transfer_leader(request).await;
+                return;
+            }
+            sleep(ATTEMPT_INTERVAL).await;
+        }
+    }
+}
+
+/// Watches the connections from the leader until the node stops.
+pub(in crate::raft) async fn run(consensus: Consensus) {
+    let mut counts = consensus.inner.connections.subscribe();
+    let mut before = counts.borrow_and_update().clone();
+    while counts.changed().await.is_ok() {
+        let open = counts.borrow_and_update().clone();
+        let has_closed = |id: u64| before.contains_key(&id) && !open.contains_key(&id);
+        let lost = consensus.followed_vote().filter(|vote| has_closed(vote.leader_id.node_id));
+        before = open;
+        if let Some(vote) = lost {
+            Box::pin(consensus.replace_early(vote)).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn request(candidate: u64, last_index: u64) -> VoteRequest<TypeConfig> {
+        let last = LogId::new(Vote::new(1, 11).leader_id, last_index);
+        VoteRequest::new(Vote::new(2, candidate), Some(last))
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn one_candidate_holds_the_grant_until_it_expires_or_a_longer_log_asks() {
+        let grant = EarlyGrant::default();
+        assert!(grant.try_grant(&request(12, 7)));
+        assert!(!grant.try_grant(&request(13, 7)));
+        assert!(grant.try_grant(&request(21, 8)));
+
+        sleep(GRANT_TIMEOUT / 2).await;
+        assert!(grant.try_grant(&request(21, 8)));
+        assert!(!grant.try_grant(&request(12, 7)));
+        sleep(GRANT_TIMEOUT / 2).await;
+        assert!(grant.try_grant(&request(12, 7)), "repeating a request must not extend the grant");
+    }
+}
