@@ -258,6 +258,18 @@ async fn all_drills_leave_out_what_a_target_is_not_for() -> anyhow::Result<()> {
     assert_eq!(summary["drills"].as_array().map(Vec::len), Some(1));
     assert_eq!(summary["left_out"], page["left_out"]);
     assert_eq!(summary["left_out"][9]["why"], "restore is for others");
+
+    // The readiness report counts a skipped drill as not run.
+    let peer_ca = kept.0.join("pki/peer-ca.pem").display().to_string();
+    let period = ["readiness", "--peer-ca", &peer_ca, "--from", "yesterday", "--to", "2999-12-31"];
+    let done = drill_command(&period, &reports)?.output().await?;
+    assert_eq!(done.status.code(), Some(1), "{}", told(&done));
+    let readiness: Value = serde_json::from_slice(&done.stdout)?;
+    assert_eq!([&readiness["drills_passed"], &readiness["drills_failed"]], [1, 0]);
+    assert_eq!(readiness["not_run"].as_array().map(Vec::len), Some(10));
+    assert_eq!(readiness["source_reports"][0]["sha256"], page["newest_sha256"]);
+    assert_eq!(readiness["recovery_times"][0]["rto_ms_p99"], page["drills"][0]["rto_ms_p99"]);
+    refused(&["switchover", "--from", "today"], &reports, "belong to `drill readiness`").await?;
     Ok(())
 }
 

@@ -26,6 +26,7 @@ const LINES: &[&str] = &[
     "whoami",
     "inbox --days 90 --limit 100",
     "console --port 7181 --no-browser --reports drills --published-days days.csv",
+    "drill readiness --peer-ca ca.pem --from 2026-01-01 --to 2026-12-31 --out readiness.html",
     "console --wall settlement --listen 0.0.0.0:7443 --tls-cert w.pem --tls-key w.key --wall-key k",
     "explain",
     "explain CASH_SHORT",

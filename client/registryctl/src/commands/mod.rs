@@ -47,7 +47,7 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         Command::Failover(command) => Box::pin(command.run(global)).await?,
         Command::Backup(command) => Box::pin(command.run(global)).await?,
         Command::Bridge(command) => Box::pin(command.run(global)).await?,
-        Command::Drill(command) => Box::pin(command.run()).await?,
+        Command::Drill(command) => Box::pin(command.run(global.lang)).await?,
         Command::Account(command) => Box::pin(command.run(global)).await?,
         Command::Bank(command) => Box::pin(command.run(global)).await?,
         Command::Cash(command) => Box::pin(command.run(global)).await?,

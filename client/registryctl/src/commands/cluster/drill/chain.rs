@@ -68,6 +68,19 @@ pub(super) struct VerifiedChain {
     /// The number of reports that carry a node's signature. The first release did not sign reports.
     pub(super) signed: usize,
     pub(super) newest_sha256: String,
+    /// The names of the reports' files, oldest first.
+    pub(super) files: Vec<String>,
+}
+
+impl VerifiedChain {
+    /// Fails if a hash is given and the newest report has a different hash.
+    pub(super) fn require_newest(&self, newest: Option<&str>) -> Result<()> {
+        let before = &self.newest_sha256;
+        if let Some(newest) = newest.filter(|newest| !newest.eq_ignore_ascii_case(before)) {
+            bail!(broken(format!("the newest report has the hash {before}, not {newest}")));
+        }
+        Ok(())
+    }
 }
 
 impl ReportStore {
@@ -150,10 +163,7 @@ pub(super) fn verify(
     authority: Option<&PeerAuthority>,
 ) -> Result<VerifiedChain> {
     let verified = follow(folder, authority, |_, _, _| {})?;
-    let before = &verified.newest_sha256;
-    if let Some(newest) = newest.filter(|newest| !newest.eq_ignore_ascii_case(before)) {
-        bail!(broken(format!("the newest report has the hash {before}, not {newest}")));
-    }
+    verified.require_newest(newest)?;
     Ok(verified)
 }
 
@@ -171,7 +181,7 @@ pub(super) fn follow(
     let text = String::from_utf8(bytes)
         .map_err(|error| broken(format!("{}: the chain is damaged: {error}", path.display())))?;
     let mut before = NO_PREVIOUS_HASH.to_owned();
-    let (mut reports, mut signed) = (0, 0);
+    let (mut files, mut signed) = (Vec::new(), 0);
     for (number, line) in text.lines().enumerate() {
         let place = || Place(format!("line {} of {}", number + 1, path.display()));
         let (link, report) = checked(folder, line, &before).with_context(place)?;
@@ -180,10 +190,10 @@ pub(super) fn follow(
         let is_signed = is_signed.with_context(place)?;
         take(&link.sha256, report, is_signed);
         signed += usize::from(is_signed);
-        reports += 1;
+        files.push(link.file);
         before = link.sha256;
     }
-    Ok(VerifiedChain { reports, signed, newest_sha256: before })
+    Ok(VerifiedChain { reports: files.len(), signed, newest_sha256: before, files })
 }
 
 /// Validates one line of the chain against its files. Returns the line and the report.
@@ -243,7 +253,7 @@ fn plain_file(folder: &Path, name: &str) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn broken(text: String) -> anyhow::Error {
+pub(super) fn broken(text: String) -> anyhow::Error {
     let hint =
         "restore the folder from your archive of reports, or start a new folder with --reports";
     Coded { reason: "REPORT_BROKEN", text, hint }.into()
@@ -255,7 +265,7 @@ fn not_signed(file: &str, error: &anyhow::Error) -> anyhow::Error {
     Coded { reason: "REPORT_BROKEN", text: format!("{file}: {error:#}"), hint }.into()
 }
 
-fn sha256(bytes: &[u8]) -> String {
+pub(super) fn sha256(bytes: &[u8]) -> String {
     hex(&Sha256::digest(bytes))
 }
 

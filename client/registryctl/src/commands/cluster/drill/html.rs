@@ -70,7 +70,7 @@ fn put(out: &mut String, text: &str) {
     out.push_str(text);
 }
 
-fn escaped(text: &str) -> String {
+pub(super) fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 

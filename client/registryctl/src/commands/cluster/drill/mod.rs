@@ -13,6 +13,7 @@ mod disks;
 mod drills;
 mod html;
 mod local;
+mod readiness;
 mod record;
 mod rehearsal;
 mod report;
@@ -40,6 +41,7 @@ use self::chain::{LeftOut, ReportStore};
 use self::conditions::Conditions;
 use self::drills::Drill;
 use self::local::Local;
+use self::readiness::{Evidence, ReadinessOptions};
 use self::report::DrillReport;
 use self::session::Session;
 pub(crate) use self::session::now_ms;
@@ -47,6 +49,7 @@ use self::target::Target;
 use crate::commands::common::stop::stop_asked;
 use crate::duration::Period;
 use crate::exit::{self, Alarm, Coded, Usage};
+use crate::language::Language;
 use crate::output::{self, Page, Record};
 
 /// The layouts that can be drilled. A report's file name includes its layout.
@@ -91,17 +94,19 @@ pub(crate) struct DrillCommand {
     /// Prometheus rule file to evaluate. Default: the rules that are shipped with this release.
     #[arg(long, value_name = "FILE")]
     alert_rules: Option<PathBuf>,
-    /// For `drill verify`: hash that the newest report must have. Each drill prints the hash of its
-    /// report.
+    /// For `drill verify` and `drill readiness`: hash that the newest report must have. Each drill
+    /// prints the hash of its report.
     #[arg(long, value_name = "SHA256")]
     newest: Option<String>,
-    /// For `drill verify`: PEM file of a peer CA. The reports must be signed by nodes that this CA
-    /// has certified.
+    /// For `drill verify` and `drill readiness`: PEM file of a peer CA. The reports must be signed
+    /// by nodes that this CA has certified.
     ///
-    /// Default: the CA included in each report, because the CA of a local cluster is deleted with
-    /// the cluster.
+    /// `drill readiness` requires it. Without it, `drill verify` uses the CA included in each
+    /// report, because the CA of a local cluster is deleted with the cluster.
     #[arg(long, value_name = "FILE")]
     peer_ca: Option<PathBuf>,
+    #[command(flatten)]
+    readiness: ReadinessOptions,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,6 +114,7 @@ enum DrillChoice {
     One(Drill),
     All,
     Verify,
+    Readiness,
 }
 
 fn what() -> impl TypedValueParser<Value = DrillChoice> {
@@ -117,12 +123,14 @@ fn what() -> impl TypedValueParser<Value = DrillChoice> {
     let more = [
         value("all", "Run all drills, one after the other"),
         value("verify", "Verify the stored reports without running a drill"),
+        value("readiness", "Sum up the signed reports of a period for the regulator"),
     ];
     PossibleValuesParser::new(drills.into_iter().chain(more)).map(|name| {
         let drill = Drill::ALL.into_iter().find(|drill| drill.name() == name);
         match drill {
             Some(drill) => DrillChoice::One(drill),
             None if name == "all" => DrillChoice::All,
+            None if name == "readiness" => DrillChoice::Readiness,
             None => DrillChoice::Verify,
         }
     })
@@ -151,8 +159,12 @@ enum Outcome {
 }
 
 impl DrillCommand {
-    pub(crate) async fn run(&self) -> Result<Page> {
+    pub(crate) async fn run(&self, lang: Option<Language>) -> Result<Page> {
+        if self.drill != DrillChoice::Readiness {
+            self.readiness.require_absent()?;
+        }
         let drills = match self.drill {
+            DrillChoice::Readiness => return self.readiness.run(&self.evidence(), lang),
             DrillChoice::Verify => return self.verify(),
             DrillChoice::One(drill) => vec![drill],
             DrillChoice::All => Drill::ALL.to_vec(),
@@ -352,6 +364,11 @@ impl DrillCommand {
 
     fn round_trip_ms(&self) -> u64 {
         self.rtt.map_or(self.rtt_ms, |rtt| rtt.ms().unsigned_abs())
+    }
+
+    fn evidence(&self) -> Evidence<'_> {
+        let (peer_ca, newest) = (self.peer_ca.as_deref(), self.newest.as_deref());
+        Evidence { folder: &self.reports, peer_ca, newest }
     }
 
     fn verify(&self) -> Result<Page> {

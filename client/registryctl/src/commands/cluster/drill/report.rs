@@ -12,7 +12,7 @@ use super::target::Target;
 use crate::output;
 
 /// The version of the report format.
-const FORMAT: u32 = 1;
+pub(super) const FORMAT: u32 = 1;
 
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct DrillReport {

@@ -160,7 +160,7 @@ impl Serialize for Sorted<'_> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use std::path::Path;
 
     use registry_client::attestation::ATTESTATION_PURPOSE;
@@ -181,9 +181,10 @@ mod tests {
     }
 
     /// Builds the attestation that node sh-1 would return, according to `docs/formats.md`.
-    fn attested(pki: &Path, document_sha256: [u8; 32]) -> SignedDocument {
+    fn attested(pki: &Path, cluster_id: &str, document_sha256: [u8; 32]) -> SignedDocument {
         let said = Attestation {
             format: 1,
+            cluster_id: cluster_id.to_owned(),
             node_id: 11,
             node_name: "sh-1".to_owned(),
             log_index: 7,
@@ -220,11 +221,16 @@ mod tests {
         let mut report = json!({
             "target": target, "rto_ms_p99": 900, "sessions": [{ "digests": [digest] }],
         });
-        let document = attested(&pki, report_sha256(&report).expect("an object"));
-        let pem = std::fs::read_to_string(pki.join("peer-ca.pem")).expect("an authority");
-        let signature = Signature::read(&document, &authority(&pki), &pem).expect("its node");
-        report[KEY] = serde_json::to_value(signature).expect("encoded");
+        sign(&pki, "", &mut report);
         (folder, report)
+    }
+
+    /// Adds the signature of node sh-1 to a report.
+    pub(crate) fn sign(pki: &Path, cluster_id: &str, report: &mut Value) {
+        let document = attested(pki, cluster_id, report_sha256(report).expect("an object"));
+        let pem = std::fs::read_to_string(pki.join("peer-ca.pem")).expect("an authority");
+        let signature = Signature::read(&document, &authority(pki), &pem).expect("its node");
+        report[KEY] = serde_json::to_value(signature).expect("encoded");
     }
 
     fn refused(report: &Value, authority: Option<&PeerAuthority>) -> String {
