@@ -1,8 +1,11 @@
 //! Serves this node's metrics in the Prometheus text format, over plain HTTP on a separate port.
 //!
-//! The only market data exposed are call counts by method and whether a day is late or disputed.
+//! The only market data exposed are call counts by method, and the state and trade counts of the
+//! latest settlement day.
+//!
 //! Process supervisors use `/serving` on the same port to check the node's health.
 
+mod day;
 mod text;
 
 use std::collections::VecDeque;

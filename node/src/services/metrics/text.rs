@@ -1,4 +1,5 @@
-//! Renders the metrics. The rules in `deploy/prometheus` refer to them by name.
+//! Renders the metrics. The rules in `deploy/prometheus` and the dashboards in `deploy/grafana`
+//! refer to them by name.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -12,27 +13,27 @@ use crate::services::rpc::requests::{BOUNDS, Requests};
 
 /// A writer for the Prometheus text format. It is written by hand because it needs only 17 lines,
 /// whereas `prometheus-client` 0.26 would add three crates.
-struct Text(String);
+pub(super) struct Text(String);
 
 impl Text {
     /// Writes the HELP and TYPE lines that precede a metric's samples.
-    fn about(&mut self, kind: &str, name: &str, help: &str) {
+    pub(super) fn about(&mut self, kind: &str, name: &str, help: &str) {
         // Writing to a String cannot fail.
         let _ = write!(self.0, "# HELP registry_{name} {help}\n# TYPE registry_{name} {kind}\n");
     }
 
-    fn line(&mut self, name: &str, labels: &str, value: f64) {
+    pub(super) fn line(&mut self, name: &str, labels: &str, value: f64) {
         let _ = writeln!(self.0, "registry_{name}{labels} {value}");
     }
 
     /// Writes a metric with one unlabelled sample, in its base unit.
-    fn put(&mut self, kind: &str, name: &str, help: &str, value: f64) {
+    pub(super) fn put(&mut self, kind: &str, name: &str, help: &str, value: f64) {
         self.about(kind, name, help);
         self.line(name, "", value);
     }
 }
 
-fn flag(value: bool) -> f64 {
+pub(super) fn flag(value: bool) -> f64 {
     if value { 1.0 } else { 0.0 }
 }
 
@@ -51,7 +52,10 @@ pub(super) async fn of(
 ) -> String {
     let raft = replica.status();
     let alarms = alarms::of(config, certificates, quotas, replica, &raft).await;
-    let applied = replica.ledger().read().await.log_index;
+    let (applied, last_day) = {
+        let state = replica.ledger().read().await;
+        (state.log_index, state.ledger.last_day())
+    };
     let mut text = Text(String::new());
     text.about("gauge", "node_info", "Identity and version of this node.");
     let node = &config.node;
@@ -68,6 +72,7 @@ pub(super) async fn of(
     of_cluster(&mut text, replica, &raft, applied);
     of_node(&mut text, config, certificates, started_at_ms);
     of_copies(&mut text, replica);
+    super::day::write(&mut text, last_day.as_ref());
     of_counters(&mut text, &raft);
     of_requests(&mut text, requests);
     of_quotas(&mut text, quotas);
