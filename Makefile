@@ -138,6 +138,13 @@ alerts: ## Tests the alert rules for Prometheus
 	@promtool=$$(.ci/setup-promtool) && $$promtool check rules deploy/prometheus/registry.rules.yml && \
 	  $$promtool test rules deploy/prometheus/registry.test.yml
 
+.PHONY: dashboards test-dashboards
+dashboards: ## Generates the Grafana dashboards from deploy/grafana/source
+	@deploy/grafana/run generate
+
+test-dashboards: $(if $(PROGRAMS),,build) ## Runs every query of the dashboards on a Prometheus that scrapes six nodes
+	@deploy/grafana/run test $(or $(PROGRAMS),$(BIN))
+
 dist: ## Builds a release's packages, archives and checksums in target/dist (PLATFORMS="linux-x86_64 linux-aarch64 windows-x86_64")
 	@.ci/dist $(PLATFORMS)
 
