@@ -8,6 +8,7 @@
 pub mod amount;
 pub mod attestation;
 pub mod backup;
+pub mod chain;
 pub mod compliance;
 pub mod dial;
 pub mod error;

@@ -135,9 +135,7 @@ fn request_id(text: &str) -> Result<String, String> {
 /// The commands and command groups.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Create and renew TLS certificates for trials, without contacting a node.
-    ///
-    /// Never use them in production.
+    /// Request, sign, renew and revoke TLS certificates, without contacting a node.
     #[command(subcommand)]
     Pki(PkiCommand),
     /// Save clusters and identities under names, for use with --context.

@@ -18,6 +18,11 @@ fn the_definition_is_sound() {
 }
 
 const LINES: &[&str] = &[
+    "pki request --role node --name sh-1 --id 11 --dir tls --out requests --new-key",
+    "pki sign requests --dir pki --holders holders.txt --create-ca",
+    "pki sign firm-17.request --dir pki --role firm --name 17 --openssl-client ca.cnf",
+    "pki accept firm-17.reply --client-ca client-ca.pem --save-context work",
+    "pki inventory pki ca --expiring-within 30",
     "pki init --out pki",
     "pki init --out pki --node 11:sh-1 --node 21:wh-1",
     "pki issue --dir pki --role bank --name 102",

@@ -227,6 +227,9 @@ pub(crate) fn only_looks(command: &Command) -> bool {
         command,
         Command::Pki(
             PkiCommand::Init(_)
+                | PkiCommand::Request(_)
+                | PkiCommand::Sign(_)
+                | PkiCommand::Accept(_)
                 | PkiCommand::Issue(_)
                 | PkiCommand::Renew(_)
                 | PkiCommand::ReplaceAuthority(_)

@@ -6,7 +6,7 @@ use rcgen::string::Ia5String;
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateRevocationListParams, DistinguishedName,
     DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose,
-    RevokedCertParams, SanType,
+    PublicKeyData, RevokedCertParams, SanType,
 };
 use time::{Duration, OffsetDateTime};
 
@@ -90,13 +90,17 @@ impl Authority {
         key: KeyPair,
         days: i64,
     ) -> Result<Pair, PkiError> {
-        let mut params = params(subject.common_name, days);
-        let uri = Ia5String::try_from(subject.uri.as_str())?;
-        params.subject_alt_names = vec![SanType::URI(uri)];
-        if let Some(dns_name) = &subject.dns_name {
-            let dns_name = Ia5String::try_from(dns_name.as_str())?;
-            params.subject_alt_names.push(SanType::DnsName(dns_name));
-        }
+        Ok(Pair { cert_pem: self.certify(subject, &key, days)?, key_pem: key.serialize_pem() })
+    }
+
+    /// Issues a certificate for a public key, and returns it in PEM.
+    pub(super) fn certify(
+        &self,
+        subject: &Subject<'_>,
+        key: &impl PublicKeyData,
+        days: i64,
+    ) -> Result<String, PkiError> {
+        let mut params = subject.params(days)?;
         params.is_ca = IsCa::ExplicitNoCa;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = match subject.usage {
@@ -106,8 +110,21 @@ impl Authority {
             }
         };
         params.use_authority_key_identifier_extension = true;
-        let cert_pem = params.signed_by(&key, &self.issuer)?.pem();
-        Ok(Pair { cert_pem, key_pem: key.serialize_pem() })
+        Ok(params.signed_by(key, &self.issuer)?.pem())
+    }
+}
+
+impl Subject<'_> {
+    /// Returns the parameters of a certificate or a signing request with this subject's names.
+    pub(super) fn params(&self, days: i64) -> Result<CertificateParams, PkiError> {
+        let mut params = params(self.common_name, days);
+        let uri = Ia5String::try_from(self.uri.as_str())?;
+        params.subject_alt_names = vec![SanType::URI(uri)];
+        if let Some(dns_name) = &self.dns_name {
+            let dns_name = Ia5String::try_from(dns_name.as_str())?;
+            params.subject_alt_names.push(SanType::DnsName(dns_name));
+        }
+        Ok(params)
     }
 }
 

@@ -1,4 +1,4 @@
-//! A PKI for development: two CAs, two TLS certificates per node and one per user.
+//! The registry's PKI: two CAs, two TLS certificates per node and one per user.
 //!
 //! ```text
 //! client-ca.{pem,key}  peer-ca.{pem,key}
@@ -10,14 +10,20 @@
 //! users/<role>-<name>.{pem,key}
 //! ```
 //!
-//! This PKI is for development and tests. A production registry uses its own CAs, whose
-//! certificates only need to contain the same names.
+//! [`init`] and the `issue` functions create every private key in this folder, which suits trials
+//! and tests. In production each holder creates its own keys and sends a [`SigningRequest`]. The
+//! folder then has the holders' certificates but not their keys. If the organisation's own CAs
+//! sign, the folder has no CA keys either.
 
+mod applicant;
+mod certificates;
 mod history;
+mod inventory;
 mod issue;
 mod renew;
 mod revoke;
 mod signing_keys;
+mod signing_request;
 #[cfg(test)]
 mod tests;
 
@@ -25,6 +31,9 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+pub use applicant::Applicant;
+pub use certificates::Certificates;
+pub use inventory::{Inventory, InventoryEntry, inventory};
 use issue::{Authority, Subject, Usage};
 pub use renew::{
     AuthorityOf, Issued, Renewal, forget_authority, list, renew_display, renew_later, renew_node,
@@ -32,6 +41,7 @@ pub use renew::{
 };
 pub use revoke::{revoke_node, revoke_user};
 pub use signing_keys::{add_signing_keys, new_signing_key};
+pub use signing_request::{SigningRequest, new_tls_key, public_key_of};
 
 /// The banks for which [`Layout::dual_city`] creates users: the interbank codes of the sample day's
 /// settlement banks.
@@ -285,13 +295,19 @@ fn write_user(
     role: Role,
     name: &str,
 ) -> Result<PathBuf, PkiError> {
+    check_number(role, name)?;
+    write_holder(dir, client_ca, role.as_str(), name)
+}
+
+/// Checks that the holder of a numbered role is named by its number.
+fn check_number(role: Role, name: &str) -> Result<(), PkiError> {
     // A firm's representative is named `<account>-<person>`.
     let representative =
         name.split_once('-').filter(|(_, who)| role == Role::Firm && !who.is_empty());
     if role.is_numbered() && !is_number(representative.map_or(name, |(account, _)| account)) {
         return Err(PkiError::Number { role: role.as_str(), name: name.to_owned() });
     }
-    write_holder(dir, client_ca, role.as_str(), name)
+    Ok(())
 }
 
 fn write_holder(
@@ -312,7 +328,7 @@ fn write_holder(
 fn node(id: u64, name: &str, port: AuthorityOf) -> Subject<'_> {
     let dns_name = match port {
         AuthorityOf::Client => crate::SERVER_NAME.to_owned(),
-        AuthorityOf::Peer => format!("node-{id}.carbon-registry"),
+        AuthorityOf::Peer => registry_core::chain::peer_name(id),
     };
     Subject {
         common_name: name,
@@ -325,6 +341,11 @@ fn node(id: u64, name: &str, port: AuthorityOf) -> Subject<'_> {
 fn user<'a>(role: &str, name: &str, common_name: &'a str) -> Subject<'a> {
     let uri = spiffe(role, name);
     Subject { common_name, uri, dns_name: None, usage: Usage::Client }
+}
+
+/// Returns the error for a file with unusable content.
+fn unusable(path: &Path, why: impl Into<String>) -> PkiError {
+    PkiError::File { path: path.to_owned(), cause: std::io::Error::other(why.into()) }
 }
 
 /// Returns whether the name is a positive decimal number without a sign or leading zeros.

@@ -4,15 +4,13 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use rcgen::KeyPair;
+use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, UnixTime};
-use webpki::{EndEntityCert, KeyUsage, anchor_from_trusted_cert};
 
 use super::issue::{Authority, LEAF_DAYS, Subject};
-use super::{PkiError, Role, checked, history, node, revoke, user, write_new};
+use super::{Certificates, PkiError, Role, checked, history, node, revoke, user, write_new};
 use registry_core::holder::{self, Holder};
 
 /// Selects one of the two CAs.
@@ -237,22 +235,9 @@ fn of_file(dir: &Path, path: PathBuf, of: AuthorityOf) -> Result<Option<Issued>,
         return Ok(None);
     }
     let holder = holder_in(&path)?;
-    let by_former = !is_by(&certificate(&path)?, &certificate(&of.file(dir, "pem"))?, &holder);
+    let current = Certificates::from_der(certificate(&of.file(dir, "pem"))?);
+    let by_former = !Certificates::read(&path)?.is_below(&current);
     Ok(Some(Issued { path, holder, of, by_former }))
-}
-
-/// Returns whether this CA signed the certificate, even if the certificate has since expired.
-fn is_by(leaf: &CertificateDer<'_>, authority: &CertificateDer<'_>, holder: &Holder) -> bool {
-    let last_ms = u64::try_from(holder.expires_at_ms).unwrap_or(0);
-    let at = UnixTime::since_unix_epoch(Duration::from_millis(last_ms));
-    let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
-    let (Ok(leaf), Ok(anchor)) =
-        (EndEntityCert::try_from(leaf), anchor_from_trusted_cert(authority))
-    else {
-        return false;
-    };
-    let usage = KeyUsage::client_auth();
-    leaf.verify_for_usage(algorithms.all, &[anchor], &[], at, usage, None, None).is_ok()
 }
 
 pub(super) fn certificate(path: &Path) -> Result<CertificateDer<'static>, PkiError> {

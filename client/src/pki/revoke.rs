@@ -1,4 +1,4 @@
-//! Revocation lists of the development CAs. Each list is stored next to its CA file.
+//! Revocation lists of the built-in CAs. Each list is stored next to its CA file.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};

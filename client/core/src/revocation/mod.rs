@@ -13,7 +13,8 @@ use webpki::RawPublicKeyEntity;
 
 /// Whether `signature` is a signature of `message` by the key in a DER `SubjectPublicKeyInfo`,
 /// with any algorithm that TLS accepts for that type of key.
-fn is_signed_by(public_key: &[u8], message: &[u8], signature: &[u8]) -> bool {
+#[must_use]
+pub fn is_signed_by(public_key: &[u8], message: &[u8], signature: &[u8]) -> bool {
     let public_key = SubjectPublicKeyInfoDer::from(public_key);
     let Ok(key) = RawPublicKeyEntity::try_from(&public_key) else { return false };
     let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;

@@ -38,7 +38,7 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         return Err(Usage(text.to_owned()).into());
     }
     let page = match &cli.command {
-        Command::Pki(command) => command.run()?,
+        Command::Pki(command) => command.run(global)?,
         Command::Context(command) => command.run(global)?,
         Command::Whoami => local::whoami::run(global)?,
         Command::Inbox(command) => Box::pin(command.run(global)).await?,

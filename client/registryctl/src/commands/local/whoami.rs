@@ -93,8 +93,10 @@ mod tests {
         let (folder, cli) = (dir.path().display(), |line: String| Cli::parse_from(line.split(' ')));
         for verb in ["issue", "renew"] {
             let line = format!("registryctl pki {verb} --dir {folder} --role firm --name 17-a");
-            let Command::Pki(command) = cli(line).command else { panic!("no pki") };
-            command.run().expect(verb);
+            let Cli { command: Command::Pki(command), global } = cli(line) else {
+                panic!("no pki")
+            };
+            command.run(&global).expect(verb);
         }
         let global = cli(format!("registryctl whoami --identity {folder}/firm-17-a")).global;
         let told = run(&global).expect("an answer").json();

@@ -1,23 +1,62 @@
-//! `pki`: creates and manages TLS certificates for development.
+//! `pki`: creates and manages TLS certificates.
+
+#![expect(
+    deprecated,
+    reason = "age deprecates X25519, but a post-quantum recipient is too long for a request's \
+              subject, and the Ed25519 key that it protects is not post-quantum either"
+)]
+
+mod accept;
+mod approved;
+mod external;
+mod files;
+mod holders;
+mod inventory;
+mod reply;
+mod request;
+mod sign;
+#[cfg(test)]
+mod tests;
+mod trust;
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand, ValueEnum};
 use registry_client::pki::{self, AuthorityOf, LaterRole, Layout, Renewal, Role};
 
+use crate::args::Global;
 use crate::exit::Usage;
 use crate::language::titled;
 use crate::output::{Page, Record};
 
-/// Development certificates; never for production.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PkiCommand {
+    /// Create your private keys and a request for TLS certificates.
+    ///
+    /// Run it on the computer that will use the keys. Existing keys are kept, so you can repeat the
+    /// command. The request file contains no secret.
+    Request(request::Request),
+    /// Sign the requests of approved holders, and write a reply for each holder.
+    ///
+    /// You decide each holder's role and name, and only the public key is taken from a request. The
+    /// built-in CAs or your organisation's CAs sign. With --endpoints and --cluster-id, a user's
+    /// reply also sets up a context.
+    Sign(Box<sign::Sign>),
+    /// Check a reply against your keys and the expected CAs, and install its certificates.
+    ///
+    /// A running node loads the files without a restart. For a user, the command also saves a
+    /// context if the reply has the nodes' addresses.
+    Accept(accept::Accept),
+    /// List the TLS certificates of any CA with their holders, expiry and status.
+    Inventory(inventory::Inventory),
     /// Create a folder with TLS certificates for all nodes and users.
     ///
     /// Nothing is overwritten. The folder contains `client-ca`, `peer-ca`, `nodes/NAME/client`,
     /// `nodes/NAME/peer` and `users/ROLE-NAME`, each as `.pem` and `.key`. A user's --identity is
     /// `FOLDER/ROLE-NAME`.
+    ///
+    /// All private keys are created in this one folder. For production, use `pki request` instead.
     Init(Init),
     /// Issue a TLS certificate for one user or node; overwrites nothing.
     Issue(Issue),
@@ -199,7 +238,8 @@ fn node(text: &str) -> Result<(u64, String), String> {
 }
 
 impl PkiCommand {
-    pub(crate) fn run(&self) -> Result<Page> {
+    pub(crate) fn run(&self, global: &Global) -> Result<Page> {
+        self.check_keys_are_here()?;
         if cfg!(windows) && matches!(self, Self::Init(_) | Self::Issue(_)) {
             crate::output::note(
                 "new keys are encrypted for your Windows account: to create keys for nodes or for \
@@ -207,6 +247,10 @@ impl PkiCommand {
             );
         }
         match self {
+            Self::Request(request) => request.run(),
+            Self::Sign(sign) => sign.run(global),
+            Self::Accept(accept) => accept.run(global),
+            Self::Inventory(inventory) => inventory.run(),
             Self::Init(init) => init.run(),
             Self::Issue(issue) => issue.run(),
             Self::Renew(renew) => renew.run(),
@@ -224,6 +268,36 @@ impl PkiCommand {
                 &pki::forget_authority(&asked.dir, asked.of.authority())?,
             ),
         }
+    }
+
+    /// Explains why a command cannot work in a folder that `pki sign` filled, which has no keys of
+    /// holders, and possibly no keys of CAs.
+    fn check_keys_are_here(&self) -> Result<()> {
+        let dir = match self {
+            Self::Issue(Issue { holder, .. })
+            | Self::Renew(Renew { holder, .. })
+            | Self::Revoke(holder) => &holder.dir,
+            Self::ReplaceAuthority(authority) => &authority.dir,
+            _ => return Ok(()),
+        };
+        let has_no_key = |pem: &Path| pem.exists() && !pem.with_extension("key").exists();
+        ensure!(
+            !trust::PORTS.iter().all(|port| has_no_key(&files::authority_file(dir, *port))),
+            "{} has no CA keys: if your organisation's CA signs, use `pki sign` and revoke at \
+             that CA, as `registryctl runbook certificates` describes",
+            dir.display()
+        );
+        if let Self::Renew(Renew { holder: Holder { role, name, .. }, new_key: false, .. }) = self
+            && let Ok(holder) =
+                holders::applicant(*role, name, (*role == IssueRole::Node).then_some(1))
+        {
+            ensure!(
+                !has_no_key(&holder.file_in(dir, AuthorityOf::Client)),
+                "the holder's private key is not in this folder: renew the certificate from the \
+                 holder's request, with `pki sign --renew`"
+            );
+        }
+        Ok(())
     }
 }
 
