@@ -11,7 +11,7 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, TrustAnchor, UnixTime};
 use webpki::{EndEntityCert, KeyUsage, anchor_from_trusted_cert};
 
-use crate::holder;
+use crate::{chain, holder};
 
 /// Why a document's node signature is not valid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -162,6 +162,9 @@ pub fn verify(
     }
     let holder = holder::from_der(&leaf).map_err(refused)?;
     match (holder.role.as_str(), holder.name.parse()) {
+        ("node", Ok(_)) if !chain::is_for_peer_port(&leaf) => {
+            Err(refused("the certificate is not a node's certificate for the peer port".to_owned()))
+        }
         ("node", Ok(node_id)) => Ok(Signer { node_id, signed_at_ms: document.signed_at_ms }),
         _ => Err(refused(format!(
             "the certificate belongs to {}/{}, not to a node",

@@ -98,8 +98,10 @@ impl Identity {
         let text = crate::pem::decode(&bytes);
         let bytes = if text.contains("-----BEGIN") { text.into_bytes() } else { bytes };
         let lists = RevocationList::parse_file(&bytes).map_err(|error| unusable(&error))?;
-        let authorities: Vec<_> =
-            CertificateDer::pem_slice_iter(self.ca_pem.as_bytes()).flatten().collect();
+        let [mut authorities, chain]: [Vec<_>; 2] = [&self.ca_pem, &self.cert_pem]
+            .map(|pem| CertificateDer::pem_slice_iter(pem.as_bytes()).flatten().collect());
+        // The CA file may have only the root, while an intermediate CA signs the list.
+        authorities.extend(registry_core::chain::issuers(&chain, &authorities));
         if let Some(list) = lists.iter().find(|list| list.signer(&authorities).is_none()) {
             let issuer = list.issuer_name();
             return Err(unusable(&format!(

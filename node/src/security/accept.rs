@@ -91,6 +91,13 @@ async fn handshake(
                 );
                 return None;
             }
+            if port == Port::Peer && !in_use.peer_rules().admit_caller(chain) {
+                tracing::warn!(
+                    ?from,
+                    "refused a connection to the peer port with a certificate for the client port"
+                );
+                return None;
+            }
             certificates.opened(port, connection, chain.to_vec());
             Some(secured)
         }

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
+use registry_core::chain::{self, ClientOnlyIssuers, peer_name};
 use registry_core::dial::HTTP_2;
 use registry_core::revocation::{Revoked, UnlessRevoked};
 use registry_proto::registry::{CertificateAuthority, ServedCertificate};
@@ -27,13 +28,14 @@ use sha2::{Digest as _, Sha256};
 use x509_parser::prelude::{FromDer as _, Validity, X509Certificate};
 
 use super::open::{ClosableConnection, OpenConnections};
+use super::peer_port::{DialledPeer, PeerRules};
 use super::policy::Port;
 use super::revocation::{
     AcceptedLists, ListStore, OfferedLists, list_file, read_optional, read_stored,
 };
 use super::tls::{
     TlsError, certificate_pem, certificates, check_name, check_own_certificates,
-    check_peer_certificate, key_pem, not_pem, peer_name,
+    check_peer_certificate, key_pem, not_pem,
 };
 use crate::config::{Config, TlsConfig};
 use crate::env::{Hangups, blocking, now_ms};
@@ -118,6 +120,12 @@ pub(crate) struct InUse {
     pub(crate) revoked: Arc<Revoked>,
     server: Arc<ServerConfig>,
     authorities: Vec<CertificateDer<'static>>,
+    /// The CAs above this node's certificate, from the certificate file and the CA file.
+    issuers: Vec<CertificateDer<'static>>,
+    /// The CAs whose certificates the peer port refuses. Empty on the client port.
+    client_only: ClientOnlyIssuers,
+    /// When a CA must have been replaced, in seconds since 1970-01-01 UTC.
+    authority_end_s: Option<i64>,
     validity: Validity,
     files_sha256: [u8; 32],
 }
@@ -156,7 +164,24 @@ impl Certificates {
     fn of_ports(config: &Config, ports: &[Port], data_dir: &Path) -> Result<Self, TlsError> {
         let open = |port: &Port| OfPort::open(*port, config, data_dir);
         let ports = ports.iter().map(open).collect::<Result<_, _>>()?;
-        Ok(Self { ports, condition: OnceLock::new() })
+        let certificates = Self { ports, condition: OnceLock::new() };
+        certificates.exclude_client_issuers();
+        Ok(certificates)
+    }
+
+    /// Makes the peer port refuse the CAs that currently issue only for the client port.
+    fn exclude_client_issuers(&self) {
+        let peer = self.ports.iter().find(|of| of.port == Port::Peer);
+        let (Some(client), Some(peer)) = (self.of(Port::Client), peer) else { return };
+        let _lists = peer.lists.lock();
+        let before = peer.state.read().in_use.clone();
+        let client_only =
+            ClientOnlyIssuers::new(&client.authorities, &client.key.cert, &before.key.cert);
+        if client_only != before.client_only {
+            let number = before.number + 1;
+            peer.state.write().in_use =
+                Arc::new(InUse { number, client_only, ..(*before).clone() });
+        }
     }
 
     /// Sets a check that must pass before changed certificate files are loaded for the peer port.
@@ -207,6 +232,7 @@ impl Certificates {
     pub(super) fn look(&self) -> bool {
         let condition = self.condition.get();
         let is_changing = self.ports.iter().fold(false, |is, of_port| of_port.look(condition) | is);
+        self.exclude_client_issuers();
         self.check_list_files();
         self.end_connections(now_ms() / 1_000);
         is_changing
@@ -299,7 +325,7 @@ impl OfPort {
         let (tls, node_id) = (config.tls.clone(), config.node.id);
         let in_use = InUse::of(port, &tls, &Pems::read(port, &tls)?)?;
         let path = list_file(files(port, &tls).0);
-        let lists = AcceptedLists::load(path, &in_use.authorities, read_stored(data_dir, port))?;
+        let lists = AcceptedLists::load(path, &in_use.list_signers(), read_stored(data_dir, port))?;
         let in_use = Arc::new(InUse { revoked: lists.revoked().clone(), ..in_use });
         Ok(Self {
             port,
@@ -360,7 +386,7 @@ impl OfPort {
         let renewed = found.and_then(|pems| self.check(&pems, &before, condition));
         let mut lists = self.lists.lock();
         if let Ok(renewed) = &renewed {
-            lists.trust(&renewed.authorities);
+            lists.trust(&renewed.list_signers());
         }
         let mut state = self.state.write();
         match renewed {
@@ -406,7 +432,7 @@ impl OfPort {
         if let Some(condition) = condition.filter(|_| self.port == Port::Peer) {
             condition().map_err(TlsError::StillNeeded)?;
         }
-        Ok(renewed)
+        Ok(InUse { client_only: before.client_only.clone(), ..renewed })
     }
 
     fn alarms(&self, now_s: i64) -> Vec<(Concern, String)> {
@@ -434,9 +460,7 @@ impl OfPort {
             };
             alarms.push((Concern::Ends, text));
         }
-        // During a CA rotation the file has both the old and the new CA, so use the latest expiry.
-        let ends = state.in_use.authorities.iter().filter_map(|der| Some(validity(der)?.not_after));
-        let last = ends.map(|end| end.timestamp()).max();
+        let last = state.in_use.authority_end_s;
         if let Some(left_s) =
             last.map(|end_s| end_s - now_s).filter(|left| *left < AUTHORITY_LEFT_S)
         {
@@ -533,6 +557,7 @@ impl InUse {
         let key = any_supported_type(&key).map_err(|error| unusable(key_path, &error))?;
         let validity = chain.first().and_then(|leaf| validity(leaf));
         let validity = validity.ok_or_else(|| not_pem(path, "certificate"))?;
+        let issuers = chain::issuers(&chain, &authorities);
         let key = CertifiedKey::new(chain, key);
         match key.keys_match() {
             // For some key types, rustls cannot check that the key matches the certificate.
@@ -553,10 +578,23 @@ impl InUse {
             key,
             roots,
             revoked: Arc::default(),
+            authority_end_s: authority_end_s(&authorities, &issuers),
             authorities,
+            issuers,
+            client_only: ClientOnlyIssuers::default(),
             validity,
             files_sha256: pems.sha256(),
         })
+    }
+
+    /// Returns the CAs whose revocation lists this port can verify. They include an intermediate CA
+    /// that is only in this node's certificate file.
+    fn list_signers(&self) -> Vec<CertificateDer<'static>> {
+        [&self.authorities[..], &self.issuers].concat()
+    }
+
+    pub(super) fn peer_rules(&self) -> PeerRules {
+        PeerRules { authorities: self.authorities.clone(), client_only: self.client_only.clone() }
     }
 
     fn is_good_now(&self) -> bool {
@@ -585,17 +623,20 @@ impl InUse {
         &self,
         node_id: u64,
     ) -> anyhow::Result<(Arc<ClientConfig>, ServerName<'static>)> {
-        let provider = Arc::new(default_provider());
-        let usual =
-            WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider.clone());
-        let verifier = UnlessRevoked { usual: usual.build()?, revoked: self.revoked.clone() };
-        let mut config = ClientConfig::builder_with_provider(provider)
+        let mut config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
             .with_safe_default_protocol_versions()?
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(verifier))
+            .with_custom_certificate_verifier(Arc::new(self.peer_verifier()?))
             .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(self.key.clone())));
         config.alpn_protocols.push(HTTP_2.to_vec());
         Ok((Arc::new(config), ServerName::try_from(peer_name(node_id))?))
+    }
+
+    fn peer_verifier(&self) -> anyhow::Result<UnlessRevoked> {
+        let provider = Arc::new(default_provider());
+        let usual = WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider);
+        let usual = Arc::new(DialledPeer { usual: usual.build()?, rules: self.peer_rules() });
+        Ok(UnlessRevoked { usual, revoked: self.revoked.clone() })
     }
 }
 
@@ -612,6 +653,19 @@ fn server_config(
         .with_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
     config.alpn_protocols.push(HTTP_2.to_vec());
     Ok(config)
+}
+
+/// Returns when the first needed CA expires.
+///
+/// During a rotation the CA file has both the old and the new CA, so its latest expiry counts. An
+/// intermediate CA above this node's certificate always counts, because its root expires later.
+fn authority_end_s(
+    authorities: &[CertificateDer<'_>],
+    issuers: &[CertificateDer<'_>],
+) -> Option<i64> {
+    let end_s = |der: &CertificateDer<'_>| Some(validity(der)?.not_after.timestamp());
+    let intermediates = issuers.iter().filter(|der| !chain::is_issued_by(der, der));
+    intermediates.filter_map(end_s).chain(authorities.iter().filter_map(end_s).max()).min()
 }
 
 fn validity(der: &[u8]) -> Option<Validity> {

@@ -228,3 +228,91 @@ fn a_certificate_in_use_that_ends_soon_is_an_alarm() {
     assert!(told(-1).contains("has expired"), "{}", told(-1));
     assert!(!told(31).contains("certificate in use"), "{}", told(31));
 }
+
+/// An organisation whose client CA and peer CA are below one root.
+struct Organisation {
+    root: Authority,
+    clients: Authority,
+    peers: Authority,
+}
+
+impl Organisation {
+    /// Makes a node trust only the root on both ports. Its peer CA expires in 2100.
+    fn certifying(node: &Node) -> Self {
+        let root = Authority::new();
+        let (clients, peers) = (root.subordinate("clients"), root.subordinate_until("peers", 2100));
+        for (port, issuer, name) in
+            [("client", &clients, "carbon-registry"), ("peer", &peers, "node-11.carbon-registry")]
+        {
+            let holder = issuer.issue(&[OWN], &[name]);
+            node.write(&format!("{port}-ca.pem"), root.pem());
+            node.write(&format!("{port}.pem"), holder.certificate.pem() + &issuer.pem());
+            node.write(&format!("{port}.key"), holder.key.serialize_pem());
+        }
+        node.look();
+        assert!(node.certificates.alarms(0).is_empty());
+        Self { root, clients, peers }
+    }
+
+    /// Returns whether a port serves a caller with a certificate of `issuer` for these DNS names.
+    async fn is_served(&self, address: SocketAddr, issuer: &Authority, dns: &[&str]) -> bool {
+        let holder = issuer.issue(&[OWN], dns);
+        let mut roots = RootCertStore::empty();
+        roots.add(self.root.der().clone()).unwrap();
+        let chain = vec![holder.certificate.der().clone(), issuer.der().clone()];
+        let config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_root_certificates(roots)
+            .with_client_auth_cert(chain, holder.key.serialize_der().try_into().unwrap());
+        let name = "node-11.carbon-registry".try_into().unwrap();
+        let stream = TcpStream::connect(address).await.unwrap();
+        let connector = TlsConnector::from(Arc::new(config.unwrap()));
+        let mut stream = connector.connect(name, stream).await.unwrap();
+        stream.write_u8(1).await.is_ok() && stream.read_u8().await.is_ok()
+    }
+}
+
+#[tokio::test]
+async fn the_peer_port_refuses_client_certificates_even_below_a_shared_root() {
+    let node = Node::new();
+    let (organisation, address) = (Organisation::certifying(&node), node.serve(Port::Peer));
+    let Organisation { root, clients, peers } = &organisation;
+    let peer_name = ["node-11.carbon-registry"];
+    assert!(organisation.is_served(address, peers, &peer_name).await);
+    assert!(organisation.is_served(address, &root.subordinate("next peers"), &peer_name).await);
+    assert!(!organisation.is_served(address, clients, &["carbon-registry"]).await);
+    assert!(!organisation.is_served(address, clients, &peer_name).await);
+    assert!(!organisation.is_served(address, peers, &["carbon-registry"]).await);
+}
+
+#[test]
+fn a_dialled_node_must_not_have_a_certificate_of_the_client_ca() {
+    use rustls::client::danger::ServerCertVerifier as _;
+
+    let node = Node::new();
+    let organisation = Organisation::certifying(&node);
+    let verifier = node.certificates.of(Port::Peer).unwrap().peer_verifier().unwrap();
+    let is_accepted = |issuer: &Authority| {
+        let (holder, name) = (of_node_11(issuer), "node-11.carbon-registry".try_into().unwrap());
+        let (chain, now) = ([issuer.der().clone()], rustls::pki_types::UnixTime::now());
+        verifier.verify_server_cert(holder.certificate.der(), &chain, &name, &[], now).is_ok()
+    };
+    assert!(is_accepted(&organisation.peers));
+    assert!(!is_accepted(&organisation.clients));
+}
+
+#[test]
+fn an_expiring_intermediate_is_an_alarm_although_its_root_lasts() {
+    let node = Node::new();
+    let Organisation { root, peers, .. } = Organisation::certifying(&node);
+    let end_s = rcgen::date_time_ymd(2100, 1, 1).unix_timestamp();
+    for ca_file in [root.pem(), peers.pem() + &root.pem()] {
+        node.write("peer-ca.pem", ca_file);
+        node.look();
+        assert!(node.certificates.alarms(end_s - 91 * DAY_S).is_empty());
+        let alarms = node.certificates.alarms(end_s - 80 * DAY_S);
+        let expected = "the CA of the peer port expires in 80 days";
+        assert!(matches!(&alarms[..], [(_, text)] if text.contains(expected)), "{alarms:?}");
+    }
+}

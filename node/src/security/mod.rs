@@ -7,6 +7,7 @@ pub(crate) mod certificates;
 mod handshakes;
 pub(crate) mod identity;
 mod open;
+mod peer_port;
 pub(crate) mod policy;
 mod revocation;
 pub(crate) mod signed;

@@ -118,3 +118,15 @@ fn nothing_is_signed_with_a_key_that_its_certificate_is_not_of() {
     let refused = sign(&node.tls, PURPOSE, Vec::new()).expect_err("no pair");
     assert!(refused.to_string().contains("does not match the key"), "{refused}");
 }
+
+#[test]
+fn below_a_shared_root_only_a_certificate_for_the_peer_port_signs() {
+    let (root, uri) = (Authority::new(), "spiffe://carbon-registry/node/11");
+    let (node, issuer) = (Node::new(&root, uri, key()), root.subordinate("issuer"));
+    for (name, is_valid) in [("node-11.carbon-registry", true), ("carbon-registry", false)] {
+        let holder = issuer.issue(&[uri], &[name]);
+        fs::write(&node.tls.peer_cert, holder.certificate.pem() + &issuer.pem()).expect("written");
+        fs::write(&node.tls.peer_key, holder.key.serialize_pem()).expect("written");
+        assert_eq!(verify(&node.sign(), PURPOSE, &node.authority()).is_ok(), is_valid, "{name}");
+    }
+}

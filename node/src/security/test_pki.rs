@@ -35,7 +35,13 @@ impl Authority {
 
     /// An issuing CA below this CA.
     pub(crate) fn subordinate(&self, name: &str) -> Self {
+        self.subordinate_until(name, 4096)
+    }
+
+    /// An issuing CA below this CA, which expires when that year begins.
+    pub(crate) fn subordinate_until(&self, name: &str, year: i32) -> Self {
         let mut params = CertificateParams::new(Vec::new()).expect("no names");
+        params.not_after = date_time_ymd(year, 1, 1);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.distinguished_name.push(DnType::CommonName, name);
         let key = KeyPair::generate().expect("a key");

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use registry_core::chain::peer_name;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
 use rustls::pki_types::pem::PemObject as _;
@@ -78,11 +79,6 @@ pub(crate) enum TlsError {
         /// Why verification failed.
         problem: String,
     },
-}
-
-/// Returns the DNS name in a node's peer certificate.
-pub(super) fn peer_name(node_id: u64) -> String {
-    format!("node-{node_id}.carbon-registry")
 }
 
 /// Checks that the client port's and the peer port's certificates both name this node. Mixed-up

@@ -52,7 +52,7 @@ impl Signature {
     ) -> Result<Self> {
         let sha256 = report_sha256(&serde_json::to_value(report)?)?;
         let path = target.peer_authority();
-        let pem = std::fs::read_to_string(&path);
+        let pem = registry_client::pem::read(&path);
         let pem = pem.with_context(|| format!("reading {}", path.display()))?;
         let operator = target.watcher()?.with_timeout(SIGNING_TIMEOUT);
         let mut refused = Vec::new();
