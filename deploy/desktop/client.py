@@ -110,6 +110,18 @@ class ClientTests(unittest.TestCase):
         for key in keys:
             self.assert_protected(key)
 
+    def test_one_request_and_one_reply_give_a_working_context(self) -> None:
+        self.addCleanup(shutil.rmtree, WORK / "mail")
+        holder = "--role auditor --name desktop"
+        self.ctl(f"pki request {holder} --out mail")
+        sign = f"pki sign mail --dir cluster/pki {holder} --new-key --out mail"
+        fingerprint = self.json(f"{sign} --endpoints {endpoints()}")["client_ca_fingerprint"]
+        self.ctl(f"pki accept mail/auditor-desktop.reply --client-ca {fingerprint}")
+        self.assertEqual(self.json("whoami")["context"], "auditor-desktop")
+        self.ctl("bank list")
+        [key] = self.settings.rglob("auditor-desktop.key")
+        self.assert_protected(key)
+
     def test_files_and_folders_are_written(self) -> None:
         self.add_context()
         policy, published = WORK / "policy.txt", WORK / "published"

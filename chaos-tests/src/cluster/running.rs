@@ -76,15 +76,36 @@ impl Cluster {
         Self::start_with(plan, None).await
     }
 
+    /// Starts a cluster whose certificates already exist. Each node has its own CA files in
+    /// `nodes/NAME` of the PKI folder, as `registryctl pki accept` installs them.
+    ///
+    /// # Errors
+    /// As [`Cluster::start`].
+    pub async fn start_certified(mut plan: ClusterPlan, rtt: Duration) -> anyhow::Result<Self> {
+        for node in &mut plan.nodes {
+            let tls = &mut node.config.tls;
+            tls.client_ca = tls.client_cert.replace("client.pem", "client-ca.pem");
+            tls.peer_ca = tls.peer_cert.replace("peer.pem", "peer-ca.pem");
+            node.write()?;
+        }
+        let configs: Vec<NodeConfig> = plan.configs().cloned().collect();
+        let links = LinkEmulator::start(routes_between(&configs)?, rtt).await?;
+        Self::start_nodes(plan, Some(links)).await
+    }
+
     async fn start_with(plan: ClusterPlan, links: Option<LinkEmulator>) -> anyhow::Result<Self> {
-        let binary = match &plan.program {
-            Some(program) => program.clone(),
-            None => this_build()?,
-        };
         let mut certified = pki::Layout::dual_city();
         let named = |node: &PlannedNode| (node.config.node.id, node.config.node.name.clone());
         certified.nodes = plan.nodes.iter().map(named).collect();
         pki::init(&plan.pki_dir(), &certified).context("making the certificates")?;
+        Self::start_nodes(plan, links).await
+    }
+
+    async fn start_nodes(plan: ClusterPlan, links: Option<LinkEmulator>) -> anyhow::Result<Self> {
+        let binary = match &plan.program {
+            Some(program) => program.clone(),
+            None => this_build()?,
+        };
         let nodes = plan.nodes.iter().map(|planned| {
             let node = Node {
                 planned: planned.clone(),

@@ -16,6 +16,7 @@ mod metrics;
 mod mistaken_start;
 mod node_cut_off;
 mod nodes;
+mod organisation_ca;
 mod partitions;
 mod refused;
 mod restart_catch_up;
