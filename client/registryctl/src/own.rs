@@ -106,8 +106,9 @@ mod tests {
             [("firm", "17-a"), ("bank", "102"), ("province", "42"), ("platform", "metro")];
         let [firm, of_bank, of_province, platform] = callers.map(|(role, name)| {
             let line = format!("r pki issue --dir {folder} --role {role} --name {name}");
-            let Command::Pki(issue) = cli(line).command else { panic!("no pki") };
-            issue.run().expect("a certificate");
+            let parsed = cli(line);
+            let Command::Pki(issue) = &parsed.command else { panic!("no pki") };
+            issue.run(&parsed.global).expect("a certificate");
             cli(format!("r account get --identity {folder}/{role}-{name}")).global
         });
         assert_eq!(account(None, &firm).await.expect("its own"), 17);

@@ -109,6 +109,8 @@ impl Accept {
         if holder.node_id().is_none() {
             record = record.with("identity", folder.dir.join(holder.stem()).display().to_string());
         }
+        // The contexts file has its own lock, which may be on the same folder.
+        drop(folder);
         let mut page = Page::default();
         if let Some((name, settings)) = context {
             let (headline, is_new) = save_context(&name, &settings)?;
