@@ -43,7 +43,7 @@ pub(crate) enum PkiCommand {
     /// built-in CAs or your organisation's CAs sign. With --endpoints and --cluster-id, a user's
     /// reply also sets up a context.
     Sign(Box<sign::Sign>),
-    /// Check a reply against your keys and the expected CAs, and install its certificates.
+    /// Check a reply against your keys and the expected CAs, and install it.
     ///
     /// A running node loads the files without a restart. For a user, the command also saves a
     /// context if the reply has the nodes' addresses.
