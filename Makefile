@@ -61,7 +61,11 @@ test-proofs: setup-quick ## Uses Go's transparency log packages to verify the ex
 	@.ci/setup-go
 	@cd chaos-tests/outsider && export GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOCACHE=$(REGISTRY_CACHE)/go && \
 		! /usr/bin/gofmt -l . | grep . && /usr/bin/go vet && /usr/bin/go test && /usr/bin/go build -buildvcs=false -o $(QUICK_BIN)/outsider
-	@OUTSIDER=$(QUICK_BIN)/outsider $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored"
+	@OUTSIDER=$(QUICK_BIN)/outsider $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored outsider::"
+
+.PHONY: test-hardware-keys
+test-hardware-keys: setup-quick ## Signs with keys in SoftHSM on real nodes, also while the module hangs, crashes or is absent
+	@library=$$(.ci/setup-softhsm) && SOFTHSM_LIBRARY=$$library $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored hardware_keys::"
 
 test-console: build ## Tests the console in Chromium and Firefox on six nodes, and writes screenshots to target/console/pictures
 	@.ci/setup-console --all-browsers

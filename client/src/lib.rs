@@ -75,12 +75,14 @@ pub mod upgrade;
 pub mod workflow;
 
 pub use registry_core::{amount, folder, formats, key_file, pem, signed};
+pub use registry_keys as keys;
 pub use registry_proto::registry as proto;
 
 pub use compared::{common_log_index, comparable, is_fenced, is_superseded};
 pub use error::{ClientError, RejectedError};
 pub use identity::Identity;
 pub use identity::holder::Holder;
+pub use identity::signer::SIGNING_FAILED;
 pub use query::events::EventPages;
 pub use query::statement::PeriodStatement;
 pub use query::watch::WatchReport;

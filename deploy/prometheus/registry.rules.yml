@@ -377,6 +377,15 @@ groups:
           summary: "A node cannot sign log checkpoints"
           runbook: docs/runbooks/checkpoints.md
 
+      - alert: RegistryKeyModuleFails
+        expr: max by (job) (registry_alarm{code="KEY_MODULE_FAILS"}) == 1
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A node's hardware module is absent, fails or is slow"
+          runbook: docs/runbooks/checkpoints.md
+
       - alert: RegistryAcceptedPoliciesMissing
         expr: max by (job) (registry_alarm{code="ACCEPTED_POLICIES_MISSING"}) == 1
         for: 1h

@@ -233,6 +233,21 @@ tests:
               summary: "Log checkpoints are not being signed, so new proof certificates do not verify"
               runbook: docs/runbooks/checkpoints.md
 
+  - name: a hardware module that keeps failing opens a ticket, and a short outage does not
+    interval: 1m
+    input_series:
+      - series: registry_alarm{job="registry", instance="sh-2", code="KEY_MODULE_FAILS"}
+        values: 0 1x2 0x5 1x10
+    alert_rule_test:
+      - { eval_time: 3m, alertname: RegistryKeyModuleFails }
+      - eval_time: 16m
+        alertname: RegistryKeyModuleFails
+        exp_alerts:
+          - exp_labels: { job: registry, severity: ticket }
+            exp_annotations:
+              summary: "A node's hardware module is absent, fails or is slow"
+              runbook: docs/runbooks/checkpoints.md
+
   - name: a backup that is too old, or never was, is missed
     interval: 4m
     input_series:

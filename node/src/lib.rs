@@ -50,6 +50,7 @@ pub use raft::RunsTwice;
 use raft::{Closed, CorruptLedger, LaterRules, OtherFolder, Replica};
 pub use restore::{NotMade, RestoreOrder, RestoreRefused, RestoreReport, restore};
 use security::Certificates;
+pub use security::key_module::serve_key_module;
 use security::tls::TlsError;
 use services::quota::Quotas;
 use services::rpc::requests::Requests;

@@ -3,6 +3,7 @@
 
 mod certificates;
 mod handovers;
+mod hardware_keys;
 mod keys;
 mod outsider;
 mod public_log;
@@ -52,7 +53,7 @@ struct Ended {
 
 impl Scene {
     async fn start(name: &str) -> anyhow::Result<Self> {
-        let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
+        let plan = scratch::plan(name, Layout::DualCity, |_| {})?.with_metrics()?;
         let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
         let officers = cluster.officers()?;
         let market = Market::set_up(&officers, 4, 100_000, 100_000_000_000).await?;

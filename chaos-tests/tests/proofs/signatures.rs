@@ -26,7 +26,7 @@ async fn demand(scene: &Scene, role: &str) -> anyhow::Result<()> {
 }
 
 /// Who signed, in the order of the journal.
-async fn signers(scene: &Scene) -> anyhow::Result<Vec<String>> {
+pub(super) async fn signers(scene: &Scene) -> anyhow::Result<Vec<String>> {
     let all = ListEventsRequest { page_size: 1_000, ..Default::default() };
     let events = scene.cluster.registry()?.reads().list_events(all).await?.events;
     let signed = events.into_iter().filter(|it| matches!(it.what, Some(What::RequestSigned(_))));

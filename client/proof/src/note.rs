@@ -84,11 +84,24 @@ impl NamedKey {
     /// `time_s`.
     #[must_use]
     pub fn sign(&self, secret: &SecretKey, text: &str, time_s: u64) -> NoteSignature {
+        self.signature_line(&secret.sign(&self.message(text, time_s)), time_s)
+    }
+
+    /// Returns the bytes that this key signs for a text at the time `time_s`.
+    #[must_use]
+    pub fn message(&self, text: &str, time_s: u64) -> Vec<u8> {
+        match self.kind {
+            KeyKind::Log => text.as_bytes().to_vec(),
+            KeyKind::Cosigner => with_time(text, time_s),
+        }
+    }
+
+    /// Builds the signature line from a signature of [`NamedKey::message`] for the same `time_s`.
+    #[must_use]
+    pub fn signature_line(&self, signature: &[u8; 64], time_s: u64) -> NoteSignature {
         let bytes = match self.kind {
-            KeyKind::Log => secret.sign(text.as_bytes()).to_vec(),
-            KeyKind::Cosigner => {
-                [&time_s.to_be_bytes()[..], &secret.sign(&with_time(text, time_s))].concat()
-            }
+            KeyKind::Log => signature.to_vec(),
+            KeyKind::Cosigner => [&time_s.to_be_bytes()[..], signature].concat(),
         };
         NoteSignature { name: self.name.clone(), key_id: self.id(), bytes }
     }

@@ -65,7 +65,8 @@ pub struct RequestSignature {
 
 /// Builds the signed message. It includes the cluster id, so that a signature made for a rehearsal
 /// cluster is invalid in any other cluster.
-fn message(cluster_id: &str, digest: &Hash) -> Vec<u8> {
+#[must_use]
+pub fn message(cluster_id: &str, digest: &Hash) -> Vec<u8> {
     [format!("twin-city-registry/request/v1\n{cluster_id}\n").as_bytes(), digest].concat()
 }
 

@@ -84,6 +84,10 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
         ClientError::Setup(told) if told.contains(CERTIFICATE_ENDED) => {
             "have a new certificate issued for the same role and name, then retry".to_owned()
         }
+        ClientError::Setup(told) if told.contains(registry_client::SIGNING_FAILED) => {
+            "repair the hardware module, test it with `signing check-key`, then repeat the command"
+                .to_owned()
+        }
         ClientError::Setup(_) => {
             "correct the endpoint, or give a CA, certificate and key that the nodes accept: \
              --identity, or --ca, --cert and --key"

@@ -68,7 +68,12 @@ impl Task {
             Command::Pki(_)
             | Command::Verify(_)
             | Command::Certificate(CertificateCommand::Renew(_))
-            | Command::Signing(SigningCommand::NewKey(_) | SigningCommand::List)
+            | Command::Signing(
+                SigningCommand::NewKey(_)
+                | SigningCommand::LinkKey(_)
+                | SigningCommand::CheckKey(_)
+                | SigningCommand::List,
+            )
             | Command::Context(_)
             | Command::Whoami
             | Command::Inbox(_)
@@ -255,7 +260,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
                     | JournalCommand::Policy(PolicyCommand::Draft(_) | PolicyCommand::Page(_))
             )
             | Command::Certificate(_)
-            | Command::Signing(SigningCommand::NewKey(_))
+            | Command::Signing(SigningCommand::NewKey(_) | SigningCommand::LinkKey(_))
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)
             | Command::Template(_)

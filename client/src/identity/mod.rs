@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use registry_core::revocation::{RevocationList, Revoked, UnlessRevoked};
-use registry_proof::SecretKey;
+use registry_keys::SigningKey;
 use rustls::client::WebPkiServerVerifier;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -25,7 +25,7 @@ pub struct Identity {
     pub(crate) key_pem: String,
     /// Description of the source files, for error messages.
     pub(crate) files: String,
-    pub(crate) signing_key: Option<SecretKey>,
+    pub(crate) signing_key: Option<SigningKey>,
     /// The revocation lists against which the nodes' certificates are checked. Empty if the caller
     /// has not enabled that check.
     revocation_lists: Vec<Arc<RevocationList>>,
@@ -53,19 +53,20 @@ impl Identity {
         if beside.exists() { identity.signing_with(&beside) } else { Ok(identity) }
     }
 
-    /// Makes this identity sign its binding requests with the Ed25519 key in a PEM file.
+    /// Makes this identity sign its binding requests with the first Ed25519 key in a key file.
     ///
     /// The signed requests are acceptances, releases, default declarations, approvals, chunks and
     /// manifests. Nodes refuse a key unless two officers have registered it.
     ///
+    /// The file contains the key in PEM, or [refers to a key in a hardware module](crate::keys).
+    /// The module is first called when a request needs a signature. If the module fails or takes
+    /// more than 20 seconds, the call fails with `Setup`, and the request is not sent.
+    ///
     /// # Errors
-    /// `Setup` if the file does not contain an Ed25519 private key.
+    /// `Setup` if the file contains neither an Ed25519 private key nor a valid reference.
     pub fn signing_with(self, key: &Path) -> Result<Self, ClientError> {
-        let signing_key =
-            SecretKey::from_pem(read_pem(key, "PRIVATE KEY")?.as_bytes()).map_err(|why| {
-                ClientError::Setup(format!("{} cannot be used: {why}", key.display()))
-            })?;
-        Ok(Self { signing_key: Some(signing_key), ..self })
+        let keys = registry_keys::read(key).map_err(|why| ClientError::Setup(why.to_string()))?;
+        Ok(Self { signing_key: keys.into_iter().next(), ..self })
     }
 
     /// Returns whether both identities have the same CA, certificate, key and revocation lists. If
@@ -196,7 +197,7 @@ pub(crate) struct Credentials {
     pub(crate) files: String,
     /// The certificate's holder, if the certificate names one.
     pub(crate) holder: Option<Holder>,
-    pub(crate) signing_key: Option<SecretKey>,
+    pub(crate) signing_key: Option<SigningKey>,
     pub(crate) revocation_lists: Vec<Arc<RevocationList>>,
 }
 

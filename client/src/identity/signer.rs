@@ -1,9 +1,11 @@
 //! Signs the requests that commit the caller, such as approvals and trade submissions, if the
 //! caller's identity has a signing key.
 
+use std::time::Duration;
+
 use prost::Message;
-use registry_proof::SecretKey;
-use registry_proof::request::{HEADER, Operation, RequestSignature};
+use registry_keys::{ModuleSigner, SigningKey};
+use registry_proof::request::{HEADER, Operation, RequestSignature, message};
 use registry_proto::registry::{
     Consistency, ListPoliciesRequest, SignedTrades, SubmitTradesRequest,
 };
@@ -13,10 +15,15 @@ use crate::error::ClientError;
 use crate::proof::ProofClient;
 use crate::transport::connect::Connector;
 
+/// The beginning of the `Setup` error for a request that a hardware module did not sign.
+pub const SIGNING_FAILED: &str = "the request was not sent, because it could not be signed";
+
+/// How long a hardware module may take for one signature, including the login.
+const MODULE_TIMEOUT: Duration = Duration::from_secs(20);
+
 /// A signing key, and the cluster for which it signs.
-#[derive(Clone)]
 pub(crate) struct Signer {
-    key: SecretKey,
+    key: SigningKey,
     cluster_id: String,
 }
 
@@ -34,21 +41,42 @@ impl Signer {
         Ok(Some(Self { key, cluster_id: named.ok_or_else(unnamed)? }))
     }
 
-    fn sign(&self, operation: Operation, request: &[u8]) -> Vec<u8> {
-        RequestSignature::new(&self.key, &self.cluster_id, &operation.digest(request)).to_bytes()
+    async fn sign(&self, operation: Operation, request: &[u8]) -> Result<Vec<u8>, ClientError> {
+        let message = message(&self.cluster_id, &operation.digest(request));
+        let signature = match &self.key {
+            SigningKey::File(secret) => secret.sign(&message),
+            SigningKey::Module(key) => {
+                let signed =
+                    async { ModuleSigner::shared(key)?.sign(&message, MODULE_TIMEOUT).await };
+                signed
+                    .await
+                    .map_err(|why| ClientError::Setup(format!("{SIGNING_FAILED}: {why}")))?
+            }
+        };
+        Ok(RequestSignature { key: self.key.public(), signature }.to_bytes())
     }
 
-    pub(crate) fn header(
-        &self,
+    /// Returns the signature header for a request, or `None` if the connector has no signing key.
+    pub(crate) async fn header(
+        connector: &Connector,
         operation: Operation,
         request: &impl Message,
-    ) -> BinaryMetadataValue {
-        BinaryMetadataValue::from_bytes(&self.sign(operation, &request.encode_to_vec()))
+    ) -> Result<Option<BinaryMetadataValue>, ClientError> {
+        let Some(signer) = Self::of(connector).await? else { return Ok(None) };
+        let signature = signer.sign(operation, &request.encode_to_vec()).await?;
+        Ok(Some(BinaryMetadataValue::from_bytes(&signature)))
     }
 
-    pub(crate) fn chunk(&self, request: SubmitTradesRequest) -> SignedTrades {
-        let signature = self.sign(Operation::SubmitTrades, &request.chunk).into();
-        SignedTrades { request: Some(request), signature }
+    /// Adds the signature to a chunk. Without a signer, the signature is empty.
+    pub(crate) async fn chunk(
+        signer: Option<&Self>,
+        request: SubmitTradesRequest,
+    ) -> Result<SignedTrades, ClientError> {
+        let signature = match signer {
+            Some(signer) => signer.sign(Operation::SubmitTrades, &request.chunk).await?,
+            None => Vec::new(),
+        };
+        Ok(SignedTrades { request: Some(request), signature: signature.into() })
     }
 }
 

@@ -13,7 +13,8 @@ use std::iter::Fuse;
 use prost::Message as _;
 use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
-    Consistency, GetDayRequest, SubmitTradesReply, SubmitTradesRequest, Trade, TradeChunk,
+    Consistency, GetDayRequest, SignedTrades, SubmitTradesReply, SubmitTradesRequest, Trade,
+    TradeChunk,
 };
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -103,7 +104,7 @@ async fn send_window<I: Iterator<Item = Vec<Trade>>>(
     while !window.is_empty() {
         let attempt = attempts.next().await?;
         let stream =
-            Box::pin(run_stream(connector, &attempt, signer.clone(), window, |reply, left| {
+            Box::pin(run_stream(connector, &attempt, signer.as_ref(), window, |reply, left| {
                 report.chunks += 1;
                 report.trades_accepted = reply.trades_accepted;
                 match left {
@@ -115,11 +116,18 @@ async fn send_window<I: Iterator<Item = Vec<Trade>>>(
                 on_ack(reply, left.front_id.unwrap_or_default());
             }));
         let ended = stream.await;
+        let is_in_doubt = window.in_doubt > 0;
         window.in_doubt = window.unanswered.len();
         match ended {
             Ok(()) => break,
             Err(Broken::Silent) => attempts.silent(&attempt),
             Err(Broken::Protocol(message)) => return Err(ClientError::Protocol(message)),
+            // An earlier stream may have delivered the chunk that cannot be signed again now.
+            Err(Broken::Unsigned(error)) if is_in_doubt => {
+                let (request_id, cause) = (window.front_id().to_owned(), error.to_string());
+                return Err(ClientError::Unknown { call: "submit_trades", request_id, cause });
+            }
+            Err(Broken::Unsigned(error)) => return Err(error),
             Err(Broken::Status(status)) => match attempts.failed(&attempt, &status) {
                 // All earlier chunks have been accepted, so this `CHUNK_GAP` is the stored response
                 // to an earlier attempt. Retry with new request ids.
@@ -164,30 +172,34 @@ enum Broken {
     Status(Status),
     Silent,
     Protocol(String),
+    /// A chunk could not be signed. All chunks that this stream sent have been acknowledged.
+    Unsigned(ClientError),
 }
 
 async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
     connector: &Connector,
     attempt: &Attempt,
-    signer: Option<Signer>,
+    signer: Option<&Signer>,
     window: &mut Window<I>,
     mut on_ack: impl FnMut(&SubmitTradesReply, Unacknowledged<'_>),
 ) -> Result<(), Broken> {
     let stall = connector.stream_stall_timeout();
     // The channel's capacity equals the window's limit, so `try_send` always finds free space.
     let (sender, receiver) = mpsc::channel(window.limit);
-    for request in &window.unanswered {
-        let _ = sender.try_send(request.clone());
+    let mut in_flight = window.unanswered.len();
+    for request in window.unanswered.clone() {
+        let _ = sender.try_send(Signer::chunk(signer, request).await.map_err(Broken::Unsigned)?);
     }
+    let mut signing_error = None;
     let mut client = SettlementServiceClient::new(attempt.channel.clone());
-    let chunks = ReceiverStream::new(receiver);
+    let chunks = ReceiverStream::<SignedTrades>::new(receiver);
     let opening = async {
         match signer {
-            None => client.submit_trades(attempt.stream(chunks)).await,
-            Some(signer) => {
-                let signed = tokio_stream::StreamExt::map(chunks, move |chunk| signer.chunk(chunk));
-                client.submit_signed_trades(attempt.stream(signed)).await
+            None => {
+                let unsigned = tokio_stream::StreamExt::filter_map(chunks, |chunk| chunk.request);
+                client.submit_trades(attempt.stream(unsigned)).await
             }
+            Some(_) => client.submit_signed_trades(attempt.stream(chunks)).await,
         }
     };
     let mut replies = match tokio::time::timeout(stall, Box::pin(opening)).await {
@@ -210,10 +222,20 @@ async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
                 reply.chunk_number
             )));
         }
+        in_flight = in_flight.saturating_sub(1);
         for request in window.answered() {
-            let _ = sender.try_send(request);
+            if signing_error.is_none() {
+                match Signer::chunk(signer, request).await {
+                    Ok(chunk) => in_flight += usize::from(sender.try_send(chunk).is_ok()),
+                    Err(error) => signing_error = Some(error),
+                }
+            }
         }
         on_ack(&reply, window.left());
+        // Wait for the chunks that were already sent, so that their outcome is known.
+        if let Some(error) = signing_error.take_if(|_| in_flight == 0) {
+            return Err(Broken::Unsigned(error));
+        }
         if window.is_empty() {
             return Ok(());
         }

@@ -19,8 +19,8 @@ macro_rules! write_calls {
                     if request.request_id.is_empty() {
                         request.request_id = registry_core::ids::new_request_id()?;
                     }
-                    $(let signer = crate::identity::signer::Signer::of(&self.connector).await?;
-                    let signature = signer.map(|it| it.header(registry_proof::request::Operation::$operation, &request));)?
+                    $(let operation = registry_proof::request::Operation::$operation;
+                    let signature = crate::identity::signer::Signer::header(&self.connector, operation, &request).await?;)?
                     let call = crate::transport::leader::Call::write(stringify!($method), &request.request_id);
                     self.connector
                         .call(call, crate::transport::connect::Route::Leader, |attempt| {

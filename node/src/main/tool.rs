@@ -26,6 +26,9 @@ pub(crate) enum Tool {
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
     },
+    /// Call a hardware module for the node that started this process.
+    #[command(hide = true)]
+    KeyModule,
     /// Print a shell completion script.
     Completion {
         /// The shell to generate the script for.
@@ -44,6 +47,7 @@ impl Tool {
         let mut text = Vec::new();
         let done = match self {
             Self::Health { config } => return health(&config),
+            Self::KeyModule => return key_module(),
             Self::Completion { shell } => {
                 clap_complete::generate(shell, &mut Args::command(), "registry-node", &mut text);
                 print(&text)
@@ -60,6 +64,16 @@ impl Tool {
                 eprintln!("registry-node: cannot write the manual: {error}");
                 ExitCode::FAILURE
             }
+        }
+    }
+}
+
+fn key_module() -> ExitCode {
+    match registry_node::serve_key_module() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("registry-node: only a running node can use key-module: {error}");
+            ExitCode::FAILURE
         }
     }
 }

@@ -6,6 +6,8 @@ pub(crate) mod accepted_policies;
 pub(crate) mod certificates;
 mod handshakes;
 pub(crate) mod identity;
+pub(crate) mod key_module;
+pub(crate) mod module_keys;
 mod open;
 pub(crate) mod policy;
 mod revocation;

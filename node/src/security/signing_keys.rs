@@ -3,13 +3,13 @@
 //!
 //! The key files are read on each use, and each file may hold several keys. The signing policy in
 //! the ledger selects the key. A new key can therefore be added to the file before the policy
-//! changes.
+//! changes. A key file can also refer to keys in a hardware module.
 
 use std::path::PathBuf;
 
-use registry_proof::{KeyKind, NamedKey, SecretKey};
+use registry_keys::{KeyFileError, SigningKey};
+use registry_proof::{KeyKind, NamedKey};
 
-use super::tls::key_pem;
 use crate::config::TlsConfig;
 
 fn path(tls: &TlsConfig, kind: KeyKind) -> PathBuf {
@@ -20,10 +20,8 @@ fn path(tls: &TlsConfig, kind: KeyKind) -> PathBuf {
     configured.clone().unwrap_or_else(|| tls.peer_key.with_file_name(name))
 }
 
-fn read(tls: &TlsConfig, kind: KeyKind) -> Result<Vec<SecretKey>, String> {
-    let path = path(tls, kind);
-    let pem = key_pem(&path).map_err(|error| error.to_string())?;
-    SecretKey::all_in_pem(&pem).map_err(|why| format!("{}: {why}", path.display()))
+pub(super) fn read(tls: &TlsConfig, kind: KeyKind) -> Result<Vec<SigningKey>, KeyFileError> {
+    registry_keys::read(&path(tls, kind))
 }
 
 /// Returns the public key of the first key in the key file, which is the key that a new signing
@@ -42,8 +40,8 @@ pub(crate) fn among<'a>(
     tls: &TlsConfig,
     kind: KeyKind,
     mut named: impl Iterator<Item = &'a NamedKey>,
-) -> Result<(&'a NamedKey, SecretKey), String> {
-    let own = read(tls, kind)?;
+) -> Result<(&'a NamedKey, SigningKey), String> {
+    let own = read(tls, kind).map_err(|why| why.to_string())?;
     let secret = |key: &NamedKey| own.iter().find(|own| own.public() == key.public()).cloned();
     let found = named.find_map(|key| Some((key, secret(key)?)));
     found.ok_or_else(|| {

@@ -27,6 +27,7 @@ const SOURCES: [(&str, &[&str]); 3] = [
             "client/src",
             "client/core/src",
             "client/audit/src",
+            "client/keys/src",
             "client/proof/src",
             "client/tables/src",
         ],

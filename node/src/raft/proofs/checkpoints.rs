@@ -147,11 +147,17 @@ impl Consensus {
         refusals.sort();
         it.lacking = met.err().map(|why| format!("{why}{}", refusals.concat()));
         it.signed.signatures = by_witness.into_values().collect();
-        match signing_keys::among(&self.inner.config.tls, KeyKind::Log, policy.log_keys().iter()) {
-            Ok((key, secret)) => it.signed.signatures.insert(0, key.sign(&secret, &text, 0)),
+        match self.sign_as_log(policy, &text).await {
+            Ok(line) => it.signed.signatures.insert(0, line),
             Err(why) => it.lacking = Some(why),
         }
         it
+    }
+
+    async fn sign_as_log(&self, policy: &Policy, text: &str) -> Result<NoteSignature, String> {
+        let named = policy.log_keys().iter();
+        let key = signing_keys::among(&self.inner.config.tls, KeyKind::Log, named)?;
+        self.inner.cosigner.module_keys.sign(key, text, 0).await
     }
 
     /// Asks every member to sign the checkpoint. Each request runs to completion, even if the
@@ -255,6 +261,7 @@ impl Consensus {
 /// Collects signatures for log checkpoints, and has each new signing policy signed with the
 /// previous policy's keys. Runs until the node stops.
 pub(in crate::raft) async fn run(consensus: Consensus) {
+    consensus.watch_key_modules();
     let checkpoints = &consensus.inner.checkpoints;
     let (mut free_at, mut handed_over) = (Instant::now(), BTreeMap::new());
     loop {

@@ -5,6 +5,7 @@
 //! log name (origin). The checkpoint is persisted before the signature is returned.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -13,9 +14,10 @@ use registry_proof::merkle::Hash;
 use registry_proof::{Checkpoint, KeyKind, NoteSignature, Policy, TiledTree, Tiles};
 use tokio::time::Instant;
 
-use crate::env::{blocking, now_ms};
+use crate::env::{blocking, now_ms, simulation};
 use crate::raft::consensus::Consensus;
 use crate::security::accepted_policies::AcceptedPolicies;
+use crate::security::module_keys::ModuleKeys;
 use crate::security::signing_keys;
 
 /// Maximum time that a node waits to apply the events of a log checkpoint that it was asked to
@@ -41,6 +43,9 @@ pub(in crate::raft) enum NotSigned {
     NoKey(String),
     #[error("{0}")]
     NotAccepted(String),
+    /// The hardware module failed. It has an alarm of its own.
+    #[error("{0}")]
+    Module(String),
     #[error("the leader's first {0} events differ from this node's")]
     OtherHistory(u64),
     #[error("the node's first {0} events differ from the events that it signed earlier")]
@@ -59,6 +64,7 @@ pub(in crate::raft) struct Cosigner {
     /// The next successful attempt clears it.
     unable: Mutex<Option<NotSigned>>,
     conflict: Mutex<Option<(Instant, NotSigned)>>,
+    pub(super) module_keys: Arc<ModuleKeys>,
 }
 
 /// Checks that the checkpoint `asked` matches the first events of this node's journal, and is
@@ -114,6 +120,7 @@ impl Consensus {
         let in_force = self.ledger().read().await.ledger.signing_policy().ok().map(|it| it.0);
         match &signed {
             Err(NotSigned::Behind | NotSigned::Shrunk(_) | NotSigned::NotInForce) => {}
+            Err(NotSigned::Module(_)) => {}
             Ok(_)
             | Err(NotSigned::NoKey(_) | NotSigned::NotAccepted(_) | NotSigned::Storage(_)) => {
                 // Report only failures under the signing policy in force. An earlier policy's keys
@@ -164,10 +171,10 @@ impl Consensus {
         let policy = policy.filter(|policy| policy.origin() == asked.origin);
         let policy = policy.ok_or(NotSigned::NotInForce)?;
         let named = policy.witnesses().iter().map(|witness| &witness.key);
-        let (key, secret) = signing_keys::among(&self.inner.config.tls, KeyKind::Cosigner, named)
+        let key = signing_keys::among(&self.inner.config.tls, KeyKind::Cosigner, named)
             .map_err(NotSigned::NoKey)?;
 
-        let _turn = self.inner.cosigner.turn.lock().await;
+        let turn = self.inner.cosigner.turn.lock().await;
         let mut signed = self.inner.log.cosigned().map_err(|why| storage(&why))?;
         let at = signed.iter().position(|last| last.origin == asked.origin);
         let last = at.map(|at| signed.remove(at));
@@ -181,7 +188,23 @@ impl Consensus {
             self.inner.log.write_cosigned(&signed).await.map_err(|why| storage(&why))?;
         }
         let now_s = u64::try_from(now_ms() / 1_000).unwrap_or(0);
-        Ok(key.sign(&secret, &asked.to_string(), now_s))
+        // The checkpoint is persisted, so a slow module need not hold up the next checkpoint.
+        drop(turn);
+        let keys = &self.inner.cosigner.module_keys;
+        keys.sign(key, &asked.to_string(), now_s).await.map_err(NotSigned::Module)
+    }
+
+    /// Starts the periodic tests of this node's hardware modules. A simulation has no modules.
+    pub(super) fn watch_key_modules(&self) {
+        if simulation().is_none() {
+            let keys = Arc::clone(&self.inner.cosigner.module_keys);
+            tokio::spawn(keys.watch(self.inner.config.tls.clone()));
+        }
+    }
+
+    /// Describes each of this node's keys whose hardware module fails or is slow.
+    pub(crate) fn key_module_problems(&self) -> Vec<String> {
+        self.inner.cosigner.module_keys.problems()
     }
 
     /// Returns why this node cannot sign, if its last attempt failed.

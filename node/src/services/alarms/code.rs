@@ -98,6 +98,8 @@ codes! {
     CheckpointsStall "CHECKPOINTS_STALL" "checkpoints";
     /// This node has no key that the signing policy lists.
     CannotCosign "CANNOT_COSIGN" "checkpoints";
+    /// A hardware module that holds a signing key of this node is absent, fails or is slow.
+    KeyModuleFails "KEY_MODULE_FAILS" "checkpoints";
     /// The ledger has a signing policy, but this node has no file that lists the policies which its
     /// operator has accepted.
     AcceptedPoliciesMissing "ACCEPTED_POLICIES_MISSING" "checkpoints";

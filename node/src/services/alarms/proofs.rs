@@ -33,5 +33,7 @@ pub(super) async fn of(consensus: &Consensus) -> Vec<Alarm> {
         );
         Alarm::new(Code::AcceptedPoliciesMissing, text)
     });
-    [conflict, stall, unable, unguarded].into_iter().flatten().collect()
+    let modules = consensus.key_module_problems().into_iter();
+    let modules = modules.map(|text| Alarm::new(Code::KeyModuleFails, text));
+    [conflict, stall, unable, unguarded].into_iter().flatten().chain(modules).collect()
 }

@@ -1,10 +1,7 @@
 //! `signing`: manages the participants' signing keys, and the roles that must sign.
 
-use std::path::PathBuf;
-
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
-use registry_client::pki::new_signing_key;
 use registry_client::proof::PublicKey;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
@@ -12,12 +9,13 @@ use registry_client::proto::{
 };
 
 use super::client;
+use super::key_files::{CheckKey, LinkKey, NewKey};
 use crate::args::Global;
 use crate::commands::controls::control;
 use crate::date::Day;
 use crate::exit::Usage;
 use crate::later;
-use crate::output::{Page, Record};
+use crate::output::Page;
 use crate::views::message::columns;
 use crate::views::stamp;
 
@@ -30,6 +28,16 @@ pub(crate) enum SigningCommand {
     /// to the key of your TLS certificate, for example bank-102.signing.key next to bank-102.key.
     /// All your binding requests are then signed automatically.
     NewKey(NewKey),
+    /// Write a key file for an existing key in a hardware module; works offline.
+    ///
+    /// The file contains the public key and the URI, but no secret. Use it wherever a signing key
+    /// file is expected.
+    LinkKey(LinkKey),
+    /// Print the public keys of a key file, and test its keys in hardware modules; works offline.
+    ///
+    /// Run this after you have corrected a wrong PIN. Its login lets nodes and clients use the
+    /// token again.
+    CheckKey(CheckKey),
     /// Propose to register a participant's signing key (registry).
     ///
     /// This only creates a proposal. Another registry officer reviews it with `control show` and
@@ -52,13 +60,6 @@ pub(crate) enum SigningCommand {
     Waive(OfRole),
     /// List signing keys and requirements (registry, auditor; participants see their own).
     List,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct NewKey {
-    /// File to create. An existing file is never overwritten.
-    #[arg(long, value_name = "FILE")]
-    out: PathBuf,
 }
 
 #[derive(Debug, Args)]
@@ -126,11 +127,9 @@ impl OfRole {
 impl SigningCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let proposed = match self {
-            Self::NewKey(NewKey { out }) => {
-                let record = Record::default().with("file", out.display().to_string());
-                let record = record.with("public_key", new_signing_key(out)?.to_string());
-                return Ok(Page::default().one(record));
-            }
+            Self::NewKey(command) => return command.run().await,
+            Self::LinkKey(command) => return command.run().await,
+            Self::CheckKey(command) => return command.run().await,
             Self::List => return list(global).await,
             Self::Register(Register { holder, key }) => {
                 Command::SigningKeyRegistration(SigningKeyRegistration {

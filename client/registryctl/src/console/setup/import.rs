@@ -85,7 +85,7 @@ impl Files {
         let signing_key = has_signing_key.then(|| {
             Field::SigningKey.check(|| {
                 let key = upload::text(form.signing_key.as_deref(), old_signing_key.as_deref())?;
-                registry_client::proof::SecretKey::from_pem(key.as_bytes())?;
+                registry_client::keys::parse(&key, Path::new(SIGNING_KEY_EXTENSION))?;
                 Ok(key)
             })
         });
@@ -143,4 +143,38 @@ async fn try_on_node(settings: &Settings, identity: Identity) -> Result<()> {
     let connector = Field::Endpoints.check(|| Ok(cluster.connector()?))?;
     ReadClient::new(connector).list_instrument_totals(request).await?;
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use registry_client::pki;
+
+    use super::*;
+
+    #[test]
+    fn a_reference_to_a_hardware_module_is_imported_unless_it_contains_the_pin() {
+        let folder = tempfile::tempdir().expect("a folder");
+        pki::init(folder.path(), &pki::Layout::dual_city()).expect("a PKI");
+        let previous = Identity::files_in_pki(folder.path(), "bank-102");
+        let import = |text: &str| {
+            let form = Form {
+                language: String::new(),
+                name: String::new(),
+                endpoints: String::new(),
+                cert: None,
+                key: None,
+                ca: None,
+                signing_key: Some(data_encoding::BASE64.encode(text.as_bytes())),
+            };
+            Files::read(&form, Some(&previous)).map(|files| files.signing_key)
+        };
+        let reference = format!(
+            "pkcs11-key-v1 {} pkcs11:token=t;id=1?module-path={}&pin-source=env:PIN",
+            "11".repeat(32),
+            folder.path().join("absent.so").display()
+        );
+        assert_eq!(import(&reference).expect("imported"), Some(reference.clone()));
+        let refused = import(&format!("{reference}&pin-value=1")).expect_err("a PIN");
+        assert!(refused.to_string().contains("must not contain the PIN"), "{refused}");
+    }
 }
