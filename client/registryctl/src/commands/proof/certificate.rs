@@ -226,6 +226,17 @@ impl Files {
     async fn save(&self, proofs: &ProofClient, asked: GetProofRequest) -> Result<Page> {
         let reply = proofs.get_proof(asked).await?;
         let read = reply.certificate.parse::<Certificate>().ok();
+        // A log checkpoint without any signature is not a valid note, so there is nothing to save.
+        if read.is_none() && !reply.lacking.is_empty() {
+            return Ok(Page::default().with_alarm(Alarm {
+                text: format!(
+                    "no node can sign now, so no proof certificate was saved: {}",
+                    reply.lacking
+                ),
+                exit_code: UNAVAILABLE,
+                hint: "retry, or call the operators".to_owned(),
+            }));
+        }
         let Some((event, read)) =
             read.and_then(|it| Some((Event::from_bytes(&it.event).ok()?, it)))
         else {

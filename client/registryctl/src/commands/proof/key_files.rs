@@ -65,7 +65,7 @@ impl CheckKey {
     pub(super) async fn run(&self) -> Result<Page> {
         let mut rows = Vec::new();
         for key in keys::read(&self.file)? {
-            let row = Record::default().with("public_key", key.public().to_string());
+            let public = key.public().to_string();
             let location = match key {
                 SigningKey::File(_) => self.file.display().to_string(),
                 SigningKey::Module(reference) => {
@@ -75,9 +75,11 @@ impl CheckKey {
                     name
                 }
             };
-            rows.push(row.with("location", location));
+            // A table would shorten the public key, which people copy from here.
+            let row = Record::default().with_text([&public, "  ", &location].concat());
+            rows.push(row.with("public_key", public).with("location", location));
         }
-        Ok(Page::default().many("keys", rows))
+        Ok(Page::default().told("keys", rows))
     }
 }
 
