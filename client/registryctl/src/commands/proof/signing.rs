@@ -33,7 +33,7 @@ pub(crate) enum SigningCommand {
     /// The file contains the public key and the URI, but no secret. Use it wherever a signing key
     /// file is expected.
     LinkKey(LinkKey),
-    /// Print the public keys of a key file, and test its keys in hardware modules; works offline.
+    /// Print a key file's public keys, and test its hardware modules; works offline.
     ///
     /// Run this after you have corrected a wrong PIN. Its login lets nodes and clients use the
     /// token again.
