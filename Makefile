@@ -164,6 +164,7 @@ test-installation: setup ## Installs the packages on six hosts and follows the r
 lint: setup-quick ## Runs the linters and builds the API documentation; any warning is an error
 	@.ci/same-features
 	@deploy/containers/lint
+	@deploy/ansible/lint
 	@.ci/setup-console
 	@cd $(CONSOLE) && npx eslint . && npx tsc && npx tsc -p tests && node vendor/make.js --check
 	@$(QUICK) cargo clippy --locked --workspace --all-targets -- -D warnings

@@ -6,6 +6,7 @@ use registry_client::Connector;
 use crate::commands::cash::bank::{BankCommand, CashCommand};
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::cluster::backup::BackupCommand;
+use crate::commands::cluster::deploy::DeployCommand;
 use crate::commands::cluster::drill::DrillCommand;
 use crate::commands::cluster::failover::FailoverCommand;
 use crate::commands::cluster::pki::PkiCommand;
@@ -160,6 +161,9 @@ pub(crate) enum Command {
     /// By default the pages are served only to this machine, and act with your own certificate.
     /// Each routine operation has a form, which shows its effect before you confirm it.
     Console(Console),
+    /// Write the files for installing a cluster from one topology file (operator).
+    #[command(subcommand)]
+    Deploy(DeployCommand),
     /// Show the cluster's status and leader, and manage its nodes (operator).
     #[command(subcommand)]
     Cluster(ClusterCommand),

@@ -31,6 +31,7 @@ const LINES: &[&str] = &[
     "explain CASH_SHORT",
     "runbook",
     "template trades --out trades.xlsx",
+    "deploy render topology.toml --out rendered --dry-run",
     "runbook node-replaced",
     "completion bash",
     "man",

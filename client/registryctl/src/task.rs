@@ -70,6 +70,7 @@ impl Task {
             | Command::Certificate(CertificateCommand::Renew(_))
             | Command::Signing(SigningCommand::NewKey(_) | SigningCommand::List)
             | Command::Context(_)
+            | Command::Deploy(_)
             | Command::Whoami
             | Command::Inbox(_)
             | Command::Console(_)
@@ -258,6 +259,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Signing(SigningCommand::NewKey(_))
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)
+            | Command::Deploy(_)
             | Command::Template(_)
     );
     let writes_a_file = matches!(command, Command::Cash(CashCommand::Instructions(of)) if of.writes_a_file())

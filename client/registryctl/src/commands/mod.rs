@@ -39,6 +39,7 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
     }
     let page = match &cli.command {
         Command::Pki(command) => command.run()?,
+        Command::Deploy(command) => command.run()?,
         Command::Context(command) => command.run(global)?,
         Command::Whoami => local::whoami::run(global)?,
         Command::Inbox(command) => Box::pin(command.run(global)).await?,

@@ -74,6 +74,7 @@ pub(crate) const BACKGROUND: &[Page] = pages! {
     "alarms" "docs/reference/alarms.md"
     "configuration" "docs/reference/configuration.md"
     "install" "docs/operation/install.md"
+    "topology" "docs/reference/topology.md"
     "limits" "docs/reference/limits.md"
     "backup" "docs/operation/backup.md"
     "drills" "docs/operation/drills.md"

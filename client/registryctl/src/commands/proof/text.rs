@@ -18,7 +18,7 @@ const MAX_INPUT_BYTES: u64 = 1 << 20;
 
 /// Reads a text file in UTF-8, in the encoding that its byte order mark names, or in GB18030. Bytes
 /// beyond the limit are ignored.
-pub(super) fn read(path: &Path) -> Result<String> {
+pub(in crate::commands) fn read(path: &Path) -> Result<String> {
     let mut bytes = Vec::new();
     File::open(path)
         .and_then(|file| file.take(MAX_INPUT_BYTES).read_to_end(&mut bytes))

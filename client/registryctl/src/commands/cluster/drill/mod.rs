@@ -44,6 +44,7 @@ use self::report::DrillReport;
 use self::session::Session;
 pub(crate) use self::session::now_ms;
 use self::target::Target;
+pub(super) use self::target::is_target_command;
 use crate::commands::common::stop::stop_asked;
 use crate::duration::Period;
 use crate::exit::{self, Alarm, Coded, Usage};

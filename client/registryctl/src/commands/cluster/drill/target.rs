@@ -33,6 +33,11 @@ const OPTIONAL_COMMANDS: [&str; 8] = [
     "put_back_disk",
 ];
 
+/// Returns whether a target file may define a command with this name.
+pub(crate) fn is_target_command(name: &str) -> bool {
+    COMMANDS.contains(&name) || OPTIONAL_COMMANDS.contains(&name)
+}
+
 /// A file that describes a cluster for drills; `docs/operation/drills.md` explains each key.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -121,9 +126,7 @@ impl Target {
         if self.cities().len() < 2 {
             bail!(Usage("nodes: all nodes are in one city; drills need two cities".to_owned()));
         }
-        let is_known =
-            |key: &&String| COMMANDS.iter().chain(&OPTIONAL_COMMANDS).any(|of| key.as_str() == *of);
-        if let Some(key) = self.commands.keys().find(|key| !is_known(key)) {
+        if let Some(key) = self.commands.keys().find(|key| !is_target_command(key)) {
             let known = [&COMMANDS[..], &OPTIONAL_COMMANDS].concat().join(", ");
             bail!(Usage(format!("commands: {key:?} is not one of {known}")));
         }

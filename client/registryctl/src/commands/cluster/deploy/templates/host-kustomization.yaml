@@ -1,0 +1,4 @@
+resources: [node.yaml]
+configMapGenerator:
+  - name: "registry-@NAME@"
+    files: ["registry.toml=@NAME@.toml"]

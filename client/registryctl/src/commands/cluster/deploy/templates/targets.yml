@@ -1,0 +1,2 @@
+- targets:
+@TARGETS@
