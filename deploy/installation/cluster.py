@@ -23,6 +23,8 @@ class Lab:
     hardware: Hardware
     release: Release
     previous: Release | None
+    # The programs that `setup` installs outside the hosts.
+    tools: Path
     disks: Path
     transcript: Path
     hosts: list[Host]

@@ -14,6 +14,7 @@ DOMAIN = "registry.example"
 # A host is named after its site and a digit: sh-2 has the address 10.1.0.2.
 SITES = {"sh": 1, "wh": 2, "office": 3}
 BRIDGE = "switch"
+TEST_ADDRESS = "10.0.0.1"
 ENVIRONMENT = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8", "HOME=/root"]
 
 _cable_numbers = itertools.count()
@@ -32,7 +33,8 @@ def _ip(arguments: str, namespace_of: int | None = None) -> None:
 def create_network() -> None:
     """Creates the switch. The test itself is connected too, in the role of Prometheus."""
     _ip(f"link add {BRIDGE} address 02:00:00:00:00:01 up type bridge")
-    _ip(f"address add 10.0.0.1/14 dev {BRIDGE}")
+    _ip(f"address add {TEST_ADDRESS}/14 dev {BRIDGE}")
+    _ip("link set lo up")
 
 
 @dataclass(frozen=True)

@@ -28,7 +28,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--previous-commit", help="commit of that release, whose scripts pack its programs")
     add("--libraries", type=absolute, help="folder of shared libraries that the programs need")
     add("--logs", type=absolute, default=REPOSITORY / "target/installation", help="log folder")
-    for prepared_by_run in ("--system", "--cgroup", "--work"):
+    for prepared_by_run in ("--system", "--tools", "--cgroup", "--work"):
         add(prepared_by_run, type=absolute, required=True, help=argparse.SUPPRESS)
     arguments = parser.parse_intermixed_args()
     if "all" in arguments.scenarios:
@@ -75,7 +75,8 @@ def main() -> int:
     failed = 0
     for name in arguments.scenarios:
         transcript = arguments.logs / name / "commands.log"
-        failed += not passes(name, Lab(hardware, release, previous, work / name, transcript, []))
+        lab = Lab(hardware, release, previous, arguments.tools, work / name, transcript, [])
+        failed += not passes(name, lab)
     print(f"\n{len(arguments.scenarios) - failed} passed, {failed} failed")
     return 1 if failed else 0
 

@@ -16,6 +16,13 @@ def set_policy(cluster: Cluster, origin: str = ORIGIN) -> None:
     for node in cluster.nodes():
         if not node.host.path(f"{TLS_FOLDER}/cosigner.key").exists():
             install_tls_files(cluster, node, f"pki/nodes/{node.name}/cosigner.key", "pki/log.key")
+    adopt_policy(cluster, origin)
+
+
+def adopt_policy(cluster: Cluster, origin: str = ORIGIN) -> None:
+    """Sets a policy with the keys that the nodes already have."""
+    office = cluster.office
+    page = runbook("checkpoints", "The first policy")
     office.run("rm -f policy.txt")
     draft = page.command("policy draft").filled({ORIGIN: origin}).typed_by("registry-officer-1")
     # A node finds its new keys within seconds.

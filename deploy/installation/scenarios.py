@@ -4,15 +4,19 @@ from collections.abc import Callable
 
 import certificates
 import city
+import drills
 import install
+import off_site
+import playbooks
 import policy
+import rendered
 import replacement
 import restore
 import service
 import upgrade
 from books import Books
-from checks import Failure, step
-from cluster import Cluster, Lab, in_parallel
+from checks import Failure, require, require_equal, step
+from cluster import Cluster, Lab, Node, in_parallel
 from packages import Release
 
 CLUSTER_ID = "carbon-registry"
@@ -171,7 +175,105 @@ def rolling_upgrade(lab: Lab) -> None:
         service.check_never_restarted(cluster)
 
 
+def _install_from_topology(lab: Lab) -> tuple[Cluster, Books]:
+    cluster = Cluster(lab, lab.release, CLUSTER_ID)
+    with step("six empty hosts boot, and the organisation has its own CAs"):
+        playbooks.set_up_office(cluster)
+        playbooks.set_up_empty_hosts(cluster, cluster.nodes())
+    with step("five commands lead from the topology file to a serving cluster"):
+        playbooks.install(cluster)
+    with step("the keys stayed on their hosts, and the nodes are confined"):
+        playbooks.check_keys_stay_on_hosts(cluster)
+        drills.check_firewall(cluster)
+        in_parallel(service.check_confinement, cluster.nodes())
+        playbooks.enrol_people(cluster)
+    return cluster, _settle(cluster)
+
+
+def topology(lab: Lab) -> None:
+    cluster, books = _install_from_topology(lab)
+    with step("the nodes sign log checkpoints with the distributed log.key"):
+        policy.adopt_policy(cluster)
+    with step("the files of every layout and runtime are accepted by their consumers"):
+        rendered.check_consumers(cluster)
+    with step("a drill kills the leader through the rendered target"):
+        drills.run_drill(cluster, "leader-kill")
+        books.check()
+    with step("shanghai is lost, and wuhan continues alone"):
+        city.lose_city(cluster, "shanghai")
+        city.recover(cluster, books, "shanghai")
+    with off_site.object_store(lab) as store:
+        with step("an encrypted backup and the log go to object storage"):
+            safe = off_site.take_backup(cluster, store)
+            books.deposit()
+            point = restore.note_restore_point(cluster, books)
+            books.deposit()
+            off_site.archive_log(cluster)
+        with step("all machines are lost, and the restore on new hosts has the same digest"):
+            for host in lab.hosts:
+                host.power_off()
+            service.check_never_restarted(off_site.restore(cluster, safe, point, books))
+
+
+def topology_upgrade(lab: Lab) -> None:
+    cluster, books = _install_from_topology(lab)
+    with step("repeating the commands changes nothing"):
+        playbooks.check_repeating_changes_nothing(cluster)
+    with step("the upgrade stops no node if a setting is wrong"):
+        playbooks.edit_topology(cluster, "[ssh]", '[settings.log]\nformt = "json"\n[ssh]')
+        playbooks.check_upgrade_is_refused(cluster, "formt")
+        playbooks.edit_topology(cluster, 'formt = "json"', 'format = "json"')
+    with step("the playbook upgrades all nodes, and no request fails"):
+        with upgrade.deposits_meanwhile(books):
+            playbooks.check_upgrade(cluster)
+        for node in cluster.nodes():
+            logged = node.terminal.run(f"journalctl --output=cat --unit={node.unit}")
+            require('\n{"' in logged, f"{node.name} does not use the new setting")
+    with step("the upgrade stops no node that the quorum depends on"):
+        stopped = [cluster.members["sh-3"], cluster.members["wh-3"]]
+        for node in stopped:
+            node.terminal.run(f"systemctl stop {node.unit}")
+        cluster.office.run("registryctl failover switchover --to wuhan --for-now")
+        playbooks.check_upgrade_is_refused(cluster, "do not stop sh-1")
+    with step("the nodes and their firewalls start after a power failure"):
+        service.reboot(cluster, cluster.nodes())
+        drills.check_firewall(cluster)
+        books.check()
+
+
+def topology_drills(lab: Lab) -> None:
+    cluster, books = _install_from_topology(lab)
+    old_nodes = cluster.nodes("shanghai")
+    spares = [Node(lab.new_machine(name)) for name in ("sh-4", "sh-5", "sh-6")]
+    old_lines = "".join(map(playbooks.host_line, old_nodes))
+    spare_lines = "".join(playbooks.host_line(node, spare=True) for node in spares)
+    with step("three spare hosts are added"):
+        playbooks.set_up_empty_hosts(cluster, spares)
+        playbooks.edit_topology(cluster, old_lines, old_lines + spare_lines)
+        playbooks.run_until_started(cluster)
+        for node in spares:
+            require_equal(node.unit_property("ActiveState"), "inactive", f"the spare {node.name}")
+    for name in ("switchover", "node-loss", "rolling-restart", "city-isolation", "city-loss"):
+        with step(f"the drill {name} runs with the rendered target"):
+            drills.run_drill(cluster, name)
+    with step("the upgrade refuses a topology that does not list the new members"):
+        cluster.members = {node.name: node for node in (*spares, *cluster.nodes("wuhan"))}
+        playbooks.check_upgrade_is_refused(cluster, "does not list them as members")
+    with step("the topology file is updated, and the next drill uses the new members"):
+        new_lines = "".join(map(playbooks.host_line, spares))
+        playbooks.edit_topology(cluster, old_lines + spare_lines, new_lines)
+        render, _, _, start, _ = playbooks.five_commands()
+        cluster.office.run(render)
+        cluster.office.run(start)
+        drills.run_drill(cluster, "leader-kill")
+        cluster.await_healthy()
+        books.check()
+
+
 SCENARIOS: dict[str, Callable[[Lab], None]] = {
+    "topology": topology,
+    "topology-upgrade": topology_upgrade,
+    "topology-drills": topology_drills,
     "city-loss": city_loss,
     "recovery-city-loss": recovery_city_loss,
     "node-replacement": node_replacement,
