@@ -54,6 +54,7 @@ pub mod attestation;
 pub mod backup;
 pub mod bridge;
 mod compared;
+mod diagnosis;
 mod error;
 mod identity;
 pub mod journal;

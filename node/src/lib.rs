@@ -44,6 +44,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 
 pub use config::{Config, LogFormat};
+pub use env::recent_log::RecentLog;
 pub use env::{Connection, Incoming, Simulation, simulate};
 use env::{Hangups, open_files};
 pub use raft::RunsTwice;
@@ -51,6 +52,7 @@ use raft::{Closed, CorruptLedger, LaterRules, OtherFolder, Replica};
 pub use restore::{NotMade, RestoreOrder, RestoreRefused, RestoreReport, restore};
 use security::Certificates;
 use security::tls::TlsError;
+pub use services::diagnosis::{HostReport, check_host};
 use services::quota::Quotas;
 use services::rpc::requests::Requests;
 pub use storage::{

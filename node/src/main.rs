@@ -1,5 +1,7 @@
 //! The `registry-node` binary: reads the configuration and runs one node until it is stopped.
 
+#[path = "main/check.rs"]
+mod check;
 #[path = "main/tool.rs"]
 mod tool;
 
@@ -10,10 +12,12 @@ use std::process::ExitCode;
 use clap::Parser;
 use registry_ledger::RULES_KNOWN;
 use registry_node::{
-    Config, LogFormat, RestoreOrder, RunsTwice, needs_other_certificates, needs_other_folder,
-    needs_other_version,
+    Config, LogFormat, RecentLog, RestoreOrder, RunsTwice, needs_other_certificates,
+    needs_other_folder, needs_other_version,
 };
 use tracing_subscriber::EnvFilter;
+use tracing_subscriber::layer::SubscriberExt as _;
+use tracing_subscriber::util::SubscriberInitExt as _;
 
 use crate::tool::Tool;
 
@@ -193,8 +197,8 @@ fn start_logging(config: &Config) {
         .with_ansi(may_colour())
         .with_writer(std::io::stderr);
     match config.log.format {
-        LogFormat::Text => lines.init(),
-        LogFormat::Json => lines.json().init(),
+        LogFormat::Text => lines.finish().with(RecentLog).init(),
+        LogFormat::Json => lines.json().finish().with(RecentLog).init(),
     }
 }
 

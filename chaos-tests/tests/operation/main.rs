@@ -7,6 +7,7 @@ mod bootstrap;
 mod certificates;
 mod city_cut_off;
 mod clock;
+mod doctor;
 mod leader_kill;
 mod leader_restart;
 mod limits;

@@ -6,6 +6,7 @@ use registry_client::Connector;
 use crate::commands::cash::bank::{BankCommand, CashCommand};
 use crate::commands::cluster::ClusterCommand;
 use crate::commands::cluster::backup::BackupCommand;
+use crate::commands::cluster::doctor::{Doctor, SupportBundle};
 use crate::commands::cluster::drill::DrillCommand;
 use crate::commands::cluster::failover::FailoverCommand;
 use crate::commands::cluster::pki::PkiCommand;
@@ -176,6 +177,8 @@ pub(crate) enum Command {
     ///
     /// Without --target, a temporary cluster is started on this machine and stopped afterwards.
     Drill(DrillCommand),
+    Doctor(Doctor),
+    SupportBundle(SupportBundle),
     /// Open accounts, show holdings, move allowances (registry, auditor, firm).
     #[command(subcommand)]
     Account(AccountCommand),

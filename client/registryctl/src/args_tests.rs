@@ -48,6 +48,8 @@ const LINES: &[&str] = &[
     "cluster status",
     "cluster status --at-index 7 --output json",
     "cluster can-stop sh-2 21",
+    "doctor --override shanghai.json --reports reports --max-fsync-ms 5 --strict",
+    "support-bundle --out bundle.zip",
     "cluster bootstrap --endpoints 127.0.0.1:7111,127.0.0.1:7112",
     "cluster rules activate --to 2 --document D --dry-run",
     "backup create --out b --node sh-2 --limit-mb-per-s 50 --peer-ca peer-ca.pem",

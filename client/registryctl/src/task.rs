@@ -100,6 +100,8 @@ impl Task {
             | Command::Events(_)
             | Command::Audit(_)
             | Command::Exceptions(_)
+            | Command::Doctor(_)
+            | Command::SupportBundle(_)
             | Command::Query(_)
             | Command::Publish(_)
             | Command::Account(
@@ -246,6 +248,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Bridge(_)
             | Command::Drill(_)
             | Command::Console(_)
+            | Command::SupportBundle(_)
             | Command::Compliance(ComplianceCommand::Notice(_) | ComplianceCommand::Certificate(_))
             | Command::Journal(
                 JournalCommand::Export(_)

@@ -14,12 +14,17 @@ const MAX_HANDSHAKES: u64 = 1_024;
 /// Raises the soft limit to the hard limit. Containers often start with a soft limit of 1,024.
 pub(crate) fn raise_limit() {
     let Rlimit { maximum, .. } = getrlimit(Resource::Nofile);
-    let wanted = maximum.unwrap_or(HIGHEST_LIMIT).min(HIGHEST_LIMIT);
+    let wanted = attainable_limit();
     if limit() < wanted
         && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum })
     {
         tracing::warn!(%error, limit = limit(), "the limit of open files could not be raised");
     }
+}
+
+/// Returns the limit that a node has after it has raised its soft limit.
+pub(crate) fn attainable_limit() -> u64 {
+    getrlimit(Resource::Nofile).maximum.unwrap_or(HIGHEST_LIMIT).min(HIGHEST_LIMIT)
 }
 
 /// Returns how many client connections the limit allows.

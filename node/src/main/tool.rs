@@ -1,5 +1,5 @@
-//! Subcommands that do not run a node: shell completion, manual pages and the container health
-//! check.
+//! Subcommands that do not run a node: the check of the host, shell completion, manual pages and
+//! the container health check.
 
 use std::fs;
 use std::io::{self, Read as _, Write as _};
@@ -12,6 +12,7 @@ use clap::{CommandFactory as _, Subcommand};
 use clap_complete::Shell;
 use registry_node::Config;
 
+use crate::check::Check;
 use crate::{Args, BAD_CONFIGURATION};
 
 /// Timeout for each step (connect, read) of the local health check.
@@ -19,6 +20,7 @@ const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Tool {
+    Check(Check),
     /// Check whether the configured node is serving: exit code 0 if it is, 1 if not. Queries
     /// `node.metrics_listen`.
     Health {
@@ -43,6 +45,7 @@ impl Tool {
     pub(crate) fn run(self) -> ExitCode {
         let mut text = Vec::new();
         let done = match self {
+            Self::Check(check) => return check.run(),
             Self::Health { config } => return health(&config),
             Self::Completion { shell } => {
                 clap_complete::generate(shell, &mut Args::command(), "registry-node", &mut text);
@@ -64,7 +67,7 @@ impl Tool {
     }
 }
 
-fn print(text: &[u8]) -> io::Result<()> {
+pub(crate) fn print(text: &[u8]) -> io::Result<()> {
     match io::stdout().write_all(text) {
         // A closed pipe, as in `registry-node ... | head`, is not an error.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),

@@ -178,6 +178,7 @@ fn separation_of_duties() {
             "Bootstrap",
             "HandOver",
             "Attest",
+            "Diagnose",
             "Inspect",
             "ApproveRecovery",
             "Recover",

@@ -570,6 +570,21 @@ impl InUse {
         self.validity.not_after.timestamp()
     }
 
+    /// Returns the port's own certificate, followed by its intermediate CAs.
+    pub(super) fn own_chain(&self) -> &[CertificateDer<'static>] {
+        &self.key.cert
+    }
+
+    /// Returns the trust anchors of the port.
+    pub(super) fn trust_anchors(&self) -> Arc<RootCertStore> {
+        self.roots.clone()
+    }
+
+    /// Returns the certificates in the port's CA file.
+    pub(crate) fn authority_certificates(&self) -> &[CertificateDer<'static>] {
+        &self.authorities
+    }
+
     /// Returns the server TLS configuration, which requires a client certificate from a trusted CA.
     pub(super) fn server(&self) -> Arc<ServerConfig> {
         self.server.clone()

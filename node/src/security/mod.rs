@@ -8,6 +8,7 @@ mod handshakes;
 pub(crate) mod identity;
 mod open;
 pub(crate) mod policy;
+pub(crate) mod review;
 mod revocation;
 pub(crate) mod signed;
 pub(crate) mod signing_keys;

@@ -12,7 +12,7 @@ use registry_proof::{KeyKind, NamedKey, SecretKey};
 use super::tls::key_pem;
 use crate::config::TlsConfig;
 
-fn path(tls: &TlsConfig, kind: KeyKind) -> PathBuf {
+pub(crate) fn path(tls: &TlsConfig, kind: KeyKind) -> PathBuf {
     let (configured, name) = match kind {
         KeyKind::Log => (&tls.log_key, "log.key"),
         KeyKind::Cosigner => (&tls.cosigner_key, "cosigner.key"),

@@ -9,6 +9,7 @@ mod cash;
 mod cluster;
 mod compliance;
 mod controls;
+pub(crate) mod diagnosis;
 mod encode;
 mod holder;
 mod inclusive;
@@ -170,7 +171,7 @@ pub(crate) async fn serve_client_port(
         Replica::Copy(_) => None,
     };
     let idle_pins = pins.clone();
-    let routes = routes(&gateway, pins)?.add_service(health_service);
+    let routes = routes(&gateway, pins, Arc::clone(&requests))?.add_service(health_service);
 
     let routes =
         MapResponse::new(routes.prepare(), add_cluster_headers(replica.directory().clone()));
@@ -243,7 +244,11 @@ fn add_cluster_headers(directory: Directory) -> impl Fn(Response<Body>) -> Respo
     }
 }
 
-fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
+fn routes(
+    gateway: &Gateway,
+    pins: Option<Pins>,
+    requests: Arc<Requests>,
+) -> Result<Routes, ServeError> {
     let limit = gateway.config.limits.max_message_bytes;
     let accounts = AccountServiceServer::new(holder::account::Accounts(gateway.clone()));
     let cash = CashServiceServer::new(cash::Cash(gateway.clone()));
@@ -257,7 +262,8 @@ fn routes(gateway: &Gateway, pins: Option<Pins>) -> Result<Routes, ServeError> {
     let compliance = ComplianceServiceServer::new(compliance::Compliance(gateway.clone()));
     let parameters = ParameterServiceServer::new(controls::parameter::Parameters(gateway.clone()));
     let queries = QueryServiceServer::new(query::Queries(gateway.clone()));
-    let cluster = ClusterServiceServer::new(cluster::Cluster(gateway.clone()));
+    let diagnoser = diagnosis::Diagnoser::new(requests);
+    let cluster = ClusterServiceServer::new(cluster::Cluster(gateway.clone(), diagnoser));
     let recovery = RecoveryServiceServer::new(cluster::recovery::Recovery(gateway.clone()));
     let repos = RepoServiceServer::new(repo::Repos(gateway.clone()));
     let inclusive = InclusiveServiceServer::new(inclusive::Inclusive(gateway.clone()));

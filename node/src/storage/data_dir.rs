@@ -41,6 +41,13 @@ pub(crate) fn lock(data_dir: &Path) -> Result<DataDirLock, StorageError> {
     }
 }
 
+/// Returns whether a node holds the lock of the data directory. A node that starts during this call
+/// could find the directory locked.
+pub(crate) fn is_locked(data_dir: &Path) -> bool {
+    File::open(data_dir)
+        .is_ok_and(|directory| matches!(directory.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
 /// Lists the files and directories that hold the node's own data. It skips the copies that
 /// recoveries made, and entries that the system adds, such as `lost+found`, which only root can
 /// read.

@@ -48,6 +48,8 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         Command::Backup(command) => Box::pin(command.run(global)).await?,
         Command::Bridge(command) => Box::pin(command.run(global)).await?,
         Command::Drill(command) => Box::pin(command.run()).await?,
+        Command::Doctor(command) => Box::pin(command.run(global)).await?,
+        Command::SupportBundle(command) => Box::pin(command.run(global)).await?,
         Command::Account(command) => Box::pin(command.run(global)).await?,
         Command::Bank(command) => Box::pin(command.run(global)).await?,
         Command::Cash(command) => Box::pin(command.run(global)).await?,

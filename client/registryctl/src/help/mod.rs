@@ -28,7 +28,7 @@ const WIDTH: usize = 100;
 
 /// The order in which help lists the command groups: business commands first, then commands for
 /// infrastructure.
-const ORDER: [&str; 32] = [
+const ORDER: [&str; 34] = [
     "console",
     "inbox",
     "account",
@@ -57,6 +57,8 @@ const ORDER: [&str; 32] = [
     "exceptions",
     "whoami",
     "cluster",
+    "doctor",
+    "support-bundle",
     "failover",
     "backup",
     "bridge",

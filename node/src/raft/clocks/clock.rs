@@ -134,6 +134,11 @@ impl ComparedClock {
         self.offsets.lock().behind_ms(self.limit_ms)
     }
 
+    /// Returns the offset from a member's clock, if the member responded in the latest comparison.
+    pub(in crate::raft) fn offset_from(&self, node_id: u64) -> Option<ClockOffset> {
+        self.offsets.lock().of(node_id)
+    }
+
     /// Returns whether this node's clock was ahead of the clock of `node_id` by more than the
     /// limit, when `node_id` last responded.
     fn is_ahead_of(&self, node_id: u64) -> bool {

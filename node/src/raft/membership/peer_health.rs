@@ -167,6 +167,14 @@ impl PeerHealth {
         self.known.lock().stopped.keys().copied().collect()
     }
 
+    /// Returns a member's fastest recent round trip. Returns `None` if the member is unreachable,
+    /// or has not responded often enough yet.
+    pub(in crate::raft) fn round_trip(&self, node_id: u64) -> Option<Duration> {
+        let known = self.known.lock();
+        let took = known.took.get(&node_id).filter(|took| took.len() == RTT_SAMPLES)?;
+        took.iter().min().copied().filter(|_| !known.unreachable.contains_key(&node_id))
+    }
+
     /// Returns the members whose fastest recent round trip took at least `limit`, each with the
     /// time of that round trip.
     pub(in crate::raft) fn beyond(&self, limit: Duration) -> Vec<(u64, Duration)> {

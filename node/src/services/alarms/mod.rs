@@ -13,7 +13,7 @@ mod proofs;
 mod revocation;
 
 pub(crate) use code::Code;
-pub(super) use node::disk;
+pub(super) use node::{disk, disk_of};
 use registry_ledger::LedgerTime;
 use registry_proto::registry as proto;
 

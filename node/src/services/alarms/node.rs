@@ -22,9 +22,24 @@ pub(in crate::services) struct Disk {
     pub(in crate::services) total_bytes: u64,
 }
 
+impl Disk {
+    /// Returns the text of the disk alarm, if too little space is free.
+    pub(in crate::services) fn shortage(self) -> Option<String> {
+        let gib = self.free_bytes >> 30;
+        (self.free_bytes < self.total_bytes / DISK_PARTS).then(|| {
+            format!("the disk of the data folder has {gib} GiB free, less than 5% of its size")
+        })
+    }
+}
+
 /// Returns the disk space, or `None` if the operating system does not report it.
 pub(in crate::services) fn disk(config: &Config) -> Option<Disk> {
-    let stat = rustix::fs::statvfs(&config.node.data_dir).ok()?;
+    disk_of(&config.node.data_dir)
+}
+
+/// Returns the space on the disk of a folder, or `None` if the operating system does not report it.
+pub(in crate::services) fn disk_of(folder: &Path) -> Option<Disk> {
+    let stat = rustix::fs::statvfs(folder).ok()?;
     let free_bytes = stat.f_bavail.saturating_mul(stat.f_frsize);
     Some(Disk { free_bytes, total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize) })
 }
@@ -73,13 +88,8 @@ pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus
     }));
     let not_copied = not_copyable(&config.node.data_dir);
     alarms.extend(not_copied.map(|text| Alarm::new(Code::DataFolderNotCopyable, text)));
-    if let Some(disk) = disk(config).filter(|disk| disk.free_bytes < disk.total_bytes / DISK_PARTS)
-    {
-        let gib = disk.free_bytes >> 30;
-        let text =
-            format!("the disk of the data folder has {gib} GiB free, less than 5% of its size");
-        alarms.push(Alarm::new(Code::DiskLow, text));
-    }
+    let shortage = disk(config).and_then(Disk::shortage);
+    alarms.extend(shortage.map(|text| Alarm::new(Code::DiskLow, text)));
     alarms
 }
 

@@ -13,8 +13,9 @@ use registry_proof::KeyKind;
 use registry_proto::registry::cluster_service_server::ClusterService;
 use registry_proto::registry::{
     AdmitNodeRequest, AttestReply, AttestRequest, Attestation, BootstrapReply, BootstrapRequest,
-    ClusterReply, GetStatusReply, GetStatusRequest, HandOverReply, HandOverRequest, MemberStatus,
-    MoveNodeRequest, PreferCityRequest, RetireNodeRequest, SeatNodeRequest, VoterSet,
+    ClusterReply, DiagnoseReply, DiagnoseRequest, GetStatusReply, GetStatusRequest, HandOverReply,
+    HandOverRequest, MemberStatus, MoveNodeRequest, PreferCityRequest, RetireNodeRequest,
+    SeatNodeRequest, VoterSet,
 };
 use registry_proto::storage::AdmitNode;
 use registry_proto::storage::log_command::Command;
@@ -28,6 +29,7 @@ use crate::security::signed::sign;
 use crate::security::signing_keys;
 use crate::services::alarms::{self, Alarm};
 use crate::services::controls::parameter::today;
+use crate::services::diagnosis::Diagnoser;
 use crate::services::encode::{self, topology};
 use crate::services::rpc::gateway::{Gateway, milliseconds, unexpected};
 use crate::services::rpc::status;
@@ -35,7 +37,7 @@ use crate::services::rpc::status;
 /// Format version of a node's attestation.
 const ATTESTATION_FORMAT: u32 = 1;
 
-pub(super) struct Cluster(pub(super) Gateway);
+pub(super) struct Cluster(pub(super) Gateway, pub(super) Diagnoser);
 
 #[tonic::async_trait]
 impl ClusterService for Cluster {
@@ -289,6 +291,15 @@ impl ClusterService for Cluster {
         let signed = sign(&config.tls, ATTESTATION_PURPOSE, said.encode_to_vec());
         let attestation = signed.map_err(|error| status::fault(&error.to_string()))?;
         Ok(Response::new(AttestReply { attestation: Some(attestation) }))
+    }
+
+    async fn diagnose(
+        &self,
+        request: Request<DiagnoseRequest>,
+    ) -> Result<Response<DiagnoseReply>, Status> {
+        let _caller = Caller::of(request.extensions())?;
+        let reply = self.1.diagnose(&self.0, self.consensus()?, request.get_ref().with_log);
+        Box::pin(reply).await.map(Response::new)
     }
 }
 

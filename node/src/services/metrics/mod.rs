@@ -3,7 +3,7 @@
 //! The only market data exposed are call counts by method and whether a day is late or disputed.
 //! Process supervisors use `/serving` on the same port to check the node's health.
 
-mod text;
+pub(super) mod text;
 
 use std::collections::VecDeque;
 use std::convert::Infallible;

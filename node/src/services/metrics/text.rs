@@ -41,7 +41,7 @@ fn seconds(age: Option<Duration>) -> f64 {
     age.map_or(-1.0, |age| age.as_secs_f64())
 }
 
-pub(super) async fn of(
+pub(in crate::services) async fn of(
     config: &Config,
     certificates: &Certificates,
     replica: &Replica,

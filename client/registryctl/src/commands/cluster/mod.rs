@@ -2,6 +2,7 @@
 
 pub(crate) mod backup;
 pub(crate) mod can_stop;
+pub(crate) mod doctor;
 pub(crate) mod drill;
 pub(crate) mod failover;
 pub(crate) mod health;

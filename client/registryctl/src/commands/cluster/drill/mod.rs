@@ -11,6 +11,7 @@ mod conditions;
 mod course;
 mod disks;
 mod drills;
+pub(in crate::commands) mod history;
 mod html;
 mod local;
 mod record;

@@ -9,7 +9,7 @@ use prost::Message as _;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{RecoveryOverride, SignedDocument};
 use registry_client::recovery::SealedOverride;
-use registry_client::sealed_override::{OverrideError, verify_override};
+use registry_client::sealed_override::{OverrideError, VerifiedOverride, verify_override};
 use registry_client::signed::PeerAuthority;
 use registry_client::{hex, unhex};
 use serde_json::{Value, json};
@@ -175,25 +175,8 @@ impl VerifyOverride {
     pub(in crate::commands) fn run(&self) -> Result<Page> {
         let authority = PeerAuthority::from_file(&self.peer_ca);
         let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
-        let sealed = SealedFile::read(&self.file)?;
-        let opened = sealed.opened()?;
-        let verified = verify_override(&opened.statements, &authority)?;
+        let verified = verify_file(&self.file, &authority)?;
         let said = &verified.statement;
-        let differs = |what: &str| OverrideError::Contradiction {
-            place: 1,
-            why: format!("the {what} in the file differs from the one that the nodes signed"),
-        };
-        let own: [u8; 32] = Sha256::digest(&opened.secret).into();
-        if own[..] != said.secret_sha256[..] {
-            bail!(differs("secret"));
-        }
-        let of = (&sealed.content["cluster_id"], &sealed.content["city"]);
-        if of != (&json!(said.cluster_id), &json!(said.city)) {
-            bail!(differs("cluster or city"));
-        }
-        if sealed.content["recovery_epoch"] != json!(said.recovery_epoch) {
-            bail!(differs("recovery epoch"));
-        }
         let signed_by: Vec<String> = verified.signed_by.iter().map(u64::to_string).collect();
         let cities: Vec<String> = verified.cities.iter().cloned().collect();
         let record = Record::default()
@@ -209,6 +192,33 @@ impl VerifyOverride {
         );
         Ok(Page::default().with_headline(headline).one(record))
     }
+}
+
+/// Checks that nodes of this CA signed the override in `file`, and that its secret is intact.
+pub(in crate::commands) fn verify_file(
+    file: &Path,
+    authority: &PeerAuthority,
+) -> Result<VerifiedOverride> {
+    let sealed = SealedFile::read(file)?;
+    let opened = sealed.opened()?;
+    let verified = verify_override(&opened.statements, authority)?;
+    let said = &verified.statement;
+    let differs = |what: &str| OverrideError::Contradiction {
+        place: 1,
+        why: format!("the {what} in the file differs from the one that the nodes signed"),
+    };
+    let own: [u8; 32] = Sha256::digest(&opened.secret).into();
+    if own[..] != said.secret_sha256[..] {
+        bail!(differs("secret"));
+    }
+    let of = (&sealed.content["cluster_id"], &sealed.content["city"]);
+    if of != (&json!(said.cluster_id), &json!(said.city)) {
+        bail!(differs("cluster or city"));
+    }
+    if sealed.content["recovery_epoch"] != json!(said.recovery_epoch) {
+        bail!(differs("recovery epoch"));
+    }
+    Ok(verified)
 }
 
 fn distinct<'a>(cities: &[&'a str]) -> Vec<&'a str> {

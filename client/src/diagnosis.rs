@@ -1,0 +1,25 @@
+//! Requests a node's check of its own host and links.
+
+use registry_proto::registry::cluster_service_client::ClusterServiceClient;
+use registry_proto::registry::{DiagnoseReply, DiagnoseRequest};
+
+use crate::error::ClientError;
+use crate::roles::operator::OperatorClient;
+
+impl OperatorClient {
+    /// Asks one node to check its host and its links to the other members. With `with_log`, the
+    /// response also contains the node's recent log lines.
+    ///
+    /// # Errors
+    /// Any [`ClientError`]. A node of an older release that does not have this RPC returns
+    /// `Denied`.
+    pub async fn diagnose(
+        &self,
+        endpoint: &str,
+        with_log: bool,
+    ) -> Result<DiagnoseReply, ClientError> {
+        let request = self.connector().named(DiagnoseRequest { with_log });
+        let mut client = ClusterServiceClient::new(self.connector().channel_to(endpoint)?);
+        self.answer("diagnose", client.diagnose(request)).await
+    }
+}

@@ -1,0 +1,85 @@
+//! Checks the data folder and its disk, without opening the storage.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+
+use registry_proto::registry::HostFinding;
+use rustix::fs::{Access, access, statfs};
+
+use super::code::Code;
+use crate::services::alarms;
+use crate::storage::{data_dir, storage_id};
+
+/// The types that `statfs` reports for tmpfs and ramfs.
+const MEMORY_FILE_SYSTEMS: [u32; 2] = [0x0102_1994, 0x8584_58f6];
+/// The types that `statfs` reports for NFS, CIFS and SMB2.
+const NETWORK_FILE_SYSTEMS: [u32; 3] = [0x6969, 0xff53_4d42, 0xfe53_4d42];
+
+/// Returns the data folder, or the path above it in which the node would create it.
+pub(super) fn nearest_existing(folder: &Path) -> &Path {
+    folder.ancestors().find(|path| fs::symlink_metadata(path).is_ok()).unwrap_or(folder)
+}
+
+pub(super) fn check(folder: &Path) -> Vec<HostFinding> {
+    let existing = nearest_existing(folder);
+    let mut findings = Vec::new();
+    let mut usable = check_writable(existing);
+    if usable.is_ok() && existing == folder {
+        usable = check_contents(folder);
+    }
+    findings.extend(usable.err().map(|cause| Code::DataFolderUnusable.because(cause)));
+    if let Err(error) = data_dir::check_no_unfinished_restore(folder) {
+        findings.push(Code::RestoreUnfinished.because(error.to_string()));
+    } else if let Err(error) = storage_id::check_log_is_there(folder) {
+        findings.push(Code::DataFolderDamaged.because(error.to_string()));
+    }
+    let path = folder.display();
+    match statfs(existing).ok().and_then(|found| u32::try_from(found.f_type).ok()) {
+        Some(kind) if MEMORY_FILE_SYSTEMS.contains(&kind) => {
+            let cause = format!("{path} is in memory, so a reboot loses acknowledged writes");
+            findings.push(Code::DataFolderInMemory.because(cause));
+        }
+        Some(kind) if NETWORK_FILE_SYSTEMS.contains(&kind) => {
+            let cause = format!("{path} is on a network file system, which can stall every write");
+            findings.push(Code::DataFolderOnNetwork.because(cause));
+        }
+        _ => {}
+    }
+    let shortage = alarms::disk_of(existing).and_then(|disk| disk.shortage());
+    findings.extend(shortage.map(|cause| Code::DiskLow.because(cause)));
+    findings
+}
+
+/// Checks that this process can list the folder and create files in it.
+fn check_writable(folder: &Path) -> Result<(), String> {
+    let allowed = match folder.is_dir() {
+        true => access(folder, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK),
+        false => Err(rustix::io::Errno::NOTDIR),
+    };
+    allowed.map_err(|error| {
+        format!("the node cannot create files in {}: {}", folder.display(), io::Error::from(error))
+    })
+}
+
+/// Finds a file that the node cannot use, such as one that a restore as root has left behind.
+fn check_contents(folder: &Path) -> Result<(), String> {
+    let mut pending = data_dir::own_entries(folder).map_err(|error| error.to_string())?;
+    while let Some(entry) = pending.pop() {
+        let path = entry.path();
+        let checked = access(&path, Access::READ_OK | Access::WRITE_OK).map_err(io::Error::from);
+        let listed = checked.and_then(|()| match entry.file_type()?.is_dir() {
+            true => fs::read_dir(&path)?.collect(),
+            false => Ok(Vec::new()),
+        });
+        match listed {
+            Ok(entries) => pending.extend(entries),
+            // A running node removes files at any time.
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) => {
+                return Err(format!("the node cannot read and write {}: {error}", path.display()));
+            }
+        }
+    }
+    Ok(())
+}
