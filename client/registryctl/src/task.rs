@@ -101,6 +101,8 @@ impl Task {
             | Command::Events(_)
             | Command::Audit(_)
             | Command::Exceptions(_)
+            | Command::Doctor(_)
+            | Command::SupportBundle(_)
             | Command::Query(_)
             | Command::Publish(_)
             | Command::Account(
@@ -250,6 +252,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Bridge(_)
             | Command::Drill(_)
             | Command::Console(_)
+            | Command::SupportBundle(_)
             | Command::Compliance(ComplianceCommand::Notice(_) | ComplianceCommand::Certificate(_))
             | Command::Journal(
                 JournalCommand::Export(_)
