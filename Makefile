@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-console console-vendor examples chaos simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-offsite test-console console-vendor examples chaos simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -62,6 +62,9 @@ test-proofs: setup-quick ## Uses Go's transparency log packages to verify the ex
 	@cd chaos-tests/outsider && export GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOCACHE=$(REGISTRY_CACHE)/go && \
 		! /usr/bin/gofmt -l . | grep . && /usr/bin/go vet && /usr/bin/go test && /usr/bin/go build -buildvcs=false -o $(QUICK_BIN)/outsider
 	@OUTSIDER=$(QUICK_BIN)/outsider $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored"
+
+test-offsite: setup-quick ## Tests encrypted backups of real nodes against SeaweedFS and the age tool
+	@.ci/with-object-store $(MAKE) --no-print-directory test ARGS="--workspace --test recovery --bin registryctl --run-ignored only offsite:: -- --skip ten_gigabytes"
 
 test-console: build ## Tests the console in Chromium and Firefox on six nodes, and writes screenshots to target/console/pictures
 	@.ci/setup-console --all-browsers

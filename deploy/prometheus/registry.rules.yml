@@ -313,6 +313,17 @@ groups:
           summary: "Log archiving has stopped or fallen behind"
           runbook: docs/runbooks/backup-behind.md
 
+      - alert: RegistryBackupUnverified
+        expr: >-
+          max by (job) (registry_alarm{code="BACKUP_UNVERIFIED"}
+            unless on (job, instance) registry:outdated_node) == 1
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The latest restore test failed, or no restore test has passed for eight days"
+          runbook: docs/runbooks/backup-behind.md
+
       - alert: RegistryDayLate
         expr: >-
           max by (job) (registry_alarm{code="DAY_LATE"}

@@ -258,6 +258,22 @@ tests:
           - exp_labels: { job: old, severity: ticket }
             exp_annotations: *backup
 
+  - name: a failed restore test opens a ticket
+    interval: 1m
+    input_series:
+      - series: registry_alarm{job="failed", instance="sh-1", code="BACKUP_UNVERIFIED"}
+        values: 0 1x30
+      - series: registry_alarm{job="passed", instance="sh-1", code="BACKUP_UNVERIFIED"}
+        values: 0x31
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: RegistryBackupUnverified
+        exp_alerts:
+          - exp_labels: { job: failed, severity: ticket }
+            exp_annotations:
+              summary: "The latest restore test failed, or no restore test has passed for eight days"
+              runbook: docs/runbooks/backup-behind.md
+
   # sh-1 runs an older release, which keeps is_leader and COMMITS_STALL. wh-4 is a spare node.
   - name: a leader that was cut off and replaced pages nobody, whatever it reports
     interval: 1m

@@ -303,6 +303,14 @@ async fn an_archive_follows_the_log_over_a_leader_s_death_and_purges() -> anyhow
     assert!(joined["archive_segments"].as_u64() > Some(1), "{joined}");
     assert_eq!(joined["chain_sha256"], caught_up["chain_sha256"]);
 
+    let ca = bench.peer_ca();
+    let (ca, work) = (ca.to_string_lossy(), bench.path("").display().to_string());
+    let folders = ["--from", &out_text, "--archive", &archive_text, "--work-dir", &work];
+    let tested =
+        bench.backup(&[&["test-restore", "--peer-ca", &ca], &folders[..]].concat()).await?;
+    assert_eq!(tested["log_index"], next_index - 1);
+    assert_eq!(tested["recorded_by_nodes"], true);
+
     refusals_of_archives(&bench, &out, &archive).await
 }
 

@@ -8,6 +8,7 @@ mod backup;
 mod data_dirs;
 mod interrupted;
 mod more_lost;
+mod offsite;
 mod put_back;
 mod released;
 mod replaced;

@@ -258,7 +258,7 @@ fn code_name(code: Code) -> String {
 /// The reason codes that this program produces itself. `docs/reference/errors.md` lists them
 /// separately.
 #[cfg(test)]
-pub(crate) const OWN_REASONS: [&str; 26] = [
+pub(crate) const OWN_REASONS: [&str; 29] = [
     "UNAVAILABLE",
     "MESSAGE_TOO_LARGE",
     "PROTOCOL",
@@ -277,6 +277,9 @@ pub(crate) const OWN_REASONS: [&str; 26] = [
     "OTHER_FORMAT",
     "SAME_CLUSTER",
     "POSITION_NOT_HELD",
+    "STORE_FAILED",
+    "NO_BACKUP",
+    "WRONG_KEY",
     "REPORT_BROKEN",
     "OVERRIDE_BROKEN",
     "NO_PLAN",

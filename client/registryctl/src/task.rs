@@ -241,7 +241,11 @@ pub(crate) fn only_looks(command: &Command) -> bool {
                     | FailoverCommand::Wipe(_)
             )
             | Command::Backup(
-                BackupCommand::Create(_) | BackupCommand::Follow(_) | BackupCommand::Restore(_)
+                BackupCommand::Create(_)
+                    | BackupCommand::Follow(_)
+                    | BackupCommand::Restore(_)
+                    | BackupCommand::Prune(_)
+                    | BackupCommand::TestRestore(_)
             )
             | Command::Bridge(_)
             | Command::Drill(_)

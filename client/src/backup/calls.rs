@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use registry_proto::registry::backup_service_client::BackupServiceClient;
 use registry_proto::registry::{
-    BeginBackupRequest, EndBackupRequest, FetchBackupReply, FetchBackupRequest, SignedDocument,
+    BeginBackupRequest, EndBackupRequest, FetchBackupReply, FetchBackupRequest,
+    RecordRestoreTestRequest, SignedDocument,
 };
 use tokio::time::Instant;
 use tonic::transport::Channel;
@@ -74,6 +75,34 @@ impl BackupClient {
         }
     }
 
+    /// Reports the outcome of a restore test to one node, which passes it on to its peers.
+    /// `passed_backup_at_ms` is the signing time of the tested backup, or `None` if the test failed.
+    ///
+    /// # Errors
+    /// Any [`ClientError`]. A node of an older release that does not have this RPC returns
+    /// `Denied`.
+    pub async fn record_restore_test(
+        &self,
+        endpoint: &str,
+        passed_backup_at_ms: Option<i64>,
+    ) -> Result<(), ClientError> {
+        const CALL: &str = "record_restore_test";
+        let request = RecordRestoreTestRequest {
+            passed: passed_backup_at_ms.is_some(),
+            backup_at_ms: passed_backup_at_ms.unwrap_or(0),
+        };
+        let mut patience = self.patience();
+        loop {
+            let mut stub = self.stub(endpoint)?;
+            let sent = Box::pin(stub.record_restore_test(self.connector.named(request)));
+            match tokio::time::timeout(self.connector.attempt_timeout(), sent).await {
+                Ok(Ok(_)) => return Ok(()),
+                Ok(Err(status)) => patience.again(CALL, endpoint, &status).await?,
+                Err(_) => patience.late(CALL, endpoint)?,
+            }
+        }
+    }
+
     pub(super) async fn fetch(
         &self,
         endpoint: &str,
@@ -84,9 +113,9 @@ impl BackupClient {
     }
 
     /// Releases the node's RocksDB checkpoint. If this fails, the node releases it automatically
-    /// later.
-    pub(crate) async fn end(&self, endpoint: &str, backup_id: &str) {
-        let request = EndBackupRequest { backup_id: backup_id.to_owned() };
+    /// later. The node does not count an `abandoned` backup as taken.
+    pub(crate) async fn end(&self, endpoint: &str, backup_id: &str, abandoned: bool) {
+        let request = EndBackupRequest { backup_id: backup_id.to_owned(), abandoned };
         let Ok(mut stub) = self.stub(endpoint) else { return };
         let ended = Box::pin(stub.end_backup(self.connector.named(request)));
         match tokio::time::timeout(self.connector.attempt_timeout(), ended).await {
@@ -107,11 +136,6 @@ pub(super) struct RetryDeadline<'a> {
 }
 
 impl RetryDeadline<'_> {
-    /// Restarts the deadline after data has arrived.
-    pub(super) fn progressed(&mut self) {
-        self.deadline = Instant::now() + self.connector.call_timeout();
-    }
-
     /// Waits before another attempt.
     ///
     /// # Errors

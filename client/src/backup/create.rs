@@ -10,22 +10,21 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use prost::Message as _;
-use registry_proto::registry::{BackupFile, BackupManifest, FetchBackupRequest, SignedDocument};
+use registry_proto::registry::{BackupFile, BackupManifest, SignedDocument};
 
 use registry_core::backup::{
     BACKUP_MANIFEST, BackupError, create_private_folder, decode_manifest, failed, is_stray, lock,
     parent, private_file, signer_of, sync_folder, verify_file,
 };
 
-use super::calls::{BackupClient, RetryDeadline};
+use super::calls::BackupClient;
+use super::fetch::FileChunks;
 use super::throttle::Throttle;
 use registry_core::ids::is_valid_request_id;
 use registry_core::signed::PeerAuthority;
 
 /// The file that stores the backup id of an unfinished download.
 const ID_FILE: &str = "backup.id";
-/// Name of the RPC in error messages.
-const FETCH: &str = "fetch_backup";
 /// Free space that must remain on the disk after the download.
 const SPARE_BYTES: u64 = 64 << 20;
 
@@ -154,7 +153,7 @@ impl Staging {
         let (manifest, resumed_bytes) = match self.prepare(&document, options) {
             Ok(prepared) => prepared,
             Err(refused) => {
-                client.end(endpoint, &self.backup_id).await;
+                client.end(endpoint, &self.backup_id, true).await;
                 return Err(refused);
             }
         };
@@ -164,7 +163,6 @@ impl Staging {
             client,
             endpoint,
             throttle: Throttle::new(options.limit_bytes_per_s),
-            patience: client.patience(),
             done: 0,
             total: bytes,
             on_progress,
@@ -173,7 +171,7 @@ impl Staging {
             download.file(file).await?;
         }
         self.complete(&document, &options.out)?;
-        client.end(endpoint, &self.backup_id).await;
+        client.end(endpoint, &self.backup_id, false).await;
         Ok(CreatedBackup { manifest, bytes, resumed_bytes })
     }
 
@@ -263,19 +261,11 @@ fn fits(path: &Path, needed_bytes: u64, free_bytes: u64) -> Result<(), BackupErr
     Err(BackupError::NoSpace { path: path.to_owned(), needed_bytes, free_bytes })
 }
 
-/// How a stream ended.
-enum Ended {
-    Whole,
-    ByStatus(tonic::Status),
-    Silent,
-}
-
 struct Download<'a, P> {
     staging: &'a Staging,
     client: &'a BackupClient,
     endpoint: &'a str,
     throttle: Throttle,
-    patience: RetryDeadline<'a>,
     done: u64,
     total: u64,
     on_progress: P,
@@ -311,73 +301,23 @@ impl<P: FnMut(u64, u64) + Send> Download<'_, P> {
     async fn rest_of(&mut self, file: &BackupFile) -> Result<(), BackupError> {
         let path = self.staging.folder.join(&file.name);
         let mut target = private_file().open(&path).map_err(failed("create", &path))?;
-        let mut offset = self.staging.present(file);
+        let offset = self.staging.present(file);
         target.set_len(offset).map_err(failed("cut", &path))?;
         target.seek(std::io::SeekFrom::Start(offset)).map_err(failed("write", &path))?;
         self.progressed(offset);
-        while offset < file.length_bytes {
-            match self.stream(file, &mut target, &mut offset).await? {
-                Ended::ByStatus(status) => {
-                    self.patience.again(FETCH, self.endpoint, &status).await?;
-                }
-                Ended::Silent => self.patience.late(FETCH, self.endpoint)?,
-                Ended::Whole => {}
-            }
+        let backup_id = &self.staging.backup_id;
+        let mut chunks = FileChunks::new(self.client, self.endpoint, backup_id, file, offset);
+        while let Some(data) = chunks.next(&mut self.throttle).await? {
+            target.write_all(&data).map_err(failed("write", &path))?;
+            self.progressed(data.len() as u64);
         }
         target.sync_all().map_err(failed("sync", &path))
-    }
-
-    /// Appends the data of one stream until the file is complete or the stream ends.
-    async fn stream(
-        &mut self,
-        file: &BackupFile,
-        target: &mut File,
-        offset: &mut u64,
-    ) -> Result<Ended, BackupError> {
-        let request = FetchBackupRequest {
-            backup_id: self.staging.backup_id.clone(),
-            file: file.name.clone(),
-            offset: *offset,
-        };
-        let stall = self.client.connector().stream_stall_timeout();
-        let mut chunks = match self.client.fetch(self.endpoint, request).await {
-            Ok(chunks) => chunks,
-            Err(status) => return Ok(Ended::ByStatus(status)),
-        };
-        loop {
-            let chunk = match tokio::time::timeout(stall, chunks.message()).await {
-                Ok(Ok(Some(chunk))) => chunk.data,
-                Ok(Ok(None)) => {
-                    let short = tonic::Status::unavailable(
-                        "the node's file is shorter than the manifest states",
-                    );
-                    return Ok(Ended::ByStatus(short));
-                }
-                Ok(Err(status)) => return Ok(Ended::ByStatus(status)),
-                Err(_) => return Ok(Ended::Silent),
-            };
-            let room = usize_of(file.length_bytes.saturating_sub(*offset));
-            let data = &chunk[..chunk.len().min(room)];
-            let path = self.staging.folder.join(&file.name);
-            target.write_all(data).map_err(failed("write", &path))?;
-            *offset += data.len() as u64;
-            self.patience.progressed();
-            self.progressed(data.len() as u64);
-            if *offset >= file.length_bytes {
-                return Ok(Ended::Whole);
-            }
-            self.throttle.take(data.len()).await;
-        }
     }
 
     fn progressed(&mut self, bytes: u64) {
         self.done += bytes;
         (self.on_progress)(self.done, self.total);
     }
-}
-
-fn usize_of(bytes: u64) -> usize {
-    usize::try_from(bytes).unwrap_or(usize::MAX)
 }
 
 #[cfg(test)]

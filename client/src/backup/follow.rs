@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use registry_proto::registry::backup_service_client::BackupServiceClient;
 use registry_proto::registry::{BackupManifest, FollowLogReply, FollowLogRequest};
+use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
 use registry_core::backup::archive::ArchiveWriter;
@@ -24,6 +25,9 @@ const MESSAGE_BYTES: usize = 64 << 20;
 /// Interval between checks for new cluster members. The member list is also checked after a stream
 /// ends.
 const LEARN_INTERVAL: Duration = Duration::from_secs(3_600);
+/// Delay after a node reports again that it has purged the next entry, while other nodes may still
+/// have that entry.
+const PURGED_RETRY_DELAY: Duration = Duration::from_millis(200);
 /// Reason code of a node whose cluster or recovery epoch differs from the archive's.
 const OTHER_CLUSTER: &str = "OTHER_CLUSTER";
 /// Reason code from a newly added node whose log is still empty.
@@ -72,7 +76,8 @@ pub struct FollowReport {
 /// it has caught up. Every entry is on disk before the next message is read.
 ///
 /// # Errors
-/// - `Gap` if every node has purged the next entry. Make a new backup.
+/// - `Gap` if every node has purged the next entry. Make a new backup. An unreachable node may still
+///   have that entry, so the function waits for such a node, or returns `Client` with `once`.
 /// - `Recovered` if the cluster has moved to a later recovery epoch. Make a new backup.
 /// - `Client` if all nodes belong to another cluster or an earlier recovery epoch.
 /// - `Client` if no node responds within the call timeout. This applies only with `once`, or before
@@ -88,23 +93,56 @@ pub async fn follow(
     if let (Some(archive), Some(backup)) = (&archive, &options.from_backup) {
         joins(archive, backup, &options.out)?;
     }
-    let mut following = Following {
-        connector: client.connector(),
-        options,
-        archive,
-        latest_epoch: None,
-        entries: 0,
-        target: None,
-        applied: 0,
-        resumptions: 0,
-        learnt_at: None,
-        on_progress,
-    };
+    let mut following =
+        Following { archive, ..Following::new(client.connector(), options, on_progress) };
     tokio::select! {
         ended = Box::pin(following.run()) => ended?,
         () = stop => {}
     }
     following.report()
+}
+
+/// The part of a cluster's log that [`stream_log`] reads.
+#[derive(Clone, Debug)]
+pub struct LogRequest {
+    /// The name of the caller's archive in error messages.
+    pub archive: String,
+    /// Id of the cluster.
+    pub cluster_id: String,
+    /// Recovery epoch of the log.
+    pub recovery_epoch: u64,
+    /// Index of the last entry that the caller already has.
+    pub after_index: u64,
+    /// Whether to stop after all entries that the node had applied at the start.
+    pub once: bool,
+    /// Whether to wait for unreachable nodes when the other nodes have purged the next entry.
+    pub waits_for_purged_entries: bool,
+}
+
+/// Sends the log entries after an index to `sender`, without gaps, until the receiver is dropped or,
+/// with `once`, until it has caught up. An idle cluster sends a message without entries every few
+/// seconds.
+///
+/// # Errors
+/// Same as [`follow`].
+pub async fn stream_log(
+    client: &BackupClient,
+    request: LogRequest,
+    sender: mpsc::Sender<FollowLogReply>,
+) -> Result<(), BackupError> {
+    let LogRequest { cluster_id, recovery_epoch, after_index: log_index, once, .. } = request;
+    let start = BackupManifest { cluster_id, recovery_epoch, log_index, ..Default::default() };
+    let options = FollowOptions {
+        from_backup: Some(start),
+        once,
+        ..FollowOptions::new(request.archive.into())
+    };
+    let mut following = Following {
+        sender: Some(sender),
+        waits_for_purged_entries: request.waits_for_purged_entries,
+        ..Following::new(client.connector(), &options, |_, _| {})
+    };
+    Box::pin(following.run()).await
 }
 
 fn joins(archive: &ArchiveWriter, backup: &BackupManifest, out: &Path) -> Result<(), BackupError> {
@@ -135,6 +173,9 @@ struct Following<'a, P> {
     connector: &'a Connector,
     options: &'a FollowOptions,
     archive: Option<ArchiveWriter>,
+    /// The channel that receives the entries instead of `archive`.
+    sender: Option<mpsc::Sender<FollowLogReply>>,
+    waits_for_purged_entries: bool,
     /// The cluster id and the latest recovery epoch that the nodes report. Used only when a new
     /// archive is started without a backup.
     latest_epoch: Option<(String, u64)>,
@@ -158,7 +199,24 @@ enum Ended {
     Failed(BackupError),
 }
 
-impl<P: FnMut(u64, u64)> Following<'_, P> {
+impl<'a, P: FnMut(u64, u64)> Following<'a, P> {
+    fn new(connector: &'a Connector, options: &'a FollowOptions, on_progress: P) -> Self {
+        Self {
+            connector,
+            options,
+            archive: None,
+            sender: None,
+            waits_for_purged_entries: true,
+            latest_epoch: None,
+            entries: 0,
+            target: None,
+            applied: 0,
+            resumptions: 0,
+            learnt_at: None,
+            on_progress,
+        }
+    }
+
     async fn run(&mut self) -> Result<(), BackupError> {
         if self.cluster().is_none() {
             self.latest_epoch = self.find_latest_epoch().await;
@@ -175,10 +233,14 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         loop {
             let attempt = match attempts.next().await {
                 Ok(attempt) => attempt,
-                Err(_) if !purged.is_empty() => return Err(self.gap(begins_at)),
-                Err(error) if self.options.once || self.entries == 0 => return Err(error.into()),
+                Err(_) if !purged.is_empty() && !self.waits_for_purged_entries => {
+                    return Err(self.gap(begins_at));
+                }
+                Err(error) if self.options.once || (self.entries == 0 && purged.is_empty()) => {
+                    return Err(error.into());
+                }
                 Err(error) => {
-                    tracing::warn!(%error, "no node responds; retrying");
+                    tracing::warn!(%error, "no node with the next entry responds; retrying");
                     attempts = Attempts::new(self.connector, call.clone(), Route::Any);
                     continue;
                 }
@@ -215,9 +277,14 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
                     Err(ClientError::Rejected(no)) if no.reason == LOG_PURGED => {
                         let begins = no.metadata.get("begins_at").and_then(|at| at.parse().ok());
                         begins_at = begins_at.min(begins.unwrap_or(u64::MAX));
-                        purged.insert(attempt.node);
-                        if purged.len() >= self.connector.endpoints().len() {
+                        let is_repeated = !purged.insert(attempt.node);
+                        // Only a node that has not responded can still have the entry.
+                        let responded = &(&purged | &empty) | &foreign;
+                        if responded.len() >= self.connector.endpoints().len() {
                             return Err(self.gap(begins_at));
+                        }
+                        if is_repeated {
+                            tokio::time::sleep(PURGED_RETRY_DELAY).await;
                         }
                         self.connector.turn(Route::Any, attempt.node, None);
                     }
@@ -308,7 +375,7 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
     /// Returns the log index of the next entry to archive.
     fn next_index(&self) -> u64 {
         let new = self.options.from_backup.as_ref().map_or(0, |backup| backup.log_index + 1);
-        self.archive.as_ref().map_or(new, ArchiveWriter::next_index)
+        self.archive.as_ref().map_or(new + self.entries, ArchiveWriter::next_index)
     }
 
     /// Returns the cluster id and recovery epoch of the existing or planned archive, if known.
@@ -339,6 +406,11 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
             };
             if let Err(error) = self.take(&reply) {
                 return Ended::Failed(error);
+            }
+            if let Some(sender) = &self.sender
+                && sender.send(reply).await.is_err()
+            {
+                return Ended::CaughtUp;
             }
             self.learn().await;
             if self.target.is_some_and(|target| self.next_index() > target) {
@@ -375,6 +447,10 @@ impl<P: FnMut(u64, u64)> Following<'_, P> {
         self.applied = self.applied.max(reply.applied_log_index);
         if self.options.once && self.target.is_none() {
             self.target = Some(reply.applied_log_index);
+        }
+        if self.sender.is_some() {
+            self.entries += reply.entries.len() as u64;
+            return Ok(());
         }
         let archive = match &mut self.archive {
             Some(archive) => archive,
@@ -435,18 +511,7 @@ mod tests {
             log_index: 41,
             ..Default::default()
         });
-        let following = Following {
-            connector: &connector,
-            options: &options,
-            archive: None,
-            latest_epoch: None,
-            entries: 0,
-            target: None,
-            applied: 0,
-            resumptions: 0,
-            learnt_at: None,
-            on_progress: |_, _| {},
-        };
+        let following = Following::new(&connector, &options, |_, _| {});
         let told = [("cluster_id", cluster_id), ("recovery_epoch", recovery_epoch)];
         let refusal = status(Code::FailedPrecondition, OTHER_CLUSTER, &told);
         match crate::error::classify(&refusal) {

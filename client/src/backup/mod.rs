@@ -3,10 +3,12 @@
 
 mod calls;
 mod create;
+mod fetch;
 mod follow;
 #[cfg(test)]
 mod follow_tests;
 mod restore;
+mod session;
 mod throttle;
 
 pub use registry_core::backup::{
@@ -19,5 +21,6 @@ pub use registry_core::backup::inherit_access;
 
 pub use calls::BackupClient;
 pub use create::{CreateOptions, CreatedBackup, create};
-pub use follow::{FollowOptions, FollowReport, follow};
+pub use follow::{FollowOptions, FollowReport, LogRequest, follow, stream_log};
 pub use restore::{RestoreOptions, restore};
+pub use session::{BackupSession, FileReader};

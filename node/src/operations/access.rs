@@ -151,6 +151,7 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.BackupService/FetchBackup", &[OPERATOR]),
     client("registry.v1.BackupService/EndBackup", &[OPERATOR]),
     client("registry.v1.BackupService/FollowLog", &[OPERATOR]),
+    client("registry.v1.BackupService/RecordRestoreTest", &[OPERATOR]),
     client("grpc.health.v1.Health/Check", EVERY_ROLE),
     client("grpc.health.v1.Health/Watch", EVERY_ROLE),
     // Every role may use reflection, because it exposes only the protos, which are public.

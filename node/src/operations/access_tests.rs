@@ -186,6 +186,7 @@ fn separation_of_duties() {
             "FetchBackup",
             "EndBackup",
             "FollowLog",
+            "RecordRestoreTest",
         ]
     );
     assert!(!allowed("/GetAccount", Role::Operator) && !allowed("/ListEvents", Role::Operator));

@@ -65,7 +65,7 @@ mod view;
 pub(crate) use clocks::clock::now_ms;
 pub(crate) use consensus::{Consensus, RaftStatus, Unavailable};
 pub(crate) use copies::backup::{BackupCopy, ExportError};
-pub(crate) use copies::last_copied::Copies;
+pub(crate) use copies::last_copied::{Copies, Unverified};
 pub(crate) use copies::served_copy::StoredCopy;
 pub(crate) use founding::bootstrap::BootstrapError;
 pub(crate) use membership::admission::AdmissionError;

@@ -1,4 +1,4 @@
-//! Tracks the times of the latest backup and the latest log archive.
+//! Tracks the times of the latest backup, log archive and restore test.
 //!
 //! A backup or an archive is fetched from a single node, but every node must notice when they are
 //! overdue. The nodes therefore exchange these times, and each node persists them across restarts.
@@ -27,6 +27,17 @@ const WRITE_EVERY: Duration = Duration::from_secs(60);
 const MISSED_AFTER_MS: i64 = 120_000;
 /// A daily log archive is overdue if it has not been up to date for this long.
 const DAILY_MISSED_AFTER_MS: i64 = 26 * 3_600_000;
+/// A restore test is overdue if no test has passed for this long. The time allows for weekly tests.
+const RESTORE_TEST_TIMEOUT: Duration = Duration::from_secs(8 * 24 * 3_600);
+
+/// Why the backups do not count as verified.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Unverified {
+    /// The latest restore test failed.
+    TestFailed,
+    /// The latest restore test passed, but this long ago.
+    TestOverdue(Duration),
+}
 
 /// The times of the latest backup and archive. Cheap to clone.
 #[derive(Clone)]
@@ -52,7 +63,7 @@ impl Copies {
         Self { file: Arc::new(file), state: Arc::new(Mutex::new(state)), writing: Arc::default() }
     }
 
-    pub(in crate::raft) fn made(&self) -> CopiesMade {
+    pub(crate) fn made(&self) -> CopiesMade {
         self.state.lock().made
     }
 
@@ -72,9 +83,34 @@ impl Copies {
         self.told(&archive);
     }
 
+    /// Records that a restore test has just passed with the backup that was taken at
+    /// `backup_at_ms`.
+    pub(crate) fn restore_test_passed(&self, backup_at_ms: i64) {
+        let at_ms = self.next_test_time();
+        self.told(&CopiesMade {
+            restore_tested_at_ms: at_ms,
+            // A time in the future would hide all later backups.
+            verified_backup_at_ms: backup_at_ms.min(at_ms),
+            ..Default::default()
+        });
+    }
+
+    /// Records that a restore test has just failed.
+    pub(crate) fn restore_test_failed(&self) {
+        let restore_test_failed_at_ms = self.next_test_time();
+        self.told(&CopiesMade { restore_test_failed_at_ms, ..Default::default() });
+    }
+
+    /// Returns the current time, or a time after all known tests if another node's clock was ahead.
+    fn next_test_time(&self) -> i64 {
+        let made = self.made();
+        let latest = made.restore_tested_at_ms.max(made.restore_test_failed_at_ms);
+        now_ms().max(latest.saturating_add(1))
+    }
+
     /// Merges the times of the latest backup and archive, from this node or a peer, and keeps the
-    /// later values. A new backup time is persisted immediately, and a new archive time
-    /// periodically.
+    /// later values. A new time of a backup or a restore test is persisted immediately, and a new
+    /// archive time periodically.
     pub(in crate::raft) fn told(&self, of: &CopiesMade) {
         {
             let mut state = self.state.lock();
@@ -89,8 +125,17 @@ impl Copies {
                 made.archive_at_ms = of.archive_at_ms;
                 made.archive_comes_daily = of.archive_comes_daily;
             }
+            let mut has_test = false;
+            for (own, other) in [
+                (&mut made.verified_backup_at_ms, of.verified_backup_at_ms),
+                (&mut made.restore_tested_at_ms, of.restore_tested_at_ms),
+                (&mut made.restore_test_failed_at_ms, of.restore_test_failed_at_ms),
+            ] {
+                has_test |= other > *own;
+                *own = other.max(*own);
+            }
             let is_due = state.written_at.is_none_or(|at| at.elapsed() >= WRITE_EVERY);
-            if !has_backup && !(has_archive && (is_first || is_due)) {
+            if !(has_backup || has_test || (has_archive && (is_first || is_due))) {
                 return;
             }
             state.written_at = Some(Instant::now());
@@ -124,6 +169,27 @@ impl Copies {
         age(self.state.lock().made.archive_at_ms)
     }
 
+    /// Returns the time since a restore test last passed, or `None` if no test has passed.
+    pub(crate) fn restore_test_age(&self) -> Option<Duration> {
+        age(self.made().restore_tested_at_ms)
+    }
+
+    /// Returns the age of the newest backup that passed a restore test.
+    pub(crate) fn verified_backup_age(&self) -> Option<Duration> {
+        age(self.made().verified_backup_at_ms)
+    }
+
+    /// Returns why the backups are unverified. A cluster that never ran a restore test has no such
+    /// reason.
+    pub(crate) fn unverified(&self) -> Option<Unverified> {
+        let made = self.made();
+        if made.restore_test_failed_at_ms > made.restore_tested_at_ms {
+            return Some(Unverified::TestFailed);
+        }
+        let overdue = self.restore_test_age().filter(|age| *age > RESTORE_TEST_TIMEOUT);
+        overdue.map(Unverified::TestOverdue)
+    }
+
     /// Returns the archive's age if the archive is overdue.
     pub(crate) fn archive_missed(&self) -> Option<Duration> {
         let daily = self.state.lock().made.archive_comes_daily;
@@ -141,6 +207,23 @@ fn age(at_ms: i64) -> Option<Duration> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn backups_are_unverified_after_a_failed_or_overdue_restore_test() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let copies = Copies::open(folder.path());
+        assert_eq!(copies.unverified(), None, "restore tests are optional");
+        let restore_tested_at_ms = now_ms() - 9 * 24 * 3_600_000;
+        copies.told(&CopiesMade { restore_tested_at_ms, ..Default::default() });
+        assert!(matches!(copies.unverified(), Some(Unverified::TestOverdue(_))));
+        copies.restore_test_passed(i64::MAX);
+        assert_eq!(copies.unverified(), None);
+        assert_eq!(copies.made().verified_backup_at_ms, copies.made().restore_tested_at_ms);
+        // A peer whose clock is ahead recorded a pass. A later failure must still count.
+        copies.told(&CopiesMade { restore_tested_at_ms: now_ms() + 60_000, ..Default::default() });
+        copies.restore_test_failed();
+        assert_eq!(copies.unverified(), Some(Unverified::TestFailed));
+    }
 
     #[tokio::test]
     async fn what_is_known_of_copies_outlives_a_restart_and_never_gets_older() {

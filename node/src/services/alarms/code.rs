@@ -110,6 +110,8 @@ codes! {
     LimitReached "LIMIT_REACHED" "requests-fail";
     /// Log archiving has stopped or fallen behind.
     ArchiveBehind "ARCHIVE_BEHIND" "backup-behind";
+    /// The latest restore test failed, or no restore test has passed for eight days.
+    BackupUnverified "BACKUP_UNVERIFIED" "backup-behind";
     /// A settlement day is not final although its date is over.
     DayLate "DAY_LATE" "day-late";
     /// The trading calendar for the new year has not been entered.

@@ -82,6 +82,7 @@ pub(super) async fn of(
         alarms.extend(revocation::of(consensus));
         alarms.extend(proofs::of(consensus).await);
         alarms.extend(node::of_copies(consensus.copies()));
+        alarms.extend(node::of_restore_tests(consensus.copies()));
         alarms.extend(last_day.iter().flat_map(days::of));
         alarms.extend(calendar);
         alarms.extend(instruction.and_then(|oldest| offsets::of(&oldest, LedgerTime(now_ms()))));

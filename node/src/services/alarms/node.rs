@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::{Alarm, Code};
 use crate::config::Config;
-use crate::raft::{Copies, RaftStatus, now_ms};
+use crate::raft::{Copies, RaftStatus, Unverified, now_ms};
 use crate::security::{Certificates, Concern};
 use crate::storage::recovery::safety_copy;
 
@@ -92,6 +92,22 @@ pub(super) fn of_copies(copies: &Copies) -> Option<Alarm> {
          follow`, or check why it lags"
     );
     Some(Alarm::new(Code::ArchiveBehind, text))
+}
+
+/// Returns an alarm if restore tests are in use, and the latest test failed or is overdue.
+pub(super) fn of_restore_tests(copies: &Copies) -> Option<Alarm> {
+    let text = match copies.unverified()? {
+        Unverified::TestFailed => "the latest restore test failed, so the backups may be \
+                                   unusable: read the output of `registryctl backup test-restore`"
+            .to_owned(),
+        Unverified::TestOverdue(age) => {
+            let days = age.as_secs() / 86_400;
+            format!(
+                "no restore test has passed for {days} days: run `registryctl backup test-restore`"
+            )
+        }
+    };
+    Some(Alarm::new(Code::BackupUnverified, text))
 }
 
 #[cfg(test)]

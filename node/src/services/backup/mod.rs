@@ -10,7 +10,8 @@ use registry_ledger::{Reason, Rejection};
 use registry_proto::registry::backup_service_server::BackupService;
 use registry_proto::registry::{
     BeginBackupReply, BeginBackupRequest, EndBackupReply, EndBackupRequest, FetchBackupReply,
-    FetchBackupRequest, FollowLogReply, FollowLogRequest,
+    FetchBackupRequest, FollowLogReply, FollowLogRequest, RecordRestoreTestReply,
+    RecordRestoreTestRequest,
 };
 use tonic::{Request, Response, Status};
 
@@ -88,7 +89,8 @@ impl BackupService for Backups {
     ) -> Result<Response<EndBackupReply>, Status> {
         let _caller = Caller::of(request.extensions())?;
         let (consensus, pins) = self.member()?;
-        if pins.end(backup_id(&request.get_ref().backup_id)?).await? {
+        let EndBackupRequest { backup_id: id, abandoned } = request.into_inner();
+        if pins.end(backup_id(&id)?).await? && !abandoned {
             consensus.copies().backed_up();
         }
         Ok(Response::new(EndBackupReply {}))
@@ -102,6 +104,21 @@ impl BackupService for Backups {
         let (consensus, _) = self.member()?;
         let followed = follow::follow(&self.gateway, consensus, request.get_ref())?;
         Ok(Response::new(Box::pin(followed)))
+    }
+
+    async fn record_restore_test(
+        &self,
+        request: Request<RecordRestoreTestRequest>,
+    ) -> Result<Response<RecordRestoreTestReply>, Status> {
+        let actor = Caller::of(request.extensions())?.principal.actor();
+        let (consensus, _) = self.member()?;
+        let RecordRestoreTestRequest { passed, backup_at_ms } = request.into_inner();
+        tracing::info!(actor, passed, backup_at_ms, "restore test reported");
+        match passed {
+            true => consensus.copies().restore_test_passed(backup_at_ms),
+            false => consensus.copies().restore_test_failed(),
+        }
+        Ok(Response::new(RecordRestoreTestReply {}))
     }
 }
 

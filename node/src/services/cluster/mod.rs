@@ -66,6 +66,7 @@ impl ClusterService for Cluster {
         // Read the counters after the ledger, so that they include all work that the ledger
         // reflects.
         let counters = replica.status().counters;
+        let copies = self.consensus().map(|of| of.copies().made()).unwrap_or_default();
         Ok(Response::new(GetStatusReply {
             cluster_id: config.cluster_id.clone(),
             node_id: config.node.id,
@@ -106,6 +107,8 @@ impl ClusterService for Cluster {
             certificates: certificates.served(),
             cosigner_key: signing_keys::newest(&config.tls, KeyKind::Cosigner),
             log_key: signing_keys::newest(&config.tls, KeyKind::Log),
+            verified_backup_at_ms: copies.verified_backup_at_ms,
+            restore_tested_at_ms: copies.restore_tested_at_ms,
             lacks_log_index,
             strict_controls: view.ledger.is_strict_on(today(&view.ledger)),
             alarm_list: alarms.iter().map(Alarm::encoded).collect(),

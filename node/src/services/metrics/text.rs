@@ -217,6 +217,10 @@ fn of_copies(text: &mut Text, replica: &Replica) {
     text.put("gauge", "backup_age_seconds", help, seconds(copies.backup_age()));
     let help = "Time since a log archive was last up to date, or -1 if never.";
     text.put("gauge", "archive_age_seconds", help, seconds(copies.archive_age()));
+    let help = "Time since a restore test last passed, or -1 if never.";
+    text.put("gauge", "restore_test_age_seconds", help, seconds(copies.restore_test_age()));
+    let help = "Age of the newest backup that passed a restore test, or -1 if there is none.";
+    text.put("gauge", "verified_backup_age_seconds", help, seconds(copies.verified_backup_age()));
 }
 
 fn of_counters(text: &mut Text, raft: &RaftStatus) {

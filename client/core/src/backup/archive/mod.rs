@@ -3,12 +3,14 @@
 //! Each entry is stored exactly as in the nodes' logs, with a hash that covers it and all earlier
 //! entries. `docs/formats.md` specifies the format.
 
+mod buffer;
 mod reader;
 mod segment;
 #[cfg(test)]
 mod tests;
 mod writer;
 
+pub use buffer::SegmentBuffer;
 pub use reader::{
     ArchiveEnd, ArchiveReport, EntryId, end_of_archive, read_archive, verify_archive,
 };

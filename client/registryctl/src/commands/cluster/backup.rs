@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use anyhow::{Result, bail};
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use registry_client::backup::archive::{ArchiveReport, ArchiveWriter, verify_archive};
 use registry_client::backup::{
     BackupClient, BackupError, CreateOptions, FollowOptions, RestoreOptions, VerifiedBackup,
@@ -14,6 +14,11 @@ use registry_client::proto::{BackupManifest, GetStatusReply};
 use registry_client::signed::PeerAuthority;
 use registry_client::{hex, is_superseded};
 
+use super::offsite;
+use super::offsite::list::List;
+use super::offsite::prune::Prune;
+use super::offsite::restore::{Source, parse_time};
+use super::offsite::restore_test::TestRestore;
 use crate::args::Global;
 use crate::commands::common::progress::bar;
 use crate::commands::common::stop::stop_asked;
@@ -24,9 +29,10 @@ use crate::output::{Page, Record};
 /// Full backups of the registry, and archives of the Raft log that follows them.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
-    /// Back up the whole registry from a running node into a new folder (operator).
+    /// Back up the whole registry from a running node into a new folder or object storage (operator).
     ///
-    /// After an interruption, run the same command again to resume.
+    /// After an interruption, run the same command again. A download into a folder resumes, and an
+    /// upload starts again.
     Create(Create),
     /// Verify a backup, a log archive, or both together. No node is contacted.
     ///
@@ -42,14 +48,29 @@ pub(crate) enum BackupCommand {
     /// Next: start every node of the new cluster, then send `cluster bootstrap` to the node that
     /// has the restored data.
     Restore(Restore),
+    /// List the backups in object storage. No node is contacted.
+    List(List),
+    /// Delete old backups and log segments from object storage. No node is contacted.
+    ///
+    /// The newest backup, the newest backup that passed a restore test, and the log after them are
+    /// always kept. Nothing is deleted unless these backups are intact.
+    Prune(Prune),
+    /// Restore a backup into a temporary folder, and report the outcome to the nodes (operator).
+    ///
+    /// The running cluster's ledger is not changed. A failed test raises the alarm
+    /// BACKUP_UNVERIFIED.
+    TestRestore(TestRestore),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Create {
     /// Folder to create. An interrupted download is stored under the same name with the suffix
     /// `.partial`.
-    #[arg(long, value_name = "FOLDER")]
-    out: PathBuf,
+    #[arg(long, value_name = "FOLDER", required_unless_present = "store")]
+    out: Option<PathBuf>,
+    /// Store file that describes the object storage with the encrypted backups.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["out", "peer_ca"])]
+    store: Option<PathBuf>,
     /// Name of the node to back up, such as sh-2. Default: the most up-to-date follower.
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
@@ -67,10 +88,11 @@ pub(crate) struct Create {
     peer_ca: Option<PathBuf>,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
+#[command(mut_arg("store", |store| store.conflicts_with_all(["folder", "peer_ca", "archive"])))]
 pub(crate) struct Verify {
     /// Folder that `backup create` made.
-    #[arg(required_unless_present = "archive", requires = "peer_ca")]
+    #[arg(required_unless_present_any = ["archive", "store"], requires = "peer_ca")]
     pub(in crate::commands) folder: Option<PathBuf>,
     /// PEM file of the nodes' peer CA, `tls.peer_ca` in their configuration.
     #[arg(long, value_name = "FILE", requires = "folder")]
@@ -79,13 +101,18 @@ pub(crate) struct Verify {
     /// without a gap.
     #[arg(long, value_name = "FOLDER")]
     pub(in crate::commands) archive: Option<PathBuf>,
+    #[command(flatten)]
+    pub(in crate::commands) source: Source,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Follow {
     /// Folder of the archive. An existing archive is continued.
-    #[arg(long, value_name = "FOLDER")]
-    out: PathBuf,
+    #[arg(long, value_name = "FOLDER", required_unless_present = "store")]
+    out: Option<PathBuf>,
+    /// Store file that describes the object storage with the encrypted backups.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["out", "from_backup"])]
+    store: Option<PathBuf>,
     /// Folder of a backup. A new archive starts with the first log entry after that backup.
     /// Default: start at the beginning of the log.
     #[arg(long, value_name = "FOLDER")]
@@ -96,21 +123,35 @@ pub(crate) struct Follow {
 }
 
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("log").args(["archive", "store"])))]
+#[command(group(ArgGroup::new("end").args(["to_position", "expect_until"]).multiple(true)))]
+#[command(mut_arg("store", |store| {
+    store.conflicts_with_all(["from", "peer_ca"]).requires("decrypt_with").requires("end")
+}))]
 pub(crate) struct Restore {
     /// Folder that `backup create` made.
-    #[arg(long, value_name = "FOLDER")]
-    from: PathBuf,
+    #[arg(long, value_name = "FOLDER", required_unless_present = "store")]
+    from: Option<PathBuf>,
     /// PEM file of the original cluster's peer CA, to verify the backup's signature.
-    #[arg(long, value_name = "FILE")]
-    peer_ca: PathBuf,
+    #[arg(long, value_name = "FILE", required_unless_present = "store")]
+    peer_ca: Option<PathBuf>,
     /// Folder of a log archive that `backup follow` made. The archived entries that follow the
     /// backup are restored too.
     #[arg(long, value_name = "FOLDER")]
     archive: Option<PathBuf>,
     /// Restore up to and including this log index of the old cluster. Default: the end of the
     /// archive.
-    #[arg(long, value_name = "N", requires = "archive")]
+    #[arg(long, value_name = "N", requires = "log")]
     to_position: Option<u64>,
+    #[command(flatten)]
+    source: Source,
+    /// Fail unless the store has every write until this time, such as 2021-12-16T15:00:00+08:00.
+    /// --store needs this option or --to-position.
+    #[arg(long, value_name = "TIME", conflicts_with = "from", value_parser = parse_time)]
+    expect_until: Option<i64>,
+    /// Folder for temporary decrypted files. Default: the current folder.
+    #[arg(long, value_name = "FOLDER", conflicts_with = "from")]
+    work_dir: Option<PathBuf>,
     /// Configuration file of the node that receives the restored data. It must specify a new
     /// `cluster_id`, TLS certificates from new CAs and an empty `data_dir`.
     #[arg(long, value_name = "FILE")]
@@ -143,7 +184,7 @@ const RESTORE_REPORT_FIELDS: [&str; 19] = [
     titled("former_cluster_ids"),
 ];
 
-const MB: u64 = 1_000_000;
+pub(super) const MB: u64 = 1_000_000;
 const NO_ACTIVE_NODE: &str =
     "no active node responds; to back up a superseded node, name it with --node";
 
@@ -151,9 +192,15 @@ impl BackupCommand {
     pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let outcome = match self {
             Self::Create(create) => Box::pin(create.run(global)).await,
-            Self::Verify(verify) => verify.run(),
+            Self::Verify(verify) => match &verify.source.store {
+                Some(store) => Box::pin(verify.source.verify(global, store)).await,
+                None => verify.run(),
+            },
             Self::Follow(follow) => Box::pin(follow.run(global)).await,
-            Self::Restore(restore) => restore.run().await,
+            Self::Restore(restore) => Box::pin(restore.run(global)).await,
+            Self::List(list) => Box::pin(list.run(global)).await,
+            Self::Prune(prune) => Box::pin(prune.run(global)).await,
+            Self::TestRestore(test) => Box::pin(test.run(global)).await,
         };
         outcome.map_err(advise_on_unknown_file)
     }
@@ -172,12 +219,18 @@ fn advise_on_unknown_file(error: anyhow::Error) -> anyhow::Error {
 
 impl Create {
     async fn run(&self, global: &Global) -> Result<Page> {
+        let limit_bytes_per_s = self.limit_mb_per_s.saturating_mul(MB);
+        if let Some(store) = &self.store {
+            let endpoint = async { Ok(self.choose(global).await?.endpoint) };
+            return Box::pin(offsite::create::run(global, store, endpoint, limit_bytes_per_s))
+                .await;
+        }
         let authority = self.peer_ca.as_deref().map(authority).transpose()?;
         let signed = authority.is_some();
         let node = self.choose(global).await?;
         let options = CreateOptions {
-            out: self.out.clone(),
-            limit_bytes_per_s: self.limit_mb_per_s.saturating_mul(MB),
+            out: self.out.clone().unwrap_or_default(),
+            limit_bytes_per_s,
             authority,
         };
         let client = BackupClient::new(global.connector()?);
@@ -189,7 +242,7 @@ impl Create {
         let created = Box::pin(created).await?;
         progress.finish();
         let record = manifest_record(&created.manifest)
-            .with("folder", self.out.display().to_string())
+            .with("folder", options.out.display().to_string())
             .with("bytes", created.bytes)
             .with("resumed_bytes", created.resumed_bytes)
             .with("signature_checked", signed);
@@ -334,9 +387,12 @@ impl Verify {
 
 impl Follow {
     async fn run(&self, global: &Global) -> Result<Page> {
+        if let Some(store) = &self.store {
+            return Box::pin(offsite::follow::run(global, store, self.once)).await;
+        }
         let backup = self.from_backup.as_deref().map(read_manifest).transpose()?;
         let options = FollowOptions {
-            out: self.out.clone(),
+            out: self.out.clone().unwrap_or_default(),
             from_backup: backup.map(|(manifest, _)| manifest),
             once: self.once,
             segment_bytes: ArchiveWriter::SEGMENT_BYTES,
@@ -356,7 +412,7 @@ impl Follow {
         let report = Box::pin(followed).await?;
         progress.finish();
         let record = Record::default()
-            .with("archive", self.out.display().to_string())
+            .with("archive", options.out.display().to_string())
             .with("cluster_id", report.cluster_id)
             .with("entries_added", report.entries)
             .with("next_log_index", report.next_index)
@@ -367,17 +423,24 @@ impl Follow {
 }
 
 impl Restore {
-    async fn run(&self) -> Result<Page> {
+    async fn run(&self, global: &Global) -> Result<Page> {
         let options = RestoreOptions {
-            from: self.from.clone(),
-            peer_ca: self.peer_ca.clone(),
+            from: self.from.clone().unwrap_or_default(),
+            peer_ca: self.peer_ca.clone().unwrap_or_default(),
             archive: self.archive.clone(),
             to_position: self.to_position,
             node_config: self.node_config.clone(),
             node_program: self.node_program.clone(),
         };
         let began = Instant::now();
-        let restored = restore(&options).await?;
+        let (restored, stored) = match &self.source.store {
+            Some(store) => {
+                let work_dir = self.work_dir.as_deref().unwrap_or(Path::new("."));
+                let until = self.expect_until;
+                Box::pin(self.source.restore(global, store, options, until, work_dir)).await?
+            }
+            None => (restore(&options).await?, Record::default()),
+        };
         let text = |key: &str| restored[key].as_str().unwrap_or_default().to_owned();
         let mut record = Record::default();
         for key in RESTORE_REPORT_FIELDS {
@@ -392,7 +455,7 @@ impl Restore {
             restored["log_index"],
             text("cluster_id"),
         );
-        let record = record.with("took_ms", took_ms);
+        let record = record.with("took_ms", took_ms).and(stored);
         Ok(Page::default().with_headline(headline).one(record))
     }
 }
@@ -402,7 +465,7 @@ fn authority(path: &Path) -> Result<PeerAuthority> {
     authority.map_err(|error| Usage(format!("--peer-ca: {error}")).into())
 }
 
-fn manifest_record(manifest: &BackupManifest) -> Record {
+pub(super) fn manifest_record(manifest: &BackupManifest) -> Record {
     Record::default()
         .with("cluster_id", manifest.cluster_id.as_str())
         .with("recovery_epoch", manifest.recovery_epoch)

@@ -6,6 +6,7 @@ pub(crate) mod drill;
 pub(crate) mod failover;
 pub(crate) mod health;
 pub(crate) mod node;
+mod offsite;
 pub(crate) mod pki;
 pub(crate) mod rules;
 

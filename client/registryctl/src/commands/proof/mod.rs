@@ -11,7 +11,7 @@ pub(crate) mod signing;
 mod source;
 #[cfg(test)]
 mod tests;
-mod text;
+pub(super) mod text;
 #[cfg(test)]
 mod vectors_tests;
 pub(crate) mod verifier_page;

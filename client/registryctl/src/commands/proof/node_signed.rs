@@ -66,7 +66,8 @@ impl NodeSigned {
             Self::SealedOverride => sealed::VerifyOverride { file, peer_ca }.run(),
             Self::DrillReport(report) => verify_drill_report(report, path, &peer_ca),
             Self::Backup => {
-                backup::Verify { folder: Some(file), peer_ca: Some(peer_ca), archive: None }.run()
+                let (folder, peer_ca) = (Some(file), Some(peer_ca));
+                backup::Verify { folder, peer_ca, ..Default::default() }.run()
             }
         }
     }

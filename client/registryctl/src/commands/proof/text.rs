@@ -26,7 +26,7 @@ pub(super) fn read(path: &Path) -> Result<String> {
     Ok(decoded(&bytes))
 }
 
-pub(super) fn decoded(bytes: &[u8]) -> String {
+pub(in crate::commands) fn decoded(bytes: &[u8]) -> String {
     let encoding = if str::from_utf8(bytes).is_ok() { UTF_8 } else { GB18030 };
     // Text copied from web pages contains non-breaking spaces.
     encoding.decode(bytes).0.replace('\u{a0}', " ")

@@ -1,0 +1,148 @@
+//! A test's part of the bucket, its age keys, and the commands that use them.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use registry_chaos_tests::cluster::{Cluster, registryctl_command};
+use serde_json::Value;
+use tokio::process::Command;
+
+const CLUSTER_ID: &str = "carbon-registry-demo";
+
+fn variable(name: &str) -> Result<String> {
+    std::env::var(name).with_context(|| format!("{name} is not set; run `make test-offsite`"))
+}
+
+async fn output(command: &mut Command) -> Result<Vec<u8>> {
+    let done = command.output().await?;
+    ensure!(done.status.success(), "{command:?}: {}", String::from_utf8_lossy(&done.stderr));
+    Ok(done.stdout)
+}
+
+/// Asserts that a command failed with this reason code and exit code, and gave advice.
+#[track_caller]
+pub(super) fn refused(outcome: Result<Value>, reason: &str, exit_code: u8) {
+    let text = outcome.expect_err(reason).to_string();
+    let error: Value = serde_json::from_str(&text).unwrap_or_else(|_| panic!("{text}"));
+    assert_eq!(
+        (&error["reason"], &error["exit_code"]),
+        (&reason.into(), &exit_code.into()),
+        "{text}"
+    );
+    assert!(reason == "USAGE" || error["hint"] != "", "{text}");
+}
+
+pub(super) struct Site {
+    folder: tempfile::TempDir,
+    pub(super) endpoint: String,
+    prefix: String,
+    recipients: Vec<String>,
+    pki: PathBuf,
+    nodes: String,
+}
+
+impl Site {
+    /// Creates `store.toml`, the recipients' keys `a.key` and `b.key`, and an unrelated `c.key`.
+    pub(super) async fn new(cluster: &Cluster, keygen_options: &[&str]) -> Result<Self> {
+        let mut site = Self {
+            folder: tempfile::tempdir()?,
+            endpoint: variable("OBJECT_STORE_ENDPOINT")?,
+            prefix: format!("tests/{}", registry_client::new_request_id()?),
+            recipients: Vec::new(),
+            pki: cluster.plan().pki_dir(),
+            nodes: cluster.plan().endpoints().join(","),
+        };
+        for key in ["a.key", "b.key", "c.key"] {
+            site.tool("age-keygen", &[keygen_options, &["-o", key]].concat()).await?;
+            let public = site.tool("age-keygen", &["-y", key]).await?;
+            site.recipients.push(String::from_utf8(public)?.trim().to_owned());
+        }
+        site.recipients.pop();
+        fs::copy(variable("OBJECT_STORE_CREDENTIALS")?, site.path("s3.env"))?;
+        site.use_endpoint(&site.endpoint)?;
+        Ok(site)
+    }
+
+    pub(super) fn use_endpoint(&self, endpoint: &str) -> Result<()> {
+        let Self { prefix, recipients, .. } = self;
+        let peer_ca = self.pki.join("peer-ca.pem");
+        let text = format!(
+            "endpoint = {endpoint:?}\nallow_http = true\nbucket = 'registry-backups'\n\
+             prefix = {prefix:?}\ncluster_id = {CLUSTER_ID:?}\npeer_ca = {peer_ca:?}\n\
+             recipients = {recipients:?}\ncredentials_file = 's3.env'\n"
+        );
+        Ok(fs::write(self.path("store.toml"), text)?)
+    }
+
+    pub(super) fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    /// Runs `age` or `age-keygen`.
+    pub(super) async fn tool(&self, name: &str, arguments: &[&str]) -> Result<Vec<u8>> {
+        let program = Path::new(&variable("OBJECT_STORE_TOOLS")?).join(name);
+        output(Command::new(program).current_dir(&self.folder).args(arguments)).await
+    }
+
+    /// Returns `registryctl backup` with the words of `line` and this site's store file.
+    pub(super) fn command(&self, line: &str) -> Result<Command> {
+        let mut command = registryctl_command()?;
+        command.current_dir(&self.folder).kill_on_drop(true).arg("backup").args(line.split(' '));
+        command.args(["--store", "store.toml", "--output", "json", "--endpoints", &self.nodes]);
+        command.arg("--identity").arg(self.pki.join("operator-1"));
+        Ok(command)
+    }
+
+    /// Runs a command. The text of an error is the command's JSON error.
+    pub(super) async fn run(&self, line: &str) -> Result<Value> {
+        let done = self.command(line)?.output().await?;
+        let errors = String::from_utf8_lossy(&done.stderr);
+        ensure!(done.status.success(), "{}", &errors[errors.find("{\n").unwrap_or(0)..]);
+        Ok(serde_json::from_slice(&done.stdout)?)
+    }
+
+    /// Takes a backup and returns its name.
+    pub(super) async fn create(&self) -> Result<String> {
+        Ok(self.run("create").await?["backup"].as_str().context("a name")?.to_owned())
+    }
+
+    /// Sends a request with curl, as a tool other than the product would.
+    async fn s3(&self, path: &str, arguments: &[&str]) -> Result<Vec<u8>> {
+        let credentials = fs::read_to_string(self.path("s3.env"))?;
+        let values: Vec<_> =
+            credentials.lines().filter_map(|line| line.split('=').nth(1)).collect();
+        let mut curl = Command::new("curl");
+        curl.current_dir(&self.folder).args(["-fsS", "--aws-sigv4", "aws:amz:us-east-1:s3"]);
+        curl.args(["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-u", &values.join(":")]);
+        output(curl.args(arguments).arg(format!("{}/registry-backups{path}", self.endpoint))).await
+    }
+
+    fn key(&self, name: &str) -> String {
+        format!("/{}/{CLUSTER_ID}/{name}", self.prefix)
+    }
+
+    pub(super) async fn get(&self, name: &str) -> Result<Vec<u8>> {
+        self.s3(&self.key(name), &[]).await
+    }
+
+    /// Stores an object, or one object for each number of a range such as `[1-9]` in the name.
+    pub(super) async fn put(&self, name: &str, bytes: &[u8]) -> Result<()> {
+        fs::write(self.path("body"), bytes)?;
+        self.s3(&self.key(name), &["-T", "body"]).await.map(drop)
+    }
+
+    pub(super) async fn delete(&self, name: &str) -> Result<()> {
+        self.s3(&self.key(name), &["-X", "DELETE"]).await.map(drop)
+    }
+
+    /// Returns the object names on the first page of a folder's listing.
+    pub(super) async fn first_page(&self, folder: &str) -> Result<Vec<String>> {
+        let root = self.key("");
+        let prefix = self.key(folder)[1..].replace('/', "%2F");
+        let page =
+            String::from_utf8(self.s3(&format!("?list-type=2&prefix={prefix}"), &[]).await?)?;
+        let keys = page.split("<Key>").skip(1).filter_map(|rest| rest.split_once("</Key>"));
+        Ok(keys.map(|(key, _)| key[root.len() - 1..].to_owned()).collect())
+    }
+}

@@ -1,0 +1,56 @@
+//! Encrypted backups and log archives in S3-compatible object storage.
+//!
+//! age encrypts each object, but does not show who wrote it. Therefore a node signs a *record* with
+//! the hashes of the objects. A record is written after its objects, and an object without a record
+//! is never used. `docs/formats.md` specifies the layout.
+
+mod bucket;
+mod catalogue;
+pub(super) mod create;
+pub(super) mod follow;
+mod keys;
+pub(super) mod list;
+mod log;
+pub(super) mod prune;
+mod record;
+pub(super) mod restore;
+pub(super) mod restore_test;
+mod settings;
+mod stop;
+mod transfer;
+
+use std::path::Path;
+
+use anyhow::Result;
+use registry_client::signed::PeerAuthority;
+
+use self::bucket::Bucket;
+use self::keys::Recipients;
+use self::settings::Settings;
+use crate::args::Global;
+
+/// The part of a bucket that belongs to one cluster, as a store file describes it.
+struct Store {
+    bucket: Bucket,
+    cluster_id: String,
+    /// The CA whose nodes may sign manifests and records.
+    authority: PeerAuthority,
+    settings: Settings,
+}
+
+impl Store {
+    /// Reads a store file. The server is not contacted yet.
+    fn open(file: &Path, global: &Global) -> Result<Self> {
+        let settings = Settings::read(file)?;
+        Ok(Self {
+            bucket: Bucket::connect(&settings, global.timeout)?,
+            cluster_id: settings.cluster_id.clone(),
+            authority: settings.authority()?,
+            settings,
+        })
+    }
+
+    fn recipients(&self) -> Result<Recipients> {
+        Recipients::parse(&self.settings.recipients).map_err(|why| self.settings.invalid(why))
+    }
+}
