@@ -7,9 +7,10 @@ from cluster import Cluster, Node, download, in_parallel
 from hosts import DOMAIN
 from install import metrics_page
 from packages import PROGRAMS, Release
-from pages import REPOSITORY, Command, Section
+from pages import Command, Section
 
 EXAMPLE = "/usr/share/doc/registryctl/examples/topology.toml"
+CREATE_CAS = "/usr/share/registryctl/openssl/create-ca ca"
 TOPOLOGY = "topology.toml"
 # The holders that the scenarios need in addition to the first operator.
 PEOPLE = (
@@ -40,8 +41,8 @@ def set_up_office(cluster: Cluster) -> None:
     install = page("registryctl").command("apt install")
     office.run(install.filled({"VERSION": cluster.release.version}))
     provide_packages(cluster, cluster.release)
-    office.host.receive(REPOSITORY / "deploy/openssl", "openssl")
-    office.run("openssl/create-ca ca")
+    page("What you need").require_mention(f"`{CREATE_CAS}`")
+    office.run(CREATE_CAS)
     office.run("ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519")
     page("What you need").require_mention(f"`{EXAMPLE}`")
     office.run(f"cp {EXAMPLE} {TOPOLOGY}")

@@ -17,9 +17,17 @@
 
 - name: Check the host and the new configuration
   ansible.builtin.command:
-    cmd: runuser -u registry -- registry-node check --config /etc/registry/{{ inventory_hostname }}.toml.new
+    cmd: >-
+      runuser -u registry --
+      registry-node check --config /etc/registry/{{ inventory_hostname }}.toml.new --output json
     chdir: /var/lib/registry/{{ inventory_hostname }}
+  register: registry_check
   changed_when: false
+
+- name: Show the check's warnings
+  ansible.builtin.debug:
+    msg: "{{ (registry_check.stdout | from_json).findings }}"
+  when: (registry_check.stdout | from_json).result != 'healthy'
 
 - name: Install the configuration
   ansible.builtin.copy:
