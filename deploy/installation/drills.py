@@ -15,8 +15,8 @@ PEER_PORT = 7200
 
 def run_drill(cluster: Cluster, name: str) -> None:
     office = cluster.office
-    if not office.host.path("/usr/local/bin/promtool").exists():
-        office.host.receive(cluster.lab.tools / "promtool", "/usr/local/bin/promtool")
+    if not office.host.path("/usr/bin/promtool").exists():
+        office.host.receive(cluster.lab.tools / "promtool", "/usr/bin/promtool")
     (drill,) = Section("operation/drills", "A drill in production").commands("drill leader-kill")
     office.run(drill.filled({"leader-kill": name}), 0, 1)
     reports = list(office.host.path("drills").glob(f"*Z-{name}-dual-city.json"))
