@@ -9,17 +9,25 @@ use registry_chaos_tests::cluster::{
     Cluster, DrillTarget, Layout, NodeConfig, RaftSection, registryctl_command,
 };
 use registry_chaos_tests::link::{Command, Nodes};
-use registry_chaos_tests::market::bank_of;
+use registry_chaos_tests::market::{Market, bank_of};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::pki::{self, AuthorityOf};
 use serde_json::Value;
 
-use super::{ANY_FSYNC, Report};
-use crate::{DEADLINE, RTT, start_steady};
+use super::Report;
+use crate::{DEADLINE, RTT};
 
+/// A limit that no disk exceeds, so that a busy machine causes no finding.
+const ANY_FSYNC: [&str; 2] = ["--max-fsync", "600s"];
 /// The findings about a cluster whose backups have had no restore test.
 const WITHOUT_RESTORE_TEST: [&str; 2] = ["NO_VERIFIED_BACKUP", "BACKUP_NOT_CHECKED"];
+
+/// Keeps the delays of a busy machine from causing an election or a finding about a slow link.
+fn tolerate_delays(raft: &mut RaftSection) {
+    raft.keep_leader();
+    raft.heartbeat_interval_ms = Some(800);
+}
 
 /// Returns `registryctl`, running as `user` in the cluster's folder.
 fn registryctl(cluster: &Cluster, user: &str) -> Result<tokio::process::Command> {
@@ -95,7 +103,7 @@ async fn drill(cluster: &Cluster) -> Result<bool> {
         name: "doctor",
         layout: "dual-city",
         rtt_ms: 12,
-        accounts: &[(1, bank_of(1)), (2, bank_of(2))],
+        accounts: &[1, 2, 3].map(|account_id| (account_id, bank_of(account_id))),
         node: unused,
         links: unused,
         registryctl: unused,
@@ -107,13 +115,16 @@ async fn drill(cluster: &Cluster) -> Result<bool> {
     let arguments =
         "drill switchover --runs 1 --target target.toml --confirm doctor --reports drills";
     let output = registryctl(cluster, "operator-1")?.args(arguments.split(' ')).output().await?;
-    eprintln!("{}", String::from_utf8_lossy(&output.stderr));
+    let has_report = cluster.plan().work_dir().join("drills/chain.jsonl").exists();
+    ensure!(has_report, "{}", String::from_utf8_lossy(&output.stderr));
     Ok(output.status.success())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_is_healthy_once_it_has_an_override_a_backup_and_a_drill() -> Result<()> {
-    let mut cluster = start_steady("doctor-healthy", Layout::DualCity).await?;
+    let plan = scratch::plan("doctor-healthy", Layout::DualCity, tolerate_delays)?;
+    let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
+    Market::set_up(&cluster.officers()?, 3, 100, 0).await?;
     let report = doctor_until(&cluster, &["--reports", "drills"], |report| {
         let codes = report.codes_except(&WITHOUT_RESTORE_TEST);
         ensure!(codes == ["NO_OVERRIDE", "BACKUP_OLD", "NO_ARCHIVE", "DRILL_OLD"], "{codes:?}");
@@ -160,7 +171,7 @@ async fn a_cluster_is_healthy_once_it_has_an_override_a_backup_and_a_drill() -> 
     report.names("NODE_NOT_CHECKED", "sh-1 sh-2 sh-3 wh-1 wh-2 wh-3", "older release")?;
     assert_eq!(could_lose(&report), ["not_checked", "not_checked"]);
 
-    let report = doctor_as(&cluster, "operator-1", &["--max-fsync-ms", "0"]).await?;
+    let report = doctor_as(&cluster, "operator-1", &["--max-fsync", "0ms"]).await?;
     ensure!(report.codes_except(&[]).contains(&"FSYNC_SLOW"), "{:#}", report.json);
     fs::write(cluster.plan().work_dir().join("drills/chain.jsonl"), "damaged")?;
     cluster.kill(22)?;
@@ -218,7 +229,7 @@ async fn doctor_names_each_misconfiguration_of_a_serving_cluster() -> Result<()>
 
 #[tokio::test(flavor = "multi_thread")]
 async fn doctor_names_what_would_make_the_bootstrap_fail() -> Result<()> {
-    let plan = scratch::plan("doctor-unformed", Layout::DualCity, |_| {})?;
+    let plan = scratch::plan("doctor-unformed", Layout::DualCity, tolerate_delays)?;
     let mut cluster = Cluster::start(plan, RTT).await?;
     let report = doctor_until(&cluster, &[], |report| {
         ensure!(report.codes_except(&[]) == ["NOT_BOOTSTRAPPED"], "{:#}", report.json["findings"]);

@@ -13,9 +13,11 @@ use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, find_binary};
 use registry_chaos_tests::scratch;
 use registry_client::pki::{self, Renewal};
 
-use super::{ANY_FSYNC, Report};
+use super::Report;
 use crate::RTT;
 
+/// A limit that no disk exceeds, so that a busy machine causes no finding.
+const ANY_FSYNC: [&str; 2] = ["--max-fsync-ms", "600000"];
 /// The finding that depends on the user who runs the tests.
 const OF_THIS_USER: [&str; 1] = ["RUN_AS_ROOT"];
 

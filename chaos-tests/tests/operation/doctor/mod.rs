@@ -10,9 +10,6 @@ use std::process::Output;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
-/// A limit that no disk exceeds, so that a busy machine causes no finding.
-const ANY_FSYNC: [&str; 2] = ["--max-fsync-ms", "600000"];
-
 /// The JSON output and the exit code of `check` or `doctor`.
 struct Report {
     json: Value,

@@ -44,6 +44,7 @@ const NOT_HEARD: &[&str] = &[
     "/storage",
     "/config",
     "/metrics",
+    "/recent_log",
     "node/src/main.rs",
     "/fake_node",
     "/language/",

@@ -21,6 +21,7 @@ pub(crate) use self::bundle::SupportBundle;
 use self::finding::{Findings, Severity};
 use self::survey::Survey;
 use crate::args::Global;
+use crate::duration::Period;
 use crate::exit::{self, Alarm};
 use crate::output::{Page, Record};
 
@@ -34,7 +35,7 @@ const DEFAULT_MAX_FSYNC_MS: u64 = 20;
 ///
 /// The exit code is 1 if there is an error, and 4 if no node responds. A check that could not run is
 /// listed as not checked, for example on a node of an older release.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(crate) struct Doctor {
     /// File of a sealed override to verify. Its secret is not sent to any node.
     #[arg(long = "override", value_name = "FILE")]
@@ -42,19 +43,12 @@ pub(crate) struct Doctor {
     /// Folder with the reports of this cluster's drills.
     #[arg(long, value_name = "DIR")]
     reports: Option<PathBuf>,
-    /// Warn if a node's average fsync takes longer than this many milliseconds.
-    #[arg(long, value_name = "MS", default_value_t = DEFAULT_MAX_FSYNC_MS)]
-    max_fsync_ms: u64,
+    /// Warn if a node's average fsync takes longer than this. Default: 20ms.
+    #[arg(long, value_name = "DURATION")]
+    max_fsync: Option<Period>,
     /// Also exit with code 1 for warnings, and for checks that could not run.
     #[arg(long)]
     strict: bool,
-}
-
-impl Default for Doctor {
-    fn default() -> Self {
-        let max_fsync_ms = DEFAULT_MAX_FSYNC_MS;
-        Self { override_file: None, reports: None, max_fsync_ms, strict: false }
-    }
 }
 
 impl Doctor {
@@ -64,7 +58,8 @@ impl Doctor {
 
     fn page(&self, survey: &Survey) -> Page {
         let mut findings = Findings::default();
-        let nodes = nodes::check(survey, self.max_fsync_ms, &mut findings);
+        let max_fsync_ms = self.max_fsync.map_or(DEFAULT_MAX_FSYNC_MS, |it| it.ms().unsigned_abs());
+        let nodes = nodes::check(survey, max_fsync_ms, &mut findings);
         let links = links::check(survey, &mut findings);
         differences::check(survey, &mut findings);
         let cities = city_loss::check(survey, self.override_file.as_deref(), &mut findings);

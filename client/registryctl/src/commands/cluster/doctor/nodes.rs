@@ -124,7 +124,8 @@ fn own_findings(node: Node<'_>) -> Vec<Finding> {
 
 fn from_alarm(alarm: &Alarm) -> Finding {
     let is_warning = WARNING_ALARMS.contains(&alarm.code.as_str());
-    let runbook = alarm.runbook.trim_start_matches("docs/runbooks/").trim_end_matches(".md");
+    // The runbook's name is the stem of its file.
+    let runbook = alarm.runbook.rsplit(['/', '.']).nth(1).unwrap_or_default();
     Finding {
         severity: if is_warning { Severity::Warning } else { Severity::Error },
         code: alarm.code.clone(),
