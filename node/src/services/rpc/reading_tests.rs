@@ -25,6 +25,7 @@ use crate::raft::copies::served_copy_tests::Stored;
 use crate::security::{Caller, Certificates, Principal, Role, Scope};
 use crate::services::quota::Quotas;
 use crate::services::routes;
+use crate::services::rpc::requests::Requests;
 
 /// What the small registry has nothing of under that number.
 const UNKNOWN: u64 = 60_000;
@@ -227,7 +228,8 @@ fn own_reason(rpc: &str, answer: Result<Bytes, Status>) -> Option<String> {
 #[tokio::test]
 async fn no_read_denies_what_this_node_may_not_have_heard_of() {
     let copy = Served::new().await;
-    let (routes, messages) = (routes(&copy.gateway, None).expect("services"), messages(&files()));
+    let (routes, messages) =
+        (routes(&copy.gateway, None, Requests::new()).expect("services"), messages(&files()));
     let reads: Vec<Method> = methods()
         .into_iter()
         .filter(|method| method.request.field.iter().any(|field| field.name() == "consistency"))
