@@ -63,8 +63,13 @@ fn execute(arguments: Vec<OsString>) -> ExitCode {
     };
     output::begin(&cli.global);
     warnings::begin(cli.global.output);
+    let mut filter = tracing_subscriber::EnvFilter::from_env("REGISTRYCTL_LOG");
+    // This library logs each refused certificate of an object store, which the error reports too.
+    if let Ok(silent) = "rustls_platform_verifier=off".parse() {
+        filter = filter.add_directive(silent);
+    }
     tracing_subscriber::fmt()
-        .with_env_filter(tracing_subscriber::EnvFilter::from_env("REGISTRYCTL_LOG"))
+        .with_env_filter(filter)
         .with_ansi(output::may_colour_notes())
         .with_writer(std::io::stderr)
         // Turn off the logger's own error reports. If a write to standard error failed, it would

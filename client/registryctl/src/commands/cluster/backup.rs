@@ -29,7 +29,7 @@ use crate::output::{Page, Record};
 /// Full backups of the registry, and archives of the Raft log that follows them.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
-    /// Back up the whole registry from a running node into a new folder or object storage (operator).
+    /// Back up the whole registry into a new folder or into object storage (operator).
     ///
     /// After an interruption, run the same command again. A download into a folder resumes, and an
     /// upload starts again.
@@ -55,7 +55,7 @@ pub(crate) enum BackupCommand {
     /// The newest backup, the newest backup that passed a restore test, and the log after them are
     /// always kept. Nothing is deleted unless these backups are intact.
     Prune(Prune),
-    /// Restore a backup into a temporary folder, and report the outcome to the nodes (operator).
+    /// Test a restore in a temporary folder, and report the outcome (operator).
     ///
     /// The running cluster's ledger is not changed. A failed test raises the alarm
     /// BACKUP_UNVERIFIED.
@@ -89,7 +89,7 @@ pub(crate) struct Create {
 }
 
 #[derive(Debug, Default, Args)]
-#[command(mut_arg("store", |store| store.conflicts_with_all(["folder", "peer_ca", "archive"])))]
+#[command(mut_group("Source", |source| source.conflicts_with_all(["folder", "peer_ca", "archive"])))]
 pub(crate) struct Verify {
     /// Folder that `backup create` made.
     #[arg(required_unless_present_any = ["archive", "store"], requires = "peer_ca")]
@@ -125,9 +125,8 @@ pub(crate) struct Follow {
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("log").args(["archive", "store"])))]
 #[command(group(ArgGroup::new("end").args(["to_position", "expect_until"]).multiple(true)))]
-#[command(mut_arg("store", |store| {
-    store.conflicts_with_all(["from", "peer_ca"]).requires("decrypt_with").requires("end")
-}))]
+#[command(mut_arg("store", |store| store.requires("decrypt_with").requires("end")))]
+#[command(mut_group("Source", |source| source.conflicts_with_all(["from", "peer_ca"])))]
 pub(crate) struct Restore {
     /// Folder that `backup create` made.
     #[arg(long, value_name = "FOLDER", required_unless_present = "store")]

@@ -101,7 +101,9 @@ impl Catalogue {
 /// a later name is invalid, so that tampering never silently selects an older backup.
 pub(super) async fn choose(store: &Store, name: Option<&str>) -> Result<Backup> {
     if let Some(name) = name {
-        let found = read_backup(store, name).await?;
+        let is_name = name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-');
+        let found =
+            if is_name && !name.is_empty() { read_backup(store, name).await? } else { None };
         return found.ok_or_else(|| no_backup(store, &format!("{FOLDER}/{name}")));
     }
     let mut catalogue = Catalogue::read(store).await?;

@@ -27,6 +27,7 @@ const NODE: &str = include_str!("restore_test.toml");
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("tested").args(["store", "from"]).required(true)))]
 #[command(mut_arg("store", |store| store.requires("decrypt_with")))]
+#[command(mut_group("Source", |source| source.conflicts_with("from")))]
 pub(crate) struct TestRestore {
     #[command(flatten)]
     source: Source,
