@@ -63,7 +63,7 @@ async fn a_backup_says_which_cluster_is_meant() {
     let followed = follow(&client, &options, pending(), |_, _| {});
     timeout(Duration::from_secs(20), followed).await.expect("ended").expect_err("no script");
     client.begin(&node.address, "id").await.expect_err("no script answers");
-    client.end(&node.address, "id").await;
+    client.end(&node.address, "id", false).await;
     all_meant(&node, 3);
 }
 
