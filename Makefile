@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-console console-vendor examples chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -63,9 +63,11 @@ test-proofs: setup-quick ## Uses Go's transparency log packages to verify the ex
 		! /usr/bin/gofmt -l . | grep . && /usr/bin/go vet && /usr/bin/go test && /usr/bin/go build -buildvcs=false -o $(QUICK_BIN)/outsider
 	@OUTSIDER=$(QUICK_BIN)/outsider $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored outsider::"
 
-.PHONY: test-hardware-keys
 test-hardware-keys: setup-quick ## Signs with keys in SoftHSM on real nodes, also while the module hangs, crashes or is absent
 	@library=$$(.ci/setup-softhsm) && SOFTHSM_LIBRARY=$$library $(MAKE) --no-print-directory test ARGS="--workspace --test proofs -- --ignored hardware_keys::"
+
+test-offsite: setup-quick ## Tests encrypted backups of real nodes against SeaweedFS and the age tool
+	@.ci/with-object-store $(MAKE) --no-print-directory test ARGS="--workspace --test recovery --bin registryctl --run-ignored only offsite:: -- --skip ten_gigabytes"
 
 test-console: build ## Tests the console in Chromium and Firefox on six nodes, and writes screenshots to target/console/pictures
 	@.ci/setup-console --all-browsers
@@ -146,7 +148,6 @@ alerts: ## Tests the alert rules for Prometheus
 	@promtool=$$(.ci/setup-promtool) && $$promtool check rules deploy/prometheus/registry.rules.yml && \
 	  $$promtool test rules deploy/prometheus/registry.test.yml
 
-.PHONY: dashboards test-dashboards
 dashboards: ## Generates the Grafana dashboards from deploy/grafana/source
 	@deploy/grafana/run generate
 
@@ -179,6 +180,7 @@ test-installation: setup ## Installs the packages on six hosts and follows the r
 lint: setup-quick ## Runs the linters and builds the API documentation; any warning is an error
 	@.ci/same-features
 	@deploy/containers/lint
+	@deploy/ansible/lint
 	@.ci/setup-console
 	@cd $(CONSOLE) && npx eslint . && npx tsc && npx tsc -p tests && node vendor/make.js --check
 	@$(QUICK) cargo clippy --locked --workspace --all-targets -- -D warnings

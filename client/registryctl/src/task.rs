@@ -75,6 +75,7 @@ impl Task {
                 | SigningCommand::List,
             )
             | Command::Context(_)
+            | Command::Deploy(_)
             | Command::Whoami
             | Command::Inbox(_)
             | Command::Console(_)
@@ -105,6 +106,8 @@ impl Task {
             | Command::Events(_)
             | Command::Audit(_)
             | Command::Exceptions(_)
+            | Command::Doctor(_)
+            | Command::SupportBundle(_)
             | Command::Query(_)
             | Command::Publish(_)
             | Command::Account(
@@ -249,11 +252,16 @@ pub(crate) fn only_looks(command: &Command) -> bool {
                     | FailoverCommand::Wipe(_)
             )
             | Command::Backup(
-                BackupCommand::Create(_) | BackupCommand::Follow(_) | BackupCommand::Restore(_)
+                BackupCommand::Create(_)
+                    | BackupCommand::Follow(_)
+                    | BackupCommand::Restore(_)
+                    | BackupCommand::Prune(_)
+                    | BackupCommand::TestRestore(_)
             )
             | Command::Bridge(_)
             | Command::Drill(_)
             | Command::Console(_)
+            | Command::SupportBundle(_)
             | Command::Compliance(ComplianceCommand::Notice(_) | ComplianceCommand::Certificate(_))
             | Command::Journal(
                 JournalCommand::Export(_)
@@ -266,6 +274,7 @@ pub(crate) fn only_looks(command: &Command) -> bool {
             | Command::Signing(SigningCommand::NewKey(_) | SigningCommand::LinkKey(_))
             | Command::GeneratePopulation(_)
             | Command::GenerateDay(_)
+            | Command::Deploy(_)
             | Command::Template(_)
     );
     let writes_a_file = matches!(command, Command::Cash(CashCommand::Instructions(of)) if of.writes_a_file())

@@ -178,6 +178,7 @@ fn separation_of_duties() {
             "Bootstrap",
             "HandOver",
             "Attest",
+            "Diagnose",
             "Inspect",
             "ApproveRecovery",
             "Recover",
@@ -186,6 +187,7 @@ fn separation_of_duties() {
             "FetchBackup",
             "EndBackup",
             "FollowLog",
+            "RecordRestoreTest",
         ]
     );
     assert!(!allowed("/GetAccount", Role::Operator) && !allowed("/ListEvents", Role::Operator));

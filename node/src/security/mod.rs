@@ -11,6 +11,7 @@ pub(crate) mod module_keys;
 mod open;
 mod peer_port;
 pub(crate) mod policy;
+pub(crate) mod review;
 mod revocation;
 pub(crate) mod signed;
 pub(crate) mod signing_keys;

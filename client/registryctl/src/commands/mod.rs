@@ -38,6 +38,7 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         return Err(Usage(text.to_owned()).into());
     }
     let page = match &cli.command {
+        Command::Deploy(command) => command.run()?,
         Command::Pki(command) => command.run(global)?,
         Command::Context(command) => command.run(global)?,
         Command::Whoami => local::whoami::run(global)?,
@@ -48,6 +49,8 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         Command::Backup(command) => Box::pin(command.run(global)).await?,
         Command::Bridge(command) => Box::pin(command.run(global)).await?,
         Command::Drill(command) => Box::pin(command.run(global.lang)).await?,
+        Command::Doctor(command) => Box::pin(command.run(global)).await?,
+        Command::SupportBundle(command) => Box::pin(command.run(global)).await?,
         Command::Account(command) => Box::pin(command.run(global)).await?,
         Command::Bank(command) => Box::pin(command.run(global)).await?,
         Command::Cash(command) => Box::pin(command.run(global)).await?,

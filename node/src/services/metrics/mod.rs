@@ -6,7 +6,7 @@
 //! Process supervisors use `/serving` on the same port to check the node's health.
 
 mod day;
-mod text;
+pub(super) mod text;
 
 use std::collections::VecDeque;
 use std::convert::Infallible;

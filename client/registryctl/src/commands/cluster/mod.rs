@@ -2,10 +2,13 @@
 
 pub(crate) mod backup;
 pub(crate) mod can_stop;
+pub(crate) mod deploy;
+pub(crate) mod doctor;
 pub(crate) mod drill;
 pub(crate) mod failover;
 pub(crate) mod health;
 pub(crate) mod node;
+mod offsite;
 pub(crate) mod pki;
 pub(crate) mod rules;
 

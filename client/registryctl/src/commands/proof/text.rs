@@ -18,7 +18,7 @@ const MAX_INPUT_BYTES: u64 = 1 << 20;
 
 /// Reads a text file in UTF-8, in the encoding that its byte order mark names, or in GB18030. Bytes
 /// beyond the limit are ignored.
-pub(super) fn read(path: &Path) -> Result<String> {
+pub(in crate::commands) fn read(path: &Path) -> Result<String> {
     let mut bytes = Vec::new();
     File::open(path)
         .and_then(|file| file.take(MAX_INPUT_BYTES).read_to_end(&mut bytes))
@@ -26,7 +26,7 @@ pub(super) fn read(path: &Path) -> Result<String> {
     Ok(decoded(&bytes))
 }
 
-pub(super) fn decoded(bytes: &[u8]) -> String {
+pub(in crate::commands) fn decoded(bytes: &[u8]) -> String {
     let encoding = if str::from_utf8(bytes).is_ok() { UTF_8 } else { GB18030 };
     // Text copied from web pages contains non-breaking spaces.
     encoding.decode(bytes).0.replace('\u{a0}', " ")
