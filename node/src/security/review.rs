@@ -12,8 +12,8 @@ use rustls::{CertificateError, Error};
 
 use super::certificates::{Certificates, InUse};
 use super::policy::Port;
-use super::tls::peer_name;
 use crate::config::Config;
+use registry_core::chain::peer_name;
 
 /// The DNS name that clients expect in the certificate of the client port.
 const CLIENT_PORT_NAME: &str = "carbon-registry";
