@@ -147,7 +147,8 @@ fn every_reason_of_the_ledger_is_shown_at_the_client_port() -> anyhow::Result<()
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder)? {
             let path = entry?.path();
-            if path.is_dir() {
+            // The codes in the doctor's tests name findings, not rejections.
+            if path.is_dir() && !path.ends_with("doctor") {
                 folders.push(path);
             } else if path.extension().is_some_and(|of| of == "rs") {
                 shown += &std::fs::read_to_string(path)?;
