@@ -44,7 +44,9 @@ def start_archive(cluster: Cluster) -> None:
 
 def note_restore_point(cluster: Cluster, books: Books) -> RestorePoint:
     status = cluster.await_level()
-    return RestorePoint(status["compared_log_index"], status["nodes"][0]["digest"], books.deposits)
+    # A node that does not respond has no digest.
+    digest = next(node["digest"] for node in status["nodes"] if node["digest"])
+    return RestorePoint(status["compared_log_index"], digest, books.deposits)
 
 
 def await_archived(cluster: Cluster) -> None:

@@ -202,6 +202,8 @@ def topology(lab: Lab) -> None:
     with step("shanghai is lost, and wuhan continues alone"):
         city.lose_city(cluster, "shanghai")
         city.recover(cluster, books, "shanghai")
+        # Each command would otherwise first wait for the lost nodes.
+        cluster.office.run(f"export REGISTRY_ENDPOINTS={cluster.endpoints()}")
     with off_site.object_store(lab) as store:
         with step("an encrypted backup and the log go to object storage"):
             safe = off_site.take_backup(cluster, store)
