@@ -152,7 +152,7 @@ def upgrade(cluster: Cluster, options: str = "", exit_code: int = 0) -> str:
     return cluster.office.run(playbook.filled({"upgrade.yml": f"upgrade.yml {options}"}), exit_code)
 
 
-def check_upgrade_is_refused(cluster: Cluster, cause: str) -> None:
+def check_upgrade_is_refused(cluster: Cluster, cause: str, options: str = "") -> None:
     """The playbook must fail with the cause, and leave every node and configuration as it was."""
 
     def state() -> object:
@@ -161,7 +161,7 @@ def check_upgrade_is_refused(cluster: Cluster, cause: str) -> None:
 
     before = state()
     page("Changing the installation").require_mention("`--skip-tags packages`")
-    output = upgrade(cluster, "--skip-tags packages", exit_code=2)
+    output = upgrade(cluster, f"--skip-tags packages {options}", exit_code=2)
     require(cause in output, f"the playbook did not report {cause!r}:\n{output}")
     require_equal(state(), before, "the nodes' processes and configurations")
 

@@ -15,7 +15,7 @@ import restore
 import service
 import upgrade
 from books import Books
-from checks import Failure, require, require_equal, step
+from checks import Failure, eventually, require, require_equal, step
 from cluster import Cluster, Lab, Node, in_parallel
 from packages import Release
 
@@ -232,11 +232,11 @@ def topology_upgrade(lab: Lab) -> None:
             logged = node.terminal.run(f"journalctl --output=cat --unit={node.unit}")
             require('\n{"' in logged, f"{node.name} does not use the new setting")
     with step("the upgrade stops no node that the quorum depends on"):
-        stopped = [cluster.members["sh-3"], cluster.members["wh-3"]]
-        for node in stopped:
-            node.terminal.run(f"systemctl stop {node.unit}")
-        cluster.office.run("registryctl failover switchover --to wuhan --for-now")
-        playbooks.check_upgrade_is_refused(cluster, "do not stop sh-1")
+        stopped = cluster.members["sh-3"]
+        stopped.terminal.run(f"systemctl stop {stopped.unit}")
+        eventually(lambda: cluster.office.run("registryctl cluster status"))
+        # Without the limit, the playbook might begin with sh-3 and start it.
+        playbooks.check_upgrade_is_refused(cluster, "voters left", "--limit sh-1,sh-2")
     with step("the nodes and their firewalls start after a power failure"):
         service.reboot(cluster, cluster.nodes())
         drills.check_firewall(cluster)
