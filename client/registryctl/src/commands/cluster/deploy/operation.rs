@@ -9,7 +9,10 @@ use super::{Files, firewall, hosts};
 /// Pairs each file name with the text of that file in `deploy/ansible`.
 macro_rules! playbooks {
     ($($name:literal),* $(,)?) => {
-        &[$(($name, include_str!(concat!("../../../../../../deploy/ansible/", $name)))),*]
+        &[$((
+            $name,
+            include_str!(concat!("../../../../../../deploy/ansible/", $name)),
+        )),*]
     };
 }
 
