@@ -15,7 +15,7 @@ import restore
 import service
 import upgrade
 from books import Books
-from checks import Failure, require, require_equal, step
+from checks import Failure, eventually, require, require_equal, step
 from cluster import Cluster, Lab, Node, in_parallel
 from packages import Release
 
@@ -202,6 +202,8 @@ def topology(lab: Lab) -> None:
     with step("shanghai is lost, and wuhan continues alone"):
         city.lose_city(cluster, "shanghai")
         city.recover(cluster, books, "shanghai")
+        # Each command would otherwise first wait for the lost nodes.
+        cluster.office.run(f"export REGISTRY_ENDPOINTS={cluster.endpoints()}")
     with off_site.object_store(lab) as store:
         with step("an encrypted backup and the log go to object storage"):
             safe = off_site.take_backup(cluster, store)
@@ -230,11 +232,11 @@ def topology_upgrade(lab: Lab) -> None:
             logged = node.terminal.run(f"journalctl --output=cat --unit={node.unit}")
             require('\n{"' in logged, f"{node.name} does not use the new setting")
     with step("the upgrade stops no node that the quorum depends on"):
-        stopped = [cluster.members["sh-3"], cluster.members["wh-3"]]
-        for node in stopped:
-            node.terminal.run(f"systemctl stop {node.unit}")
-        cluster.office.run("registryctl failover switchover --to wuhan --for-now")
-        playbooks.check_upgrade_is_refused(cluster, "do not stop sh-1")
+        stopped = cluster.members["sh-3"]
+        stopped.terminal.run(f"systemctl stop {stopped.unit}")
+        eventually(lambda: cluster.office.run("registryctl cluster status"))
+        # Without the limit, the playbook might begin with sh-3 and start it.
+        playbooks.check_upgrade_is_refused(cluster, "voters left", "--limit sh-1,sh-2")
     with step("the nodes and their firewalls start after a power failure"):
         service.reboot(cluster, cluster.nodes())
         drills.check_firewall(cluster)
