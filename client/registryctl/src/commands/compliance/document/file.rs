@@ -68,6 +68,10 @@ pub(super) fn checked(
     let digits: String = block.iter().map(|(_, line)| *line).collect();
     let encoded = BASE64.decode(digits.as_bytes()).map_err(|_| InvalidDocument::Damaged)?;
     let document = SignedDocument::decode(&encoded[..]).map_err(|_| InvalidDocument::Damaged)?;
+    // The decoder skips unknown fields, and added bytes can happen to form such a field.
+    if document.encoded_len() != encoded.len() {
+        return Err(InvalidDocument::Damaged);
+    }
 
     let said = verify_compliance(&document, authority)?;
     if said.kind() == Kind::Unspecified {

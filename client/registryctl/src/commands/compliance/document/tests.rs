@@ -165,6 +165,20 @@ fn no_line_can_be_changed_left_out_or_added() {
 }
 
 #[test]
+fn bytes_after_the_signed_document_are_refused_even_if_they_form_a_field() {
+    let nodes = Nodes::new();
+    let document = nodes.sign(&certificate());
+    let saved = file::written(&certificate(), &document);
+    let (before, _) = saved.split_once(text::BEGIN).expect("a block");
+    let with = |added: &[u8]| {
+        let block = data_encoding::BASE64.encode(&[&document.encode_to_vec(), added].concat());
+        nodes.check(format!("{before}{}\n{block}\n{}\n", text::BEGIN, text::END))
+    };
+    assert!(with(&[]).is_ok());
+    assert_eq!(with(&[0xf8, 0x01, 0x00]), Err(InvalidDocument::Damaged));
+}
+
+#[test]
 fn a_text_that_fits_its_block_needs_the_signature_and_the_authority() {
     let nodes = Nodes::new();
     let (forged, of_notice) = (certificate(), nodes.sign(&notice(true)));
