@@ -11,6 +11,9 @@ export function drills() {
     const site = await serve(t, 'operator-1');
     const page = await look(t, site, 'drills');
     await sees(page, '.reports', 'No report yet');
+    // A killed leader is replaced too quickly to leave a gap.
+    await page.locator('.start select').selectOption('city-isolation');
+    await sees(page, '.start code', 'city-isolation');
     const line = await page.locator('.start code').innerText();
     // On a busy machine it may miss its limit: it has a report all the same.
     const ended = run('sh', ['-c', line.replace('registryctl', `'${program('registryctl')}'`)]).catch((error) => assert.match(error.stderr, /RTO/));
@@ -20,9 +23,9 @@ export function drills() {
     await ended;
 
     const folder = join(OUT, 'drills');
-    const file = join(folder, readdirSync(folder).find((name) => name.endsWith('leader-kill-dual-city.json')));
+    const file = join(folder, readdirSync(folder).find((name) => name.endsWith('city-isolation-dual-city.json')));
     const written = readFileSync(file, 'utf8');
-    await sees(page, '.huge', JSON.parse(written).measures[0].rto_ms_p99.toLocaleString('en'));
+    await sees(page, '.huge', JSON.parse(written).measures.find(({ event }) => event === 'city-isolation').rto_ms_p99.toLocaleString('en'));
     await sees(page, '.chain', 'The hash chain is intact');
     assert.equal(await page.locator('.report .probe:has(.gap)').count(), 2);
     const chinese = await look(t, site, 'drills', { locale: 'zh', colorScheme: 'dark' });
