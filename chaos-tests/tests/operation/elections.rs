@@ -35,16 +35,23 @@ async fn start(name: &str, layout: Layout, raft: fn(&mut RaftSection)) -> anyhow
     Ok(cluster)
 }
 
+/// Kills leaders until an early election has replaced one in the very next term. On a busy machine,
+/// two candidates can collide, and the election timeout then decides in a later term.
 async fn replaces_a_killed_leader(name: &str, layout: Layout) -> anyhow::Result<()> {
-    let mut cluster = start(name, layout, without_timeouts).await?;
+    let mut cluster = start(name, layout, RaftSection::keep_leader).await?;
     let working = probes(&cluster)?;
-    some_more(&working).await?;
-    let killed = cluster.leader().await?;
-    cluster.kill(killed.node_id)?;
-    let next = cluster.leader().await?;
-    assert!(next.term > killed.term);
-    assert!(cluster.log(next.node_id)?.contains(EARLY_ELECTION));
-    nobody_noticed(&cluster, &stop(working).await?).await
+    for _ in 0..3 {
+        some_more(&working).await?;
+        let killed = cluster.leader().await?;
+        cluster.kill(killed.node_id)?;
+        let next = cluster.leader().await?;
+        if next.term == killed.term + 1 && cluster.log(next.node_id)?.contains(EARLY_ELECTION) {
+            return nobody_noticed(&cluster, &stop(working).await?).await;
+        }
+        cluster.restart(killed.node_id).await?;
+        cluster.applied(killed.node_id, next.last_log_index, DEADLINE).await?;
+    }
+    cluster.with_logs(Err(anyhow::anyhow!("no early election replaced any of three leaders")))
 }
 
 #[tokio::test(flavor = "multi_thread")]
