@@ -11,9 +11,8 @@ from books import Books
 from checks import eventually, require, require_equal
 from cluster import Cluster, Lab
 from hosts import TEST_ADDRESS
-from install import await_listening
 from pages import REPOSITORY, runbook
-from restore import RestorePoint
+from restore import RestorePoint, restore_and_start
 
 PORT = 18330
 STORE_FILE = "/backup/store.toml"
@@ -75,16 +74,7 @@ def restore(old: Cluster, safe: Path, point: RestorePoint, books: Books) -> Clus
     verify, restore_data = runbook("restore-from-backup", "Restoring from object storage").commands(
         "backup verify", "backup restore"
     )
-    first = cluster.members["sh-1"]
-    first.host.receive(safe, "/backup")
-    shell = cluster.lab.another_terminal(first.host)
-    for command in (*prepare, verify):
-        shell.run(command)
-    restored = shell.query(restore_data.filled({"N": point.log_index}))
-    require_equal(restored["state_digest"], point.state_digest, "the restored digest")
-    for node in cluster.nodes():
-        node.terminal.run(start.filled({"sh-1": node.name}))
-        await_listening(node)
+    restore_and_start(cluster, safe, point, [*prepare, verify, restore_data, start])
     playbooks.select_context(cluster)
     cluster.office.run(bootstrap)
     cluster.await_level()

@@ -9,7 +9,7 @@ from checks import eventually, require, require_equal
 from city import issue_override
 from cluster import Cluster
 from install import await_listening, install_all, set_up_operator
-from pages import Section, runbook
+from pages import Command, Section, runbook
 from policy import ACCEPTED, ORIGIN, set_policy
 
 ARCHIVE_USER = "registry-archive"
@@ -76,14 +76,11 @@ def lose_everything(cluster: Cluster) -> Path:
     return saved
 
 
-def restore(old: Cluster, saved: Path, point: RestorePoint, books: Books) -> Cluster:
-    page = runbook("restore-from-backup", "Steps")
-    *prepare, verify, restore_data, start, bootstrap = page.commands(
-        *("chown", "chmod", "install -d", "cd", "umask"),
-        *("verify", "restore", "systemctl", "bootstrap"),
-    )
-    cluster = Cluster(old.lab, old.release, f"{old.cluster_id}-restored")
-    install_all(cluster)
+def restore_and_start(
+    cluster: Cluster, saved: Path, point: RestorePoint, commands: list[Command]
+) -> None:
+    """Restores the data of sh-1 with the runbook's commands, and starts every node."""
+    *prepare, verify, restore_data, start = commands
     first = cluster.members["sh-1"]
     first.host.receive(saved, "/backup")
     shell = cluster.lab.another_terminal(first.host)
@@ -94,6 +91,17 @@ def restore(old: Cluster, saved: Path, point: RestorePoint, books: Books) -> Clu
     for node in cluster.nodes():
         node.terminal.run(start.filled({"sh-1": node.name}))
         await_listening(node)
+
+
+def restore(old: Cluster, saved: Path, point: RestorePoint, books: Books) -> Cluster:
+    page = runbook("restore-from-backup", "Steps")
+    *prepare, verify, restore_data, start, bootstrap = page.commands(
+        *("chown", "chmod", "install -d", "cd", "umask"),
+        *("verify", "restore", "systemctl", "bootstrap"),
+    )
+    cluster = Cluster(old.lab, old.release, f"{old.cluster_id}-restored")
+    install_all(cluster)
+    restore_and_start(cluster, saved, point, [*prepare, verify, restore_data, start])
     set_up_operator(cluster)
     cluster.office.run(bootstrap)
     cluster.await_level()
