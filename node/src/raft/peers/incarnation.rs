@@ -5,6 +5,11 @@
 //! A peer that has seen a newer incarnation therefore rejects the older incarnations. Any two
 //! majorities overlap, so only the newest incarnation can lead or count towards a quorum.
 //!
+//! Each peer orders the incarnations by their first calls to it, because neither a clock nor a
+//! counter on disk survives a rollback of the machine. Peers can therefore disagree, for example if
+//! one of them restarts while both processes run. Both processes then stop, which is safe. The next
+//! start is a new incarnation, which every peer accepts.
+//!
 //! Incarnations are compared only if they have the same storage id. A process with another data
 //! folder, such as an empty folder that was used by mistake, is rejected for its storage id. It
 //! must not displace the running node.
@@ -146,6 +151,18 @@ mod tests {
         heard.check(&caller(11, b"second")).expect("still the latest");
         heard.check(&Caller { node_id: 11, incarnation: None }).expect("an earlier program");
         assert!(!is_refused(&Status::permission_denied("no member")));
+    }
+
+    #[test]
+    fn peers_that_disagree_about_two_processes_both_accept_the_next_start() {
+        let peers = [Incarnations::default(), Incarnations::default()];
+        let (original, copy) = (caller(11, b"original"), caller(11, b"copy"));
+        for (peer, [first, second]) in peers.iter().zip([[&original, &copy], [&copy, &original]]) {
+            peer.check(first).expect("the only one");
+            peer.check(second).expect("it looks like a restart");
+            peer.check(first).expect_err("it was followed");
+            assert!(peer.check(&caller(11, b"restarted")).expect("a new process"));
+        }
     }
 
     #[test]

@@ -16,6 +16,8 @@ use crate::simulation::world::Clock;
 
 /// Whoever follows asks the others each five seconds, and is told then.
 const PATIENCE: Duration = Duration::from_secs(20);
+/// Part of the message with which a process stops if its node runs twice.
+const RUNS_TWICE: &str = "is also running as node";
 
 /// A copy that runs beside its original.
 pub(super) struct Twin {
@@ -23,6 +25,8 @@ pub(super) struct Twin {
     machine: Machine,
     since: Duration,
     pub(super) is_over: bool,
+    /// Whether the original has been restarted after it stopped because of the copy.
+    has_restarted_original: bool,
 }
 
 impl Twin {
@@ -43,7 +47,13 @@ impl Twin {
         let copy = OlderCopy::of(node, &original.node, log)?;
         copy.put_back(&machine.node, &machine.disk())?;
         machine.clone().join(sim);
-        Ok(Self { node, machine, since: sim.elapsed(), is_over: false })
+        Ok(Self {
+            node,
+            machine,
+            since: sim.elapsed(),
+            is_over: false,
+            has_restarted_original: false,
+        })
     }
 }
 
@@ -71,20 +81,27 @@ impl Nemesis {
         self.start(sim, node);
     }
 
-    /// Once one of the two has ended the copy is taken away, and the original goes on.
+    /// Removes the copy once either process has stopped, and restarts the original if it stops.
+    ///
+    /// The original can stop after the copy, if a peer heard of the copy last. One restart must be
+    /// enough, because every peer accepts a process that it has not seen before.
     pub(super) fn end_twin(&mut self, sim: &mut Sim<'_>) -> anyhow::Result<()> {
-        let Some(twin) = self.twin.as_mut().filter(|twin| !twin.is_over) else { return Ok(()) };
+        let is_open = |twin: &&mut Twin| !twin.has_restarted_original;
+        let Some(twin) = self.twin.as_mut().filter(is_open) else { return Ok(()) };
         let (node, ended) = (twin.node, self.history.why_ended());
         let original = &self.machines[node].name;
-        let has_ended = ended.contains_key(original);
-        if !has_ended && !ended.contains_key(&twin.machine.name) {
-            let is_patient = sim.elapsed() < twin.since + PATIENCE;
-            ensure!(is_patient, "{original} runs twice, and neither of the two has ended");
-            return Ok(());
+        let has_ended = ended.get(original).is_some_and(|why| why.contains(RUNS_TWICE));
+        if !twin.is_over {
+            if !has_ended && !ended.contains_key(&twin.machine.name) {
+                let is_patient = sim.elapsed() < twin.since + PATIENCE;
+                ensure!(is_patient, "{original} runs twice, and neither of the two has ended");
+                return Ok(());
+            }
+            twin.is_over = true;
+            sim.crash(twin.machine.node.address);
+            self.stage.copy_runs(false);
         }
-        twin.is_over = true;
-        sim.crash(twin.machine.node.address);
-        self.stage.copy_runs(false);
+        twin.has_restarted_original = has_ended;
         if has_ended && !self.is_down(node) {
             self.start(sim, node);
         }
