@@ -85,7 +85,7 @@ chaos: build ## Tests simulated and real clusters under faults, and writes targe
 	@$(BIN)/simulate --seeds=$(or $(SEEDS),200)
 	@$(BIN)/nemesis --minutes=$(or $(MINUTES),5)
 
-soak: build ## Checks that an hour of writes on a noisy disk causes no early election (MINUTES=60)
+soak: build ## Checks that an hour of writes on a noisy disk causes no election (MINUTES=60)
 	@export MINUTES=$(or $(MINUTES),60) && $(CARGO) test --locked --release --workspace --test operation -- --ignored --nocapture noisy_disk
 
 simulate: build ## Simulates one cluster per seed (ARGS="--seed N --trace" prints the trace of one seed)

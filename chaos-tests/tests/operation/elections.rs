@@ -7,24 +7,31 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use anyhow::Context as _;
 use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection};
 use registry_chaos_tests::link::{Command, Nodes};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::probe::ProbeSettings;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
+use registry_client::probe::Probe;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
 use super::{DEADLINE, RTT, nobody_noticed, probes, some_more, stop};
 
-/// What a node logs when it wins an early pre-vote.
+/// The log message of a node that wins an early pre-vote.
 const EARLY_ELECTION: &str = "starting an early election";
 
 /// Sets election timeouts that outlast the test, so that only an early election changes the leader.
 fn without_timeouts(raft: &mut RaftSection) {
     raft.election_timeout_min_ms = Some(90_000);
     raft.election_timeout_max_ms = Some(120_000);
+}
+
+fn with_a_lease_of_two_seconds(raft: &mut RaftSection) {
+    raft.election_timeout_min_ms = Some(1_000);
+    raft.election_timeout_max_ms = Some(2_000);
 }
 
 /// Starts a cluster in which the links within a city are emulated too.
@@ -101,12 +108,27 @@ async fn reset_links_cause_no_election_while_a_citys_majority_hears_the_leader()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn late_responses_cause_an_election_only_if_they_stay_late() -> anyhow::Result<()> {
+    let cluster = start("late-responses", Layout::DualCity, with_a_lease_of_two_seconds).await?;
+    let leader = cluster.leader().await?;
+    let slow = Command::rtt(leader.node_id, Nodes::All, Duration::from_millis(1_000));
+    cluster.links()?.apply_all(&slow);
+    // The fault lasts longer than two leases plus an election timeout, but less than five leases.
+    tokio::time::sleep(Duration::from_secs(7)).await;
+    cluster.links()?.heal();
+    assert_eq!(cluster.leader().await?.term, leader.term);
+
+    cluster.links()?.apply_all(&slow);
+    eventually("the leader behind a slow link to be replaced", 2 * DEADLINE, || async {
+        let statuses = cluster.all_statuses().await?;
+        Ok(statuses.iter().any(|status| status.term > leader.term).then_some(()))
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_stall_of_the_whole_machine_causes_no_election() -> anyhow::Result<()> {
-    let timeouts = |raft: &mut RaftSection| {
-        raft.election_timeout_min_ms = Some(1_000);
-        raft.election_timeout_max_ms = Some(2_000);
-    };
-    let cluster = start("stalled-machine", Layout::DualCity, timeouts).await?;
+    let cluster = start("stalled-machine", Layout::DualCity, with_a_lease_of_two_seconds).await?;
     let working = probes(&cluster)?;
     some_more(&working).await?;
     let leader = cluster.leader().await?;
@@ -160,7 +182,7 @@ fn disturb_disk(path: &Path, stop: &AtomicBool) -> std::io::Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes an hour: make soak"]
-async fn load_and_a_noisy_disk_cause_no_early_election() -> anyhow::Result<()> {
+async fn load_and_a_noisy_disk_cause_no_election() -> anyhow::Result<()> {
     let minutes: u64 = std::env::var("MINUTES").map_or(Ok(60), |text| text.parse())?;
     let plan = scratch::plan("soak", Layout::DualCity, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
@@ -178,12 +200,18 @@ async fn load_and_a_noisy_disk_cause_no_early_election() -> anyhow::Result<()> {
     tokio::time::sleep(Duration::from_secs(60 * minutes)).await;
     done.store(true, Ordering::Relaxed);
     noise.await??;
-    let writes: usize = stop(writers).await?.iter().map(|log| log.acknowledged()).sum();
-    let terms = cluster.leader().await?.term - first_term;
-    eprintln!("{minutes} minutes, {writes} writes, {terms} new terms");
-    for id in cluster.node_ids() {
-        assert!(!cluster.log(id)?.contains(EARLY_ELECTION), "node {id}");
+    let logs = futures::future::join_all(writers.into_iter().map(Probe::stop)).await;
+    let (mut writes, mut reads, mut failures) = (0, 0, 0);
+    for log in logs {
+        let log = log.context("a probe panicked")?;
+        writes += log.acknowledged();
+        reads += log.reads.len();
+        failures += log.failures().len();
     }
+    let terms = cluster.leader().await?.term - first_term;
+    eprintln!(
+        "{minutes} minutes: {writes} writes, {reads} reads, {failures} failed, {terms} new terms"
+    );
     cluster.agreed_state(DEADLINE).await?;
-    Ok(())
+    cluster.with_logs(if terms == 0 { Ok(()) } else { Err(anyhow::anyhow!("{terms} new terms")) })
 }

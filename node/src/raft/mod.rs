@@ -55,6 +55,7 @@ mod planted_answers;
 pub(crate) mod progress;
 mod proofs;
 mod proposal;
+mod quorum;
 pub(crate) mod reads;
 pub(crate) mod recovery;
 mod replica;

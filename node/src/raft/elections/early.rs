@@ -20,12 +20,12 @@ use openraft::impls::EmptyNode;
 use openraft::network::{RPCOption, RaftNetworkFactory as _, RaftNetworkV2 as _};
 use openraft::raft::{TransferLeaderRequest, VoteRequest, VoteResponse};
 use parking_lot::Mutex;
-use registry_ledger::VoterSets;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::consensus_types::{LogId, TypeConfig, Vote};
 use crate::raft::consensus::Consensus;
 use crate::raft::membership::hello::{self, HelloError};
+use crate::raft::quorum::is_quorum;
 
 /// Delay between the first attempts of two successive candidates, and between the attempts of one
 /// candidate. A voter also waits this long for its own connections from the leader to close.
@@ -91,11 +91,6 @@ impl Consensus {
         (vote.committed && vote.leader_id.node_id != self.inner.config.node.id).then_some(vote)
     }
 
-    fn voter_sets_in_log(&self) -> VoterSets {
-        let metrics = self.raft().metrics();
-        metrics.borrow_watched().membership_config.membership().get_joint_config().clone()
-    }
-
     /// Returns how many voters may try before this node, or `None` if this node is not a voter.
     ///
     /// The voters of the leader's city go first, because they have the longest logs and the same
@@ -104,7 +99,7 @@ impl Consensus {
         let city_of = |id: u64| self.directory().member(id).map(|member| member.city);
         let topology = self.directory().topology();
         let is_witness = |city: &str| topology.as_ref().is_some_and(|of| of.is_witness(city));
-        let voters = self.voter_sets_in_log().into_iter().flatten().filter(|id| *id != leader);
+        let voters = self.freshness().voter_sets().into_iter().flatten().filter(|id| *id != leader);
         let ordered: BTreeSet<_> = voters
             .map(|id| {
                 (city_of(id).is_some_and(|it| is_witness(&it)), city_of(id) != city_of(leader), id)
@@ -131,7 +126,7 @@ impl Consensus {
         if !self.inner.early_grant.try_grant(&request) {
             return false;
         }
-        let sets = self.voter_sets_in_log();
+        let sets = self.freshness().voter_sets();
         let mut others: BTreeSet<u64> = sets.iter().flatten().copied().collect();
         others.retain(|id| ![own, followed.leader_id.node_id].contains(id));
         let ask = |id: u64| {
@@ -147,7 +142,7 @@ impl Consensus {
         let mut granted = BTreeSet::from([own]);
         while let Some(voter) = responses.next().await {
             granted.extend(voter);
-            if sets.iter().all(|set| set.intersection(&granted).count() * 2 > set.len()) {
+            if is_quorum(&sets, |id| granted.contains(&id)) {
                 return true;
             }
         }

@@ -1,10 +1,11 @@
-//! Keeps a node that is short of processor time from causing elections.
+//! Keeps slow nodes from causing elections that would not help.
 //!
 //! Openraft's timers measure elapsed time. After a stall they have all expired, although the
 //! leader's messages may be waiting unread in a socket. An election then costs more processor time,
 //! and leads to the next one. The two decisions below therefore count only the time in which this
 //! node was running.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,11 +15,16 @@ use tokio::time::Instant;
 use super::running_clock::{RunningClock, TICK_INTERVAL};
 use crate::config::RaftConfig;
 use crate::consensus_types::LeaderId;
+use crate::raft::reads::heartbeat_acks::HeartbeatAcks;
+
+/// For how many leases a leader keeps sending heartbeats while a quorum responds only late.
+const LATE_QUORUM_LEASES: u32 = 5;
 
 /// Decides whether this node may send a pre-vote or a heartbeat.
 pub(in crate::raft) struct ElectionTiming {
     clock: RunningClock,
     lease: Duration,
+    heartbeat_interval: Duration,
     /// The running time that an election gets before this node begins another.
     campaign_timeout: Duration,
     events: Mutex<LatestEvents>,
@@ -30,6 +36,10 @@ struct LatestEvents {
     voted_at: Option<Instant>,
     /// This node's latest leadership, and when that began or a quorum last acknowledged it.
     acknowledged: Option<(LeaderId, Instant)>,
+    /// When each follower's latest response to a heartbeat arrived.
+    responses: HeartbeatAcks,
+    /// Like `responses`, but only for the responses that took less than the heartbeat interval.
+    prompt_responses: HeartbeatAcks,
 }
 
 impl ElectionTiming {
@@ -37,6 +47,7 @@ impl ElectionTiming {
         Self {
             clock: RunningClock::new(),
             lease: Duration::from_millis(config.election_timeout_max_ms),
+            heartbeat_interval: Duration::from_millis(config.heartbeat_interval_ms),
             // Both times are shorter than openraft's timers, so they delay only a stalled node.
             campaign_timeout: Duration::from_millis(config.election_timeout_min_ms / 2),
             events: Mutex::default(),
@@ -64,25 +75,48 @@ impl ElectionTiming {
             && has_passed(events.voted_at, self.campaign_timeout)
     }
 
+    /// Records that a follower has begun to respond to the heartbeat that was sent at `sent_at`.
+    pub(in crate::raft) fn note_heartbeat_response(
+        &self,
+        follower: u64,
+        leader: LeaderId,
+        sent_at: Instant,
+    ) {
+        let (now, mut events) = (Instant::now(), self.events.lock());
+        events.responses.took(follower, (leader, now));
+        if self.clock.since(sent_at) < self.heartbeat_interval {
+            events.prompt_responses.took(follower, (leader, now));
+        }
+    }
+
     /// Returns whether this leader may send a heartbeat. `quorum_age` is the time since a quorum
     /// last acknowledged it.
     ///
     /// A leader that can send but not receive would keep its followers from electing another node.
-    /// After one lease without a quorum, it therefore alternates: it is silent for two leases, so
-    /// that the followers' timers expire, and then sends for two leases to look for a quorum.
+    /// After one lease without a response from a quorum, it therefore alternates: it is silent for
+    /// two leases, so that the followers' timers expire, and then sends for two leases.
+    ///
+    /// A quorum that responds promptly but does not acknowledge is waiting for its disks. Another
+    /// leader would wait for them too, so this leader stays. A quorum that responds late is either
+    /// overloaded or behind this leader's own slow link. The leader cannot tell which, so it stays
+    /// for [`LATE_QUORUM_LEASES`] leases.
     pub(in crate::raft) fn may_send_heartbeat(
         &self,
         leader: LeaderId,
         quorum_age: Option<Duration>,
+        voter_sets: &[BTreeSet<u64>],
     ) -> bool {
         let (now, mut events) = (Instant::now(), self.events.lock());
         let known = events.acknowledged.filter(|(of, _)| *of == leader).map_or(now, |(_, at)| at);
         let reported = quorum_age.and_then(|age| now.checked_sub(age));
-        let acknowledged_at = reported.map_or(known, |at| at.max(known));
-        events.acknowledged = Some((leader, acknowledged_at));
-        let Some(overdue) = self.clock.since(acknowledged_at).checked_sub(self.lease) else {
-            return true;
-        };
+        let prompt = events.prompt_responses.quorum_at(leader, now, voter_sets);
+        let healthy_at = [reported, prompt].into_iter().flatten().fold(known, Instant::max);
+        events.acknowledged = Some((leader, healthy_at));
+        let responded = events.responses.quorum_at(leader, now, voter_sets);
+        let responded_at = responded.map_or(healthy_at, |at| at.max(healthy_at));
+        let unheard = self.clock.since(responded_at).checked_sub(self.lease);
+        let slow = self.clock.since(healthy_at).checked_sub(LATE_QUORUM_LEASES * self.lease);
+        let Some(overdue) = unheard.max(slow) else { return true };
         let period = overdue.as_millis().checked_div(2 * self.lease.as_millis());
         period.is_none_or(|period| period % 2 == 1)
     }
@@ -104,6 +138,10 @@ mod tests {
     use crate::consensus_types::Vote;
 
     const STALL: Duration = Duration::from_secs(2);
+
+    fn voters() -> [BTreeSet<u64>; 2] {
+        [BTreeSet::from([11, 12, 13]), BTreeSet::from([21, 22, 23])]
+    }
 
     fn start() -> Arc<ElectionTiming> {
         let timing = Arc::new(ElectionTiming::new(&RaftConfig::default()));
@@ -131,16 +169,43 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_leader_without_a_quorum_falls_silent_but_a_stalled_leader_does_not() {
         let (timing, leader) = (start(), Vote::new(1, 11).leader_id);
-        assert!(timing.may_send_heartbeat(leader, Some(Duration::ZERO)));
+        assert!(timing.may_send_heartbeat(leader, Some(Duration::ZERO), &voters()));
         advance(STALL).await;
-        assert!(timing.may_send_heartbeat(leader, Some(STALL)));
+        assert!(timing.may_send_heartbeat(leader, Some(STALL), &voters()));
 
         let mut sends = Vec::new();
         for _ in 0..6 {
             sleep(timing.lease).await;
-            sends.push(timing.may_send_heartbeat(leader, None));
+            sends.push(timing.may_send_heartbeat(leader, None, &voters()));
         }
         assert_eq!(sends, [false, false, true, true, false, false]);
-        assert!(timing.may_send_heartbeat(Vote::new(2, 11).leader_id, None), "a new leadership");
+        assert!(
+            timing.may_send_heartbeat(Vote::new(2, 11).leader_id, None, &voters()),
+            "a new leadership"
+        );
+    }
+
+    /// Returns for how many of ten leases a leader without acknowledgements sends heartbeats, if
+    /// `followers` respond to each heartbeat after `delay`.
+    async fn leases_until_silent(followers: &[u64], delay: Duration) -> usize {
+        let (timing, leader) = (start(), Vote::new(1, 11).leader_id);
+        for leases in 0..10 {
+            if !timing.may_send_heartbeat(leader, None, &voters()) {
+                return leases;
+            }
+            sleep(timing.lease - delay).await;
+            let sent_at = Instant::now();
+            sleep(delay).await;
+            followers.iter().for_each(|id| timing.note_heartbeat_response(*id, leader, sent_at));
+        }
+        10
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_leader_stays_while_disks_are_slow_and_for_a_time_while_responses_are_late() {
+        let [prompt, late] = [12, 700].map(Duration::from_millis);
+        assert_eq!(leases_until_silent(&[12, 21, 22], prompt).await, 10);
+        assert_eq!(leases_until_silent(&[12, 21, 22], late).await, 5);
+        assert_eq!(leases_until_silent(&[12, 13, 21], prompt).await, 1, "not a quorum");
     }
 }

@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use crate::raft::consensus::Consensus;
 use crate::raft::membership::leadership_transfer;
 use crate::raft::membership::voters;
+use crate::raft::quorum::is_quorum;
 
 const INTERVAL: Duration = Duration::from_millis(100);
 /// How long nodes must stay caught up and responsive before they become voters. The delay keeps the
@@ -89,7 +90,7 @@ fn next_step(topology: &Topology, seen: &MembershipView) -> Step {
             // immediately.
             let is_ready = |set: &BTreeSet<u64>| {
                 seen.voters.contains(set)
-                    || set.intersection(&seen.caught_up).count() * 2 > set.len()
+                    || is_quorum(std::slice::from_ref(set), |id| seen.caught_up.contains(&id))
             };
             match next.iter().all(is_ready) && seen.has_newcomers(topology, &next) {
                 true => Step::Append { voters: next, nodes },

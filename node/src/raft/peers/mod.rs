@@ -2,6 +2,7 @@
 
 pub(crate) mod append_stream;
 pub(crate) mod commit_news;
+mod heartbeat;
 pub(crate) mod incarnation;
 pub(crate) mod network;
 pub(crate) mod peer_service;

@@ -40,6 +40,7 @@ use crate::raft::elections::timing::ElectionTiming;
 use crate::raft::membership::directory::{Directory, STORAGE_ID};
 use crate::raft::peers::append_stream::{ending, until_closed};
 use crate::raft::peers::commit_news::with_next_entries;
+use crate::raft::peers::heartbeat;
 use crate::raft::peers::incarnation;
 use crate::raft::peers::protocol;
 use crate::raft::peers::revocation::ListExchange;
@@ -415,6 +416,10 @@ pub(crate) struct Peer {
     sends_heartbeats: bool,
 }
 
+/// A follower's responses to the append requests of one stream.
+type AppendResults<'s> =
+    BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
+
 fn unreachable(error: impl std::fmt::Display) -> Unreachable<TypeConfig> {
     Unreachable::new(&std::io::Error::other(error.to_string()))
 }
@@ -429,11 +434,36 @@ impl Peer {
     fn may_append(&self, vote: &Vote) -> Result<(), Unreachable<TypeConfig>> {
         let Peers { timing, freshness, .. } = &self.peers;
         if self.sends_heartbeats
-            && !timing.may_send_heartbeat(vote.leader_id, freshness.own_quorum_age())
+            && !timing.may_send_heartbeat(
+                vote.leader_id,
+                freshness.own_quorum_age(),
+                &freshness.voter_sets(),
+            )
         {
             return Err(unreachable("no quorum responds: another node should become leader"));
         }
         self.peers.speaks_to(self.target, vote)
+    }
+
+    /// Sends a heartbeat, and records the arrival of its response for the decisions of `timing`.
+    async fn send_heartbeat(
+        &self,
+        request: AppendEntriesRequest<TypeConfig>,
+    ) -> Result<AppendResults<'static>, RPCError<TypeConfig>> {
+        let (target, peers, in_flight) =
+            (self.target, self.peers.clone(), InFlightMessages::default());
+        let message = peers.append_out(target, &request, &in_flight);
+        let (timing, directory) = (peers.timing.clone(), peers.directory.clone());
+        let (leader, sent_at) = (request.vote.leader_id, Instant::now());
+        let on_headers = move |headers: &MetadataMap| {
+            if directory.check(target, headers).is_ok() {
+                timing.note_heartbeat_response(target, leader, sent_at);
+            }
+        };
+        let replies = self.answer(heartbeat::send(self.client()?, message, on_headers).await)?;
+        Ok(Box::pin(replies.map(move |reply| {
+            Ok(peers.append_in(target, reply.map_err(unreachable)?, &in_flight)?)
+        })))
     }
 
     fn nowhere(&self) -> Unreachable<TypeConfig> {
@@ -481,13 +511,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         &'s mut self,
         input: S,
         _option: RPCOption,
-    ) -> BoxFuture<
-        's,
-        Result<
-            BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>,
-            RPCError<TypeConfig>,
-        >,
-    >
+    ) -> BoxFuture<'s, Result<AppendResults<'s>, RPCError<TypeConfig>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
@@ -503,6 +527,9 @@ impl RaftNetworkV2<TypeConfig> for Peer {
                 return Ok(nothing);
             };
             self.may_append(&first.vote)?;
+            if self.sends_heartbeats {
+                return self.send_heartbeat(first).await;
+            }
             let mut client = self.client()?;
             let target = self.target;
             let let_go = self.peers.slow.streams_of(target);

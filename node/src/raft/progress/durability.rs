@@ -32,6 +32,7 @@ use crate::consensus_types::wire;
 use crate::consensus_types::{LeaderId, LogId};
 use crate::raft::Raft;
 use crate::raft::consensus::Consensus;
+use crate::raft::quorum::is_quorum;
 use crate::storage::recovery::epoch::EpochId;
 use crate::storage::{LogStore, StorageError, Watermarks};
 
@@ -213,11 +214,7 @@ impl Durability {
         voter_sets: &[BTreeSet<u64>],
     ) {
         let are_most = |answered: &BTreeSet<u64>| {
-            let here = |id: &&u64| **id == self.own || answered.contains(id);
-            // Right after startup, `voter_sets` is empty because openraft has not published the
-            // voters yet. That must not count as a majority.
-            !voter_sets.is_empty()
-                && voter_sets.iter().all(|set| set.iter().filter(here).count() * 2 > set.len())
+            is_quorum(voter_sets, |id| id == self.own || answered.contains(&id))
         };
         let mut state = self.state.lock();
         if state.no_part == Some(NonVotingReason::Asking) && are_most(by) {

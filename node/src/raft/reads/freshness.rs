@@ -7,6 +7,7 @@ use openraft::ServerState;
 use openraft::async_runtime::{Instant as _, WatchReceiver as _};
 use parking_lot::Mutex;
 use registry_core::ids::random_bytes;
+use registry_ledger::VoterSets;
 use tokio::time::Instant;
 
 use crate::raft::Raft;
@@ -118,6 +119,12 @@ impl Freshness {
     /// is not the leader or has had no quorum yet.
     pub(in crate::raft) fn own_quorum_age(&self) -> Option<Duration> {
         self.own_quorum_at().map(|at| at.elapsed())
+    }
+
+    /// Returns the voter sets in this node's log.
+    pub(in crate::raft) fn voter_sets(&self) -> VoterSets {
+        let Some((raft, _)) = self.own.get() else { return VoterSets::new() };
+        raft.metrics().borrow_watched().membership_config.membership().get_joint_config().clone()
     }
 
     fn own_quorum_at(&self) -> Option<Instant> {

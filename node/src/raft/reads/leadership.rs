@@ -23,6 +23,7 @@ use crate::consensus_types::{TypeConfig, Vote};
 use crate::raft::Raft;
 use crate::raft::consensus::Unavailable;
 use crate::raft::peers::network::Peers;
+use crate::raft::quorum::is_quorum;
 
 /// Maximum number of unanswered requests to one voter. A voter that has reached the limit is sent
 /// no further request.
@@ -56,9 +57,7 @@ impl Claim {
 
     /// Returns whether `acknowledged_by` contains a majority of every voter set.
     fn is_confirmed_by(&self, acknowledged_by: &BTreeSet<u64>) -> bool {
-        let majority =
-            |set: &BTreeSet<u64>| set.intersection(acknowledged_by).count() * 2 > set.len();
-        !self.voter_sets.is_empty() && self.voter_sets.iter().all(majority)
+        is_quorum(&self.voter_sets, |id| acknowledged_by.contains(&id))
     }
 }
 
