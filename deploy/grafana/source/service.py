@@ -243,6 +243,18 @@ BACKUP_AGE = Panel(
     states=NEVER,
 )
 
+VERIFIED_BACKUP_AGE = Panel(
+    "stat",
+    Text("Last verified backup", "已验证备份的时长"),
+    Text(
+        "The age of the newest backup that passed a restore test.",
+        "通过恢复测试的最新备份距今的时间。",
+    ),
+    [Query(newest_age("verified_backup_age_seconds"))],
+    unit="s",
+    states=NEVER,
+)
+
 ARCHIVE_AGE = Panel(
     "stat",
     Text("Log archive", "距上次日志归档"),
@@ -274,6 +286,7 @@ DASHBOARD = Dashboard(
         [NODE_HISTORY],
         [TRAFFIC, SLOW_CALLS],
         [LAG, TERM],
-        [MEMBERSHIP, FENCED, EPOCH, BACKUP_AGE, ARCHIVE_AGE, CERTIFICATE_DAYS],
+        [MEMBERSHIP, FENCED, EPOCH, CERTIFICATE_DAYS],
+        [BACKUP_AGE, VERIFIED_BACKUP_AGE, ARCHIVE_AGE],
     ],
 )

@@ -140,6 +140,7 @@ class Checks:
         eventually(lambda: self.compare_with_status(set()))
         self.await_values("day", {"Settlement day": "No day yet", "State": "No day yet"})
         self.await_values("service", {"Last backup": "Never", "Recovery epoch": 0})
+        self.await_values("service", {"Last verified backup": "Never"})
 
     def the_day_dashboard_follows_each_step(self) -> None:
         (self.cluster.folder / "day.csv").write_text(TRADES)
