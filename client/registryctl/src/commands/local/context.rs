@@ -109,7 +109,7 @@ impl Add {
         cluster.connector()?;
 
         let name = self.name.as_str();
-        let after = Contexts::change(|before, document| {
+        let (after, headline) = save(name, &settings, global, |before| {
             let is_there = before.all().any(|(other, _)| other == name);
             if is_there && !self.replace {
                 bail!(Usage(format!(
@@ -117,20 +117,8 @@ impl Add {
                      choose another name, or use --replace"
                 )));
             }
-            let is_first = before.current().ok().flatten().is_none();
-            write(document, name, &settings)?;
-            if is_first {
-                document["current"] = value(name);
-            }
             Ok(())
         })?;
-        let headline = match after.current()? {
-            Some((current, _)) if current != name => format!(
-                "context {name} is saved; the current context is still {current}: switch with \
-                 `registryctl context use {name}`, or use --context {name}"
-            ),
-            _ => is_current(name, global),
-        };
         let kept = record(name, after.named(name)?, &after);
         Ok(Page::default().with_headline(headline).one(kept.and(whose).and(file(&after))))
     }
@@ -179,6 +167,32 @@ impl Add {
 
 fn whole(path: &Path) -> Result<PathBuf> {
     std::path::absolute(path).with_context(|| format!("cannot resolve the path {}", path.display()))
+}
+
+/// Saves a context if `check` accepts the existing contexts. It becomes the current context if there
+/// is none. Returns the new contexts, and a headline that says which of them is current.
+pub(crate) fn save(
+    name: &str,
+    settings: &Settings,
+    global: &Global,
+    check: impl FnOnce(&Contexts) -> Result<()>,
+) -> Result<(Contexts, String)> {
+    let after = Contexts::change(|before, document| {
+        check(before)?;
+        write(document, name, settings)?;
+        if before.current().ok().flatten().is_none() {
+            document["current"] = value(name);
+        }
+        Ok(())
+    })?;
+    let headline = match after.current()? {
+        Some((current, _)) if current != name => format!(
+            "context {name} is saved; the current context is still {current}: switch with \
+             `registryctl context use {name}`, or use --context {name}"
+        ),
+        _ => is_current(name, global),
+    };
+    Ok((after, headline))
 }
 
 /// Writes a context's settings into the TOML document. Unknown keys are preserved.

@@ -113,9 +113,11 @@ impl Accept {
         drop(folder);
         let mut page = Page::default();
         if let Some((name, settings)) = context {
-            let (headline, is_new) = save_context(&name, &settings)?;
+            let (_, headline) = context::save(&name, &settings, global, |before| {
+                changed |= before.named(&name).ok() != Some(&settings);
+                Ok(())
+            })?;
             (page, record) = (page.with_headline(headline), record.with("context", name));
-            changed |= is_new;
         }
         Ok(page.one(record.with("changed", changed)))
     }
@@ -233,26 +235,4 @@ fn pair(
         }
     }
     bail!(no_key(&folder.dir))
-}
-
-/// Saves a context, which becomes the current context if there is none. Returns the headline, and
-/// whether the context has changed.
-fn save_context(name: &str, settings: &Settings) -> Result<(String, bool)> {
-    let mut is_changed = false;
-    let after = Contexts::change(|before, document| {
-        is_changed = before.named(name).ok() != Some(settings);
-        context::write(document, name, settings)?;
-        if before.current().ok().flatten().is_none() {
-            document["current"] = toml_edit::value(name);
-        }
-        Ok(())
-    })?;
-    let headline = match after.current()? {
-        Some((current, _)) if current != name => format!(
-            "context {name} is saved; the current context is still {current}: switch with \
-             `registryctl context use {name}`, or use --context {name}"
-        ),
-        _ => format!("{name} is the current context"),
-    };
-    Ok((headline, is_changed))
 }
