@@ -1,5 +1,7 @@
 //! The caller's identity, read from the single `spiffe://` URI in its TLS certificate.
 
+use std::cell::RefCell;
+use std::collections::HashMap;
 use std::fmt;
 
 use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
@@ -11,6 +13,14 @@ use crate::security::policy::Scope;
 
 /// Trust domain of every certificate of the registry.
 const TRUST_DOMAIN: &str = "spiffe://carbon-registry/";
+/// How many parsed certificates each thread remembers. The cache is emptied when it is full.
+const PARSED_CERTIFICATES_LIMIT: usize = 1_024;
+
+thread_local! {
+    /// The holder and expiry of recently seen certificates, by their DER bytes. Every call needs
+    /// them, and parsing a certificate takes 10 µs.
+    static PARSED: RefCell<HashMap<Box<[u8]>, (Principal, i64)>> = RefCell::default();
+}
 
 /// The role of a certificate's holder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -160,7 +170,15 @@ impl Principal {
     /// Like `from_certificate`, but also checks expiry at `now_ms`, because a connection may
     /// outlive its certificate.
     fn from_certificate_at(der: &[u8], now_ms: i64) -> Result<Self, AccessError> {
-        let (principal, expires_at_s) = Self::with_expiry(der)?;
+        let (principal, expires_at_s) = PARSED.with_borrow_mut(|parsed| {
+            if let Some(known) = parsed.get(der) {
+                return Ok(known.clone());
+            }
+            if parsed.len() >= PARSED_CERTIFICATES_LIMIT {
+                parsed.clear();
+            }
+            Self::with_expiry(der).inspect(|found| drop(parsed.insert(der.into(), found.clone())))
+        })?;
         if expires_at_s.saturating_mul(1_000) < now_ms {
             return Err(AccessError::NoIdentity("the client certificate has expired"));
         }
