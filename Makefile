@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -130,6 +130,9 @@ bench-national: build ## Settles a day of 5.2 million trades among 3.8 million a
 
 bench-persons: build ## Opens and credits the accounts of 2 million individuals on an inclusive platform
 	@$(BIN)/bench --cases persons $(ARGS)
+
+bench-readers: build ## Measures a statement for a year, and the exchange while 50 firms query the leader
+	@$(BIN)/bench --cases readers $(ARGS)
 
 bench-snapshot: build ## Measures a snapshot transfer between the cities, with and without load, and the time to catch up
 	@$(BIN)/bench --cases snapshot $(ARGS)

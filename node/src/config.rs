@@ -165,6 +165,10 @@ pub struct LimitsConfig {
     /// Rate limit for one participant's calls to this node. It applies only while trades are being
     /// processed. 0 disables the limit.
     pub calls_per_second_per_caller: u32,
+    /// Working time that all participants together get for each kind of query (lookups, feeds and
+    /// scans), in milliseconds per second. One participant gets half. It applies only while trades
+    /// are being processed. 0 disables the limit.
+    pub query_ms_per_second: u32,
     /// Maximum number of client connections. The node never allows more than half of its process's
     /// limit of open files.
     pub max_connections: u64,
@@ -351,6 +355,7 @@ impl Default for LimitsConfig {
             request_timeout_ms: 10_000,
             concurrent_requests_per_connection: 512,
             calls_per_second_per_caller: 100,
+            query_ms_per_second: 100,
             max_connections: 16_384,
             connections_per_caller: 256,
             open_calls_per_caller: 2_048,

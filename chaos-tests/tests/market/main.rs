@@ -36,6 +36,7 @@ mod rules_v9;
 mod sample_days;
 mod served;
 mod settle_stream;
+mod statements;
 mod strict;
 mod tutorial;
 

@@ -139,6 +139,7 @@ pub use query::views::{
 pub use receipt::{
     Answer, BankClearing, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult,
 };
+pub use records::account_trades::{decode_trades, encode_trades};
 pub use records::{Changes, Loader, Sealed, is_dense};
 pub use rejection::{Reason, Rejection};
 pub use repo::{
@@ -151,7 +152,7 @@ pub use rules::{
     FREEZES_HAVE_TERMS, PROOFS, RULES_KNOWN, RULES_V9,
 };
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
-pub use settlement::day_store::{DayStore, EvictedDay, StoredRecords};
+pub use settlement::day_store::{DayStore, DayVersion, EvictedDay, FetchedDay, StoredRecords};
 pub use settlement::limits::{
     DELIVERY_STEP_LIMIT, HELD_TRADES_LIMIT, HOLIDAYS_LIMIT, OBJECTIONS_LIMIT,
     TOPUP_WINDOW_LIMIT_MS, TRADES_PER_CHUNK_LIMIT,

@@ -56,10 +56,10 @@ use registry_proto::registry::query_service_server::QueryServiceServer;
 use registry_proto::registry::recovery_service_server::RecoveryServiceServer;
 use registry_proto::registry::repo_service_server::RepoServiceServer;
 use registry_proto::registry::settlement_service_server::SettlementServiceServer;
-use rpc::gateway::{Gateway, LONG_READS};
+use rpc::gateway::Gateway;
 use rpc::pace::RateLimits;
 use rpc::requests::Requests;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderValue, Response};
 use tonic::service::Routes;
@@ -117,6 +117,10 @@ const PROPOSAL_FRAME_BYTES: usize = 1 << 10;
 /// A dead connection is detected after this interval plus `KEEPALIVE_TIMEOUT`.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
+/// How many calls a client may cancel before the node has read them, on one connection. Beyond that,
+/// the HTTP/2 library suspects an attack and closes the connection. Its default of 20 is too low: all
+/// calls that time out while a node is paused arrive together when it resumes.
+const PENDING_RESETS_LIMIT: usize = 4_096;
 /// Time allowed for open calls to finish when the node stops.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -155,14 +159,13 @@ pub(crate) async fn serve_client_port(
     let (reporter, health_service) = tonic_health::server::health_reporter();
     cluster::health::set(&reporter, SERVICES, false).await;
     let (stop_streams, stopping) = watch::channel(false);
-    let gateway = Gateway {
-        config: Arc::clone(&config),
-        certificates: Arc::clone(&certificates),
-        replica: replica.clone(),
-        quotas: Arc::clone(&quotas),
+    let gateway = Gateway::new(
+        Arc::clone(&config),
+        Arc::clone(&certificates),
+        replica.clone(),
+        Arc::clone(&quotas),
         stopping,
-        long_reads: Arc::new(Semaphore::new(LONG_READS)),
-    };
+    );
     let pins = match &replica {
         Replica::Member(_) => {
             let backups = BackupStore::open(&config.node.data_dir.join("backups"))?;
@@ -189,6 +192,7 @@ pub(crate) async fn serve_client_port(
         let mut stopped = stopped.clone();
         let server = Server::builder()
             .max_concurrent_streams(config.limits.concurrent_requests_per_connection)
+            .http2_max_pending_accept_reset_streams(Some(PENDING_RESETS_LIMIT))
             .initial_stream_window_size(stream_window)
             .initial_connection_window_size(connection_window)
             .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
@@ -225,6 +229,7 @@ pub(crate) async fn serve_client_port(
         () = ended => {}
         () = cluster::health::report(replica, reporter.clone(), SERVICES, gateway.stopping.clone()) => {}
         () = backup::release_idle(idle_pins) => {}
+        () = Box::pin(query::indexer::run(gateway.clone())) => {}
     }
     Ok(())
 }

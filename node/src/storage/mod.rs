@@ -8,6 +8,7 @@ pub(crate) mod ledger;
 pub(crate) mod log;
 pub(crate) mod recovery;
 pub(crate) mod snapshot;
+mod statement_index;
 pub(crate) mod storage_id;
 mod threads;
 
@@ -30,6 +31,7 @@ pub(crate) use log::store::{LogCounters, LogEnd, LogExtent, LogStore};
 pub(crate) use log::watermarks::Watermarks;
 pub(crate) use snapshot::arriving::ArrivingSnapshot;
 pub(crate) use snapshot::{FORMAT as SNAPSHOT_FORMAT, MANIFEST, SnapshotFolder, SnapshotStore};
+pub(crate) use statement_index::StatementIndex;
 pub(crate) use threads::StorageThreads;
 
 /// A storage failure. Unless the variant says that the node is unchanged, the process must not

@@ -15,6 +15,7 @@ mod national;
 mod persons;
 mod plot;
 mod proofs;
+mod readers;
 mod report;
 mod single;
 mod size;
@@ -50,6 +51,8 @@ const PERSONS: &str = "persons";
 const SNAPSHOT: &str = "snapshot";
 /// A year of settlement days; only when it is named.
 const YEAR: &str = "year";
+/// Statements for a year, and the exchange under a read load; only when it is named.
+const READERS: &str = "readers";
 /// An audit of single events; only when it is named.
 const AUDIT: &str = "audit";
 /// What signatures and certificates cost; only when it is named, or in small.
@@ -61,7 +64,7 @@ const FLOOD: &str = "flood";
 #[derive(Parser)]
 #[command(version)]
 struct Args {
-    /// What to run, by name; all but the national day, persons, snapshot, year, audit, proofs and flood when not given.
+    /// What to run, by name; all but the national day, persons, snapshot, year, readers, audit, proofs and flood when not given.
     #[arg(long, value_delimiter = ',')]
     cases: Vec<String>,
     /// Trades of each case that sends chunks.
@@ -96,6 +99,7 @@ struct Plan {
     persons: bool,
     snapshot: bool,
     year: bool,
+    readers: bool,
     audit: bool,
     proofs: Vec<&'static str>,
 }
@@ -137,6 +141,7 @@ impl Plan {
                 PERSONS,
                 SNAPSHOT,
                 YEAR,
+                READERS,
                 AUDIT,
                 PROOFS,
                 FLOOD,
@@ -154,10 +159,22 @@ impl Plan {
         let cases = CASES.iter().filter(|case| all || chosen(case.name)).collect();
         let (verify, sweep) = (all || chosen(VERIFY), all || chosen(SWEEP));
         let (persons, snapshot) = (chosen(PERSONS), chosen(SNAPSHOT));
-        let (year, audit) = (chosen(YEAR), chosen(AUDIT));
+        let (year, readers, audit) = (chosen(YEAR), chosen(READERS), chosen(AUDIT));
         let proofs =
             [PROOFS, FLOOD].into_iter().filter(|it| chosen(it) || (all && args.quick)).collect();
-        Ok(Self { size, cases, verify, sweep, day, persons, snapshot, year, audit, proofs })
+        Ok(Self {
+            size,
+            cases,
+            verify,
+            sweep,
+            day,
+            persons,
+            snapshot,
+            year,
+            readers,
+            audit,
+            proofs,
+        })
     }
 }
 
@@ -206,6 +223,12 @@ async fn run(plan: &Plan, out: &Path) -> anyhow::Result<()> {
         say(&format!("{SNAPSHOT} ..."))?;
         let measured = Box::pin(snapshot::run(out, size.smoke)).await;
         report.snapshots = Some(measured.with_context(|| format!("case {SNAPSHOT}"))?);
+        report.write(&path)?;
+    }
+    if plan.readers {
+        say(&format!("{READERS} ..."))?;
+        let measured = Box::pin(readers::run(out, size.smoke)).await;
+        report.readers = Some(measured.with_context(|| format!("case {READERS}"))?);
         report.write(&path)?;
     }
     if plan.year {

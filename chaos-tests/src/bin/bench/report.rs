@@ -13,6 +13,7 @@ use crate::cases::Measured;
 use crate::national::{Growth, National};
 use crate::persons::Persons;
 use crate::proofs;
+use crate::readers::Readers;
 use crate::snapshot::Snapshots;
 use crate::sweep::{self, Kind, Point};
 use crate::verify::Verified;
@@ -38,6 +39,7 @@ pub(crate) struct Report {
     pub(crate) persons: Option<Persons>,
     pub(crate) snapshots: Option<Snapshots>,
     pub(crate) year: Option<Year>,
+    pub(crate) readers: Option<Readers>,
     pub(crate) audit: Option<Audited>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) proofs: Vec<proofs::Figure>,
@@ -94,6 +96,9 @@ impl Report {
         if let Some(measured) = &self.year {
             say(&format!("\n{}", measured.table()))?;
             say(&measured.questions())?;
+        }
+        if let Some(measured) = &self.readers {
+            say(&format!("\n{}", measured.in_words()))?;
         }
         if let Some(measured) = &self.audit {
             say(&format!("\n{}", measured.in_words()))?;

@@ -38,13 +38,13 @@ pub(crate) async fn settle(
     let mut clients = Vec::new();
     for _ in 0..callers.div_ceil(CALLERS_PER_CONNECTION) {
         let client = bed.cluster.exchange()?;
-        settle_one(&client, trades.next().context("no trades")?).await?;
+        settle_on(&client, DATE, trades.next().context("no trades")?).await?;
         clients.push(client);
     }
     let began = bed.mark();
     let in_time = trades.take_while(|_| began.at.elapsed() < stretch);
     let settling = futures::stream::iter(in_time.zip(clients.iter().cycle()))
-        .map(|(trade, client)| settle_one(client, trade))
+        .map(|(trade, client)| settle_on(client, DATE, trade))
         .buffer_unordered(callers)
         .try_collect();
     let latencies: Vec<Duration> = settling.await?;
@@ -53,10 +53,15 @@ pub(crate) async fn settle(
     Ok(Settled { taken, latencies })
 }
 
-async fn settle_one(exchange: &ExchangeClient, trade: Trade) -> anyhow::Result<Duration> {
+/// Settles one trade immediately, and returns how long that took.
+pub(crate) async fn settle_on(
+    exchange: &ExchangeClient,
+    date: &str,
+    trade: Trade,
+) -> anyhow::Result<Duration> {
     let number = trade.trade_number;
     let request =
-        SettleTradeRequest { date: DATE.to_owned(), trade: Some(trade), ..Default::default() };
+        SettleTradeRequest { date: date.to_owned(), trade: Some(trade), ..Default::default() };
     let sent = Instant::now();
     let reply =
         exchange.settle_trade(request).await.with_context(|| format!("settling trade {number}"))?;

@@ -104,7 +104,7 @@ pub(crate) async fn run(out: &Path, smoke: bool) -> anyhow::Result<Year> {
 }
 
 /// Mondays to Fridays.
-fn trading_days() -> impl Iterator<Item = Date> {
+pub(crate) fn trading_days() -> impl Iterator<Item = Date> {
     let dates = (FROM..).filter_map(Date::from_yyyymmdd);
     dates.filter(|date| !calendar::is_weekend(*date))
 }
@@ -127,7 +127,8 @@ fn growth(looks: &[Look]) -> f64 {
 }
 
 async fn first_statement(bed: &Bed, date: &str) -> anyhow::Result<f64> {
-    let request = GetStatementRequest { date: date.to_owned(), account_id: 1, consistency: 0 };
+    let request =
+        GetStatementRequest { date: date.to_owned(), account_id: 1, ..Default::default() };
     let asked = Instant::now();
     let statement = bed.registry.reads().get_statement(request).await.context("a statement")?;
     anyhow::ensure!(statement.date == date, "a statement of {}", statement.date);

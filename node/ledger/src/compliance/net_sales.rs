@@ -4,7 +4,6 @@
 //! cached. Carry-overs and fee charges then do not have to read the trades again.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use crate::settlement::day::{Day, Slot};
 use crate::settlement::trades::DayTrades;
@@ -76,7 +75,7 @@ impl Day {
                 NetSales::of(own).sum(account, part)
             }
             DayTrades::Away(away) => {
-                let all = || Arc::new(NetSales::of(self.whole().trades.slots.iter()));
+                let all = || NetSales::of(self.whole().trades.slots.iter());
                 away.sales.get_or_init(all).sum(account, part)
             }
         }

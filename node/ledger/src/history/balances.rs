@@ -1,17 +1,20 @@
 //! Reconstructs an account's balances as of a past event, by undoing all later changes from the
 //! current balances.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
-use super::days::{Days, Pending, SettlementEventFinder, every};
+use super::days::{Days, Pending, SettlementEventFinder, SubjectEvents};
 use super::legs::{legs, own};
-use super::{Source, fetch};
+use super::{OwnTrades, Source, index_open_day};
 use crate::holder::account::overflow;
 use crate::journal::{CashPosition, Position, Posting, Subject};
 use crate::ledger::Ledger;
 use crate::query::views::TradeRecord;
 use crate::receipt::{CashBalance, Holding};
 use crate::rejection::{Reason, Rejection};
+use crate::settlement::day_store::DayVersion;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
 
 /// An account's holdings and cash. Zero balances are omitted.
@@ -31,7 +34,11 @@ pub(super) struct Present {
     /// The dates of all settlement days, in ascending order.
     pub(super) dates: Vec<Date>,
     /// The account's trades on the last settlement day, whose status may still change.
-    pub(super) last_trades: Vec<TradeRecord>,
+    last_trades: Rc<[TradeRecord]>,
+    /// The days whose trades are on disk, latest first.
+    evicted: Vec<DayVersion>,
+    /// The two earlier days that were read last. A statement reads each day again with the next day.
+    recent: RefCell<Vec<(Date, Rc<[TradeRecord]>)>>,
 }
 
 impl AccountBalances {
@@ -101,25 +108,21 @@ impl Ledger {
         let cash = held.all_cash().filter(|(_, held)| *held != CashBalance::default());
         Some(AccountBalances { holdings: holdings.collect(), cash: cash.collect() })
     }
-
-    /// Returns the account's purchases and sales on a day, in order of acceptance and without
-    /// voided trades.
-    pub(crate) fn own_trades(&self, date: Date, account: AccountId) -> Vec<TradeRecord> {
-        self.statement(date, account).map(|statement| statement.lines).unwrap_or_default()
-    }
 }
 
 impl Present {
     pub(super) fn read<S: Source>(source: &S, account: AccountId) -> Result<Self, S::Error> {
+        index_open_day(source);
         let read = source.ledger(|ledger| {
+            let last_day = ledger.days.values().next_back();
+            let last_trades = last_day.map(|day| day.whole().trades_of(account));
             let dates: Vec<_> = ledger.days.keys().copied().collect();
             Some(Self {
                 balances: ledger.account_balances(account)?,
                 last_event: ledger.journal().leaves(),
-                last_trades: dates
-                    .last()
-                    .map(|date| ledger.own_trades(*date, account))
-                    .unwrap_or_default(),
+                last_trades: last_trades.unwrap_or_default().into(),
+                evicted: ledger.evicted_days_after(None),
+                recent: RefCell::default(),
                 dates,
             })
         });
@@ -133,12 +136,23 @@ impl Present {
         source: &S,
         account: AccountId,
         date: Date,
-    ) -> Result<Vec<TradeRecord>, S::Error> {
+    ) -> Result<Rc<[TradeRecord]>, S::Error> {
         if self.dates.last() == Some(&date) {
             return Ok(self.last_trades.clone());
         }
-        fetch(source, date)?;
-        Ok(source.ledger(|ledger| ledger.own_trades(date, account)))
+        let mut recent = self.recent.borrow_mut();
+        if let Some((_, trades)) = recent.iter().find(|(of, _)| *of == date) {
+            return Ok(Rc::clone(trades));
+        }
+        let evicted = self.evicted.binary_search_by(|day| date.cmp(&day.date));
+        let own = match evicted.ok().and_then(|at| self.evicted.get(at)) {
+            Some(day) => OwnTrades::Evicted(*day, account),
+            None => source.ledger(|ledger| ledger.own_trades(date, account)),
+        };
+        let trades: Rc<[TradeRecord]> = own.read(source)?.into();
+        recent.truncate(1);
+        recent.insert(0, (date, Rc::clone(&trades)));
+        Ok(trades)
     }
 }
 
@@ -167,6 +181,7 @@ pub fn balances_at<S: Source>(
         return Ok(balances);
     }
     let days = Days::new(source, &present.dates);
+    let events = SubjectEvents::new(source, Subject::Account(account));
     let mut at = days.last_opened_through(event)?;
     loop {
         let next = days.next(at);
@@ -180,7 +195,7 @@ pub fn balances_at<S: Source>(
         // step needs all of this day's purchases, so read the whole day. Otherwise read only the
         // changes after `event`.
         let from = if next.is_some() { begin } else { begin.max(event) };
-        for number in every(source, Subject::Account(account), from, end)? {
+        for number in events.between(from, end)? {
             let postings = own(source.event(number)?.postings, account);
             pending.add(&postings);
             if number > event {

@@ -3,7 +3,7 @@
 use super::balances::Present;
 use super::days::{Days, SettlementEventFinder, every};
 use super::legs::{legs, own};
-use super::{Edge, End, Moment, Source, balances_at, fetch, through};
+use super::{Edge, End, Moment, Source, balances_at, through};
 use crate::calendar::beijing_day_end;
 use crate::compliance::CarryOverStanding;
 use crate::journal::{EventKind, Position, Posting, Subject};
@@ -29,8 +29,8 @@ pub fn carry_over_standing<S: Source>(
         days.map(|(date, _)| *date).collect()
     });
     for date in dates {
-        fetch(source, date)?;
-        source.ledger(|ledger| ledger.days.get(&date).map(|day| day.turnover(account)));
+        let summed = source.ledger(|ledger| ledger.evicted_day(date)).map(|day| day.sum_sales());
+        summed.transpose().map_err(|corrupt| source.damaged(corrupt.to_string()))?;
     }
     Ok(source.ledger(|ledger| ledger.carry_over_standing(account, to))?)
 }
@@ -117,8 +117,8 @@ fn delivered_late<S: Source>(
     let mut postings = Vec::new();
     for date in present.dates.iter().skip(first).take_while(|date| **date <= cut_off) {
         let mut settled = SettlementEventFinder::new(source, *date);
-        for record in present.trades(source, account, *date)? {
-            if record.status.is_settled() && settled.by(&record)? > event {
+        for record in present.trades(source, account, *date)?.iter() {
+            if record.status.is_settled() && settled.by(record)? > event {
                 postings.extend(legs(&record.trade, account));
             }
         }

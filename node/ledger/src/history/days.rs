@@ -1,6 +1,7 @@
 //! Divides the journal into one range of events per settlement day, from that day's opening to the
 //! next day's opening. Allowances bought in one range become tradable when the next range begins.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use super::Source;
@@ -16,11 +17,13 @@ const INDEX_PAGE_SIZE: usize = 4_096;
 pub(super) struct Days<'a, S> {
     source: &'a S,
     dates: &'a [Date],
+    /// The opening events that have been looked up.
+    openings: RefCell<BTreeMap<Date, u64>>,
 }
 
 impl<'a, S: Source> Days<'a, S> {
     pub(super) fn new(source: &'a S, dates: &'a [Date]) -> Self {
-        Self { source, dates }
+        Self { source, dates, openings: RefCell::default() }
     }
 
     pub(super) fn date(&self, at: Option<usize>) -> Option<Date> {
@@ -36,8 +39,14 @@ impl<'a, S: Source> Days<'a, S> {
     /// Returns the number of the event that opened a day, or 0 for the range before the first day.
     pub(super) fn opening(&self, at: Option<usize>) -> Result<u64, S::Error> {
         let Some(date) = self.date(at) else { return Ok(0) };
-        let first = self.source.about(Subject::Day(date), 0, 1)?;
-        first.first().copied().ok_or_else(|| self.source.damaged(format!("no event opened {date}")))
+        if let Some(opening) = self.openings.borrow().get(&date) {
+            return Ok(*opening);
+        }
+        let first = self.source.about(Subject::Day(date), 0, 1)?.first().copied();
+        let opening =
+            first.ok_or_else(|| self.source.damaged(format!("no event opened {date}")))?;
+        self.openings.borrow_mut().insert(date, opening);
+        Ok(opening)
     }
 
     /// Returns the index of the last settlement day that opened at or before `event`.
@@ -218,14 +227,45 @@ pub(super) fn every<S: Source>(
     after: u64,
     through: u64,
 ) -> Result<Vec<u64>, S::Error> {
-    let (mut numbers, mut after) = (Vec::new(), after);
-    while after < through {
-        let found = source.about(subject, after, INDEX_PAGE_SIZE)?;
-        numbers.extend(found.iter().filter(|number| **number <= through));
-        match found.last() {
-            Some(last) if found.len() == INDEX_PAGE_SIZE => after = *last,
-            Some(_) | None => break,
-        }
+    SubjectEvents::new(source, subject).between(after, through)
+}
+
+/// The numbers of the events about one subject. It reads the index ahead in pages, so a query that
+/// walks through many days reads each part of the index once.
+pub(super) struct SubjectEvents<'a, S> {
+    source: &'a S,
+    subject: Subject,
+    window: RefCell<Window>,
+}
+
+/// All of a subject's events after the event `after`, up to and including the event `through`.
+#[derive(Default)]
+struct Window {
+    after: u64,
+    through: u64,
+    numbers: Vec<u64>,
+}
+
+impl<'a, S: Source> SubjectEvents<'a, S> {
+    pub(super) fn new(source: &'a S, subject: Subject) -> Self {
+        Self { source, subject, window: RefCell::default() }
     }
-    Ok(numbers)
+
+    /// Returns the events after `after`, up to and including `through`. Events that were appended
+    /// after the first call may be missing.
+    pub(super) fn between(&self, after: u64, through: u64) -> Result<Vec<u64>, S::Error> {
+        let mut window = self.window.borrow_mut();
+        if !(window.after..=window.through).contains(&after) {
+            *window = Window { after, through: after, numbers: Vec::new() };
+        }
+        while window.through < through {
+            let page = self.source.about(self.subject, window.through, INDEX_PAGE_SIZE)?;
+            let last = page.last().filter(|_| page.len() == INDEX_PAGE_SIZE);
+            window.through = last.copied().unwrap_or(u64::MAX);
+            window.numbers.extend(page);
+        }
+        let first = window.numbers.partition_point(|number| *number <= after);
+        let later = window.numbers.iter().skip(first).copied();
+        Ok(later.take_while(|number| *number <= through).collect())
+    }
 }

@@ -1,13 +1,16 @@
 //! The entries of an account's statement for a period: every event that concerns the account, with
 //! the account's own postings. A page of entries does not change when new events are appended.
 
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
 use super::Source;
 use super::balances::Present;
-use super::days::{Days, Pending, SettlementEventFinder, every};
+use super::days::{Days, Pending, SettlementEventFinder, SubjectEvents};
 use super::legs::{legs, own};
 use crate::journal::{Event, EventKind, Posting, Subject};
 use crate::query::views::TradeRecord;
-use crate::types::{AccountId, Date, LedgerTime, Trade, TradeNumber, TradeStatus};
+use crate::types::{AccountId, Date, LedgerTime, Trade, TradeStatus};
 
 /// A cursor into an account's statement: an event, and a trade within that event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -105,7 +108,10 @@ pub fn entries_after<S: Source>(
     let present = Present::read(source, account)?;
     let through = through.min(present.last_event);
     let days = Days::new(source, &present.dates);
-    let walk = Walk { source, account, present: &present, days: &days, through };
+    let [own_events, trade_events] = [Subject::Account(account), Subject::TradesOf(account)]
+        .map(|subject| SubjectEvents::new(source, subject));
+    let walk =
+        Walk { source, account, present: &present, days: &days, own_events, trade_events, through };
     let mut page = EntryPage::default();
     let mut at = days.last_opened_through(after.event)?;
     loop {
@@ -135,6 +141,10 @@ struct Walk<'a, S> {
     account: AccountId,
     present: &'a Present,
     days: &'a Days<'a, S>,
+    /// The events that name the account.
+    own_events: SubjectEvents<'a, S>,
+    /// The events about individual trades of the account.
+    trade_events: SubjectEvents<'a, S>,
     through: u64,
 }
 
@@ -154,8 +164,8 @@ impl<'a, S: Source> Walk<'a, S> {
         // Start at the event that contains `after`, because the previous page may have ended in the
         // middle of that event's trades.
         let from = begin.max(after.event.saturating_sub(1));
-        for subject in [Subject::Account(self.account), Subject::TradesOf(self.account)] {
-            for event in every(self.source, subject, from, end)? {
+        for events in [&self.own_events, &self.trade_events] {
+            for event in events.between(from, end)? {
                 found.push(EntryLocation {
                     place: EntryPlace { event, sequence: 0 },
                     of: EntryKind::Event,
@@ -164,13 +174,13 @@ impl<'a, S: Source> Walk<'a, S> {
         }
         let trades = match self.days.date(at) {
             Some(date) => self.present.trades(self.source, self.account, date)?,
-            None => Vec::new(),
+            None => Rc::default(),
         };
         if let Some(date) = self.days.date(at) {
             let place = EntryPlace { event: begin, sequence: 0 };
             found.push(EntryLocation { place, of: EntryKind::Opening });
             let mut settled = SettlementEventFinder::new(self.source, date);
-            for record in &trades {
+            for record in trades.iter() {
                 found.extend(first_result(&mut settled, record)?);
             }
         }
@@ -231,7 +241,7 @@ impl<'a, S: Source> Walk<'a, S> {
                 read.into_iter().collect()
             }
             EntryKind::Event => self
-                .about(&event)
+                .about(&event, trades)
                 .into_iter()
                 .map(|(sequence, about, postings)| entry(sequence, about, postings))
                 .collect(),
@@ -242,13 +252,17 @@ impl<'a, S: Source> Walk<'a, S> {
 
     /// Returns the statement entries that one event produces for the account. Each is a tuple of a
     /// trade's sequence number (0 if there is no trade), a description and the account's postings.
-    fn about(&self, event: &Event) -> Vec<(u64, About, Vec<Posting>)> {
+    ///
+    /// `trades` are the account's trades on the day in which the event happened. Only that day can
+    /// have held trades.
+    fn about(&self, event: &Event, trades: &[TradeRecord]) -> Vec<(u64, About, Vec<Posting>)> {
         let (account, what) = (self.account, &event.what);
         let moved = own(event.postings.clone(), account);
         if let EventKind::HeldTradesTried { date, results } = what {
+            let own: BTreeMap<_, _> = trades.iter().map(|it| (it.trade.number, it)).collect();
             let tried = results.iter().filter_map(|(number, status)| {
-                let record = self.own_trade(*date, *number)?;
-                let (about, postings) = self.left(*date, &record, *status);
+                let record = own.get(number)?;
+                let (about, postings) = self.left(*date, record, *status);
                 Some((record.sequence, about, postings))
             });
             let mut tried: Vec<_> = tried.collect();
@@ -256,8 +270,9 @@ impl<'a, S: Source> Walk<'a, S> {
             return tried;
         }
         if let EventKind::ReserveUsed { date, trade, .. } = what {
-            let Some(record) = self.own_trade(*date, *trade) else { return Vec::new() };
-            let (about, postings) = self.left(*date, &record, TradeStatus::Covered);
+            let own = trades.iter().find(|record| record.trade.number == *trade);
+            let Some(record) = own else { return Vec::new() };
+            let (about, postings) = self.left(*date, record, TradeStatus::Covered);
             return vec![(record.sequence, about, [moved, postings].concat())];
         }
         let about = if let EventKind::TradeAmended { date, before, after, reason } = what {
@@ -282,19 +297,13 @@ impl<'a, S: Source> Walk<'a, S> {
         (About::Trade(date, TradeRecord { status, ..*record }), postings)
     }
 
-    fn own_trade(&self, date: Date, number: TradeNumber) -> Option<TradeRecord> {
-        let record = self.source.ledger(|ledger| ledger.trade(date, number))?;
-        let parties = [record.trade.buyer, record.trade.seller];
-        parties.contains(&self.account).then_some(record)
-    }
-
     /// Returns the postings that made the account's pending allowances tradable when the settlement
     /// day with index `at` opened.
     fn released(&self, at: Option<usize>) -> Result<Vec<Posting>, S::Error> {
         let before = at.and_then(|at| at.checked_sub(1));
         let (begin, end) = (self.days.opening(before)?, self.days.opening(at)?.saturating_sub(1));
         let mut pending = Pending::default();
-        for event in every(self.source, Subject::Account(self.account), begin, end)? {
+        for event in self.own_events.between(begin, end)? {
             pending.add(&own(self.source.event(event)?.postings, self.account));
         }
         if let Some(date) = self.days.date(before) {

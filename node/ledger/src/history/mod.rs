@@ -4,8 +4,9 @@
 //! These queries need no stored state of their own. They use the current state and the events,
 //! which are indexed by subject.
 //!
-//! The index does not list trades under their accounts. An account's trades are therefore derived
-//! from each day's trades and from the events that settled them.
+//! A query first copies the account's current state while the ledger is locked. Everything else that
+//! it reads is immutable: earlier events, and the trades of finished days. It therefore sees one
+//! consistent state, although entries are applied while it runs.
 
 mod balances;
 mod carry_over;
@@ -13,18 +14,22 @@ mod days;
 mod entries;
 mod legs;
 mod moment;
+mod statement;
 mod trade;
 
 use crate::journal::{Event, Subject};
 use crate::ledger::Ledger;
+use crate::query::views::TradeRecord;
 use crate::rejection::Rejection;
-use crate::types::Date;
+use crate::settlement::day_store::{DayVersion, FetchedDay};
+use crate::types::{AccountId, Date};
 
 pub use balances::{AccountBalances, balances_at};
 pub use carry_over::{carry_over_standing, held_for_carry_over};
 pub use entries::{About, AccountEntry, EntryPage, EntryPlace, entries_after};
 pub use moment::{Edge, End, Moment, through};
-pub use trade::{TradeStep, trade_events, trade_steps};
+pub use statement::{OwnTrades, index_open_day};
+pub use trade::{TradeStep, own_trade_steps, trade_events, trade_steps};
 
 /// Gives historical queries access to a ledger and its events. New log entries may be applied
 /// between two calls.
@@ -59,15 +64,26 @@ pub trait Source {
     /// Fails if the index cannot be read.
     fn covering(&self, places: Subject) -> Result<Option<u64>, Self::Error>;
 
+    /// Returns an account's trades on a finished day from an index, in order of acceptance and
+    /// including voided trades. With `None`, the query loads the whole day instead.
+    ///
+    /// # Errors
+    /// Fails if the query must end.
+    fn indexed_trades(
+        &self,
+        _day: DayVersion,
+        _account: AccountId,
+    ) -> Result<Option<Vec<TradeRecord>>, Self::Error> {
+        Ok(None)
+    }
+
     /// Builds the error for an inconsistency between the ledger and its events.
     fn damaged(&self, what: String) -> Self::Error;
 }
 
-/// Loads a day that was evicted to disk into the cache. Call this before locking the ledger, so
-/// that the lock is not held while the disk is read.
-fn fetch<S: Source>(source: &S, date: Date) -> Result<(), S::Error> {
-    match source.ledger(|ledger| ledger.evicted_day(date)) {
-        Some(day) => day.fetch().map_err(|corrupt| source.damaged(corrupt.to_string())),
-        None => Ok(()),
-    }
+/// Loads a day if it was evicted to disk. Hold the result while the ledger is locked, so that the
+/// ledger does not read the disk.
+fn fetch<S: Source>(source: &S, date: Date) -> Result<Option<FetchedDay>, S::Error> {
+    let fetched = source.ledger(|ledger| ledger.evicted_day(date)).map(|day| day.fetch());
+    fetched.transpose().map_err(|corrupt| source.damaged(corrupt.to_string()))
 }

@@ -5,7 +5,7 @@ use super::{Source, fetch};
 use crate::journal::{Event, EventKind, Subject};
 use crate::query::views::TradeRecord;
 use crate::rejection::{Reason, Rejection};
-use crate::types::{Date, LedgerTime, Trade, TradeNumber, TradeStatus};
+use crate::types::{AccountId, Date, LedgerTime, Trade, TradeNumber, TradeStatus};
 
 /// A trade's state after one event that concerns it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,9 +33,16 @@ pub fn trade_events<S: Source>(
     date: Date,
     number: TradeNumber,
 ) -> Result<Vec<u64>, S::Error> {
-    let record = known(source, date, number)?;
+    events_of(source, date, &known(source, date, number)?)
+}
+
+fn events_of<S: Source>(
+    source: &S,
+    date: Date,
+    record: &TradeRecord,
+) -> Result<Vec<u64>, S::Error> {
     let mut settled = SettlementEventFinder::new(source, date);
-    let mut events = every(source, Subject::Trade(date, number), 0, u64::MAX)?;
+    let mut events = every(source, Subject::Trade(date, record.trade.number), 0, u64::MAX)?;
     events.extend(settled.taken(record.sequence)?);
     if !record.immediate && record.status != TradeStatus::Voided {
         events.extend(settled.tried(record.sequence)?.map(|tried| tried.event));
@@ -54,8 +61,34 @@ pub fn trade_steps<S: Source>(
     date: Date,
     number: TradeNumber,
 ) -> Result<Vec<TradeStep>, S::Error> {
-    let record = known(source, date, number)?;
-    let numbers = trade_events(source, date, number)?;
+    steps_of(source, date, known(source, date, number)?)
+}
+
+/// Like [`trade_steps`], for a caller that may see only the trades of `account`. It reads only that
+/// account's trades if it can, and may then report another account's trade as unknown.
+///
+/// # Errors
+/// Fails in the same cases as [`trade_events`].
+pub fn own_trade_steps<S: Source>(
+    source: &S,
+    account: AccountId,
+    date: Date,
+    number: TradeNumber,
+) -> Result<Vec<TradeStep>, S::Error> {
+    let evicted = source.ledger(|ledger| ledger.days.get(&date)?.evicted_version());
+    let indexed = evicted.map(|day| source.indexed_trades(day, account)).transpose()?.flatten();
+    let Some(own) = indexed else { return trade_steps(source, date, number) };
+    let record = own.into_iter().find(|record| record.trade.number == number);
+    steps_of(source, date, record.ok_or_else(|| unknown_trade(date, number))?)
+}
+
+fn steps_of<S: Source>(
+    source: &S,
+    date: Date,
+    record: TradeRecord,
+) -> Result<Vec<TradeStep>, S::Error> {
+    let number = record.trade.number;
+    let numbers = events_of(source, date, &record)?;
     let events = numbers.iter().map(|event| source.event(*event));
     let events = events.collect::<Result<Vec<_>, _>>()?;
     // Start with the trade as it was accepted, before any amendment.
@@ -89,13 +122,15 @@ fn before(event: &Event) -> Option<Trade> {
 }
 
 fn known<S: Source>(source: &S, date: Date, number: TradeNumber) -> Result<TradeRecord, S::Error> {
-    fetch(source, date)?;
+    let _held = fetch(source, date)?;
     let found = source.ledger(|ledger| {
         ledger.known_day(date)?;
-        ledger.trade(date, number).ok_or_else(|| {
-            let message = format!("trade {} is not of {date}", number.0);
-            Rejection::new(Reason::UnknownTrade, "trade_number", message)
-        })
+        ledger.trade(date, number).ok_or_else(|| unknown_trade(date, number))
     });
     found.map_err(Into::into)
+}
+
+fn unknown_trade(date: Date, number: TradeNumber) -> Rejection {
+    let message = format!("trade {} is not of {date}", number.0);
+    Rejection::new(Reason::UnknownTrade, "trade_number", message)
 }

@@ -8,7 +8,7 @@ use crate::query::views::{
 };
 use crate::receipt::{Clearing, DaySummary};
 use crate::settlement::price::PriceLine;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, TradeNumber};
+use crate::types::{AccountId, BankId, Date, InstrumentCode, TradeNumber};
 
 impl Ledger {
     /// Returns an account with its holdings and cash.
@@ -149,19 +149,7 @@ impl Ledger {
     pub fn statement(&self, date: Date, account: AccountId) -> Option<Statement> {
         let day = self.days.get(&date)?;
         self.account_at(account)?;
-        let lines = day.whole().trades_of(account);
-        let sum = |own: fn(&TradeRecord, AccountId) -> bool| {
-            lines
-                .iter()
-                .filter(|record| record.status.is_settled() && own(record, account))
-                .filter_map(|record| record.trade.amount())
-                // Cannot overflow: the sum is at most the day's total, which was checked when the
-                // trades were accepted.
-                .fold(Fen(0), |sum, amount| Fen(sum.0.saturating_add(amount.0)))
-        };
-        let bought = sum(|record, account| record.trade.buyer == account);
-        let sold = sum(|record, account| record.trade.seller == account);
-        Some(Statement { date, account, lines, bought, sold })
+        Some(Statement::of(date, account, day.whole().trades_of(account)))
     }
 
     /// Returns an instrument's prices and volumes for one day.

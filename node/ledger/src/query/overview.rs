@@ -63,7 +63,7 @@ impl Ledger {
         // Only the latest day can have held trades or open objections, because both prevent the
         // next day from opening.
         let day = self.days.last_key_value().map(|(_, day)| day);
-        let held = day.map(|day| self.held_trades(day, account)).unwrap_or_default();
+        let held = day.map(|day| day.held_trades_of(account)).unwrap_or_default();
         let filter = WithdrawalFilter { account: Some(account), bank: None };
         let banks = (account, BankId(0))..=(account, BankId(u16::MAX));
         Some(AccountOverview {
@@ -76,18 +76,18 @@ impl Ledger {
             account: view,
         })
     }
-
-    fn held_trades(&self, day: &Day, account: AccountId) -> Vec<(Date, TradeRecord)> {
-        if day.held == 0 {
-            return Vec::new();
-        }
-        let trades = self.own_trades(day.date, account).into_iter();
-        let held = trades.filter(|record| matches!(record.status, TradeStatus::Held(_)));
-        held.map(|record| (day.date, record)).collect()
-    }
 }
 
 impl Day {
+    fn held_trades_of(&self, account: AccountId) -> Vec<(Date, TradeRecord)> {
+        if self.held == 0 {
+            return Vec::new();
+        }
+        let trades = self.whole().trades_of(account).into_iter();
+        let held = trades.filter(|record| matches!(record.status, TradeStatus::Held(_)));
+        held.map(|record| (self.date, record)).collect()
+    }
+
     fn objections_of(&self, account: AccountId) -> Vec<(Date, String)> {
         let of_account = self.objections.range((account, 0)..=(account, u32::MAX));
         let open = of_account.filter(|(_, objection)| objection.resolution.is_none());

@@ -146,6 +146,24 @@ pub struct Statement {
     pub sold: Fen,
 }
 
+impl Statement {
+    /// Builds the statement from all of the account's trades on the day.
+    #[must_use]
+    pub fn of(date: Date, account: AccountId, lines: Vec<TradeRecord>) -> Self {
+        let sum = |party: fn(&Trade) -> AccountId| {
+            lines
+                .iter()
+                .filter(|record| record.status.is_settled() && party(&record.trade) == account)
+                .filter_map(|record| record.trade.amount())
+                // Cannot overflow: the sum is at most the day's total, which was checked when the
+                // trades were accepted.
+                .fold(Fen(0), |sum, amount| Fen(sum.0.saturating_add(amount.0)))
+        };
+        let (bought, sold) = (sum(|trade| trade.buyer), sum(|trade| trade.seller));
+        Self { date, account, lines, bought, sold }
+    }
+}
+
 /// One instrument's prices and volumes on one day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DailyPrice {

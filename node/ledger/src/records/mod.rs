@@ -4,6 +4,7 @@
 //! The module `kinds` lists all kinds of record, `table` defines how records change, and `seal`
 //! updates the digests.
 
+pub(crate) mod account_trades;
 pub(crate) mod answer;
 mod changes;
 mod days;

@@ -14,6 +14,7 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
 use crate::parameters::Hours;
+use crate::query::views::TradeRecord;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -205,8 +206,17 @@ impl Ledger {
     #[must_use]
     pub fn auctioned(&self, notice: &AuctionNotice, but: Option<TradeNumber>) -> Quantity {
         let Some(day) = self.days.get(&notice.date) else { return Quantity(0) };
-        let own = day.whole().trades_of(notice.applicant).into_iter().map(|record| record.trade);
-        let counted = own.filter(|trade| notice.has(trade) && Some(trade.number) != but);
+        notice.traded(&day.whole().trades_of(notice.applicant), but)
+    }
+}
+
+impl AuctionNotice {
+    /// Returns the total quantity of those of the applicant's trades that belong to this auction. If
+    /// `but` is set, the trade with that number is excluded.
+    #[must_use]
+    pub fn traded(&self, own: &[TradeRecord], but: Option<TradeNumber>) -> Quantity {
+        let trades = own.iter().map(|record| &record.trade);
+        let counted = trades.filter(|trade| self.has(trade) && Some(trade.number) != but);
         // Cannot overflow: the sum is at most the day's total, which was checked when the trades
         // were accepted.
         Quantity(counted.fold(0, |sum, trade| sum.saturating_add(trade.quantity.0)))

@@ -2,21 +2,26 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use crate::collections::digest::HashSum;
+use crate::collections::digest::{Digest, HashSum};
 use crate::encoding::codec::CorruptRecord;
 use crate::ledger::Ledger;
+use crate::query::views::TradeRecord;
 use crate::records::{Marked, corrupt_day, read_trades, trade_prefixes};
 use crate::settlement::day::Day;
-use crate::settlement::trades::DayTrades;
-use crate::types::{Date, DayState};
+use crate::settlement::places::TradesByAccount;
+use crate::settlement::trades::{DayTrades, LoadedDay};
+use crate::types::{AccountId, Date, DayState};
 
 /// Maximum total number of trades in the cache of loaded days. A trade takes about 70 bytes.
 const CACHED_TRADES_LIMIT: u64 = 1 << 17;
 /// Number of days that stay cached regardless of their size. It is two because a query that spans
 /// the boundary between two days reads them alternately.
 const MIN_CACHED_DAYS: usize = 2;
+/// A loaded day with more trades than this gets an index by account. Scanning a smaller day is quick,
+/// and the index takes four bytes for every account of the registry.
+const LARGEST_SCANNED_DAY: u64 = 1 << 15;
 
 /// Read access to the records that were persisted from [`Ledger::take_changes`]. The ledger reloads
 /// evicted trades through it.
@@ -45,8 +50,12 @@ pub struct DayStore(Arc<Inner>);
 #[derive(Debug)]
 struct Inner {
     records: Box<dyn StoredRecords>,
-    /// Held while a day is loaded, so that concurrent requests load it only once.
+    /// Held while a query loads a day, so that concurrent queries load it only once. A command never
+    /// takes this lock, because it would wait behind the queries.
     reading: Mutex<()>,
+    /// The days that queries have loaded. A day stays available for as long as a query holds it, even
+    /// after it has left the cache.
+    fetched: Mutex<Vec<Weak<Day>>>,
     /// The cached days, with the most recently used day last.
     at_hand: Mutex<VecDeque<Arc<Day>>>,
 }
@@ -55,8 +64,8 @@ impl DayStore {
     /// Creates a store that loads days from `records`.
     #[must_use]
     pub fn new(records: impl StoredRecords + 'static) -> Self {
-        let (reading, at_hand) = (Mutex::default(), Mutex::default());
-        Self(Arc::new(Inner { records: Box::new(records), reading, at_hand }))
+        let (reading, fetched, at_hand) = Default::default();
+        Self(Arc::new(Inner { records: Box::new(records), reading, fetched, at_hand }))
     }
 
     /// Returns an evicted day with its trades, from the cache or the store. An evicted day never
@@ -65,25 +74,45 @@ impl DayStore {
         if let Some(day) = self.at_hand(away) {
             return Ok(day);
         }
-        let _turn = self.0.reading.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(day) = self.at_hand(away) {
-            return Ok(day);
+        let mut day = self.read(away)?;
+        if day.last_sequence() > LARGEST_SCANNED_DAY {
+            day.trades.by_account = TradesByAccount::of_all(&day.trades.slots);
         }
-        let day = Arc::new(self.read(away)?);
+        let day = Arc::new(day);
         self.keep(&day);
+        Ok(day)
+    }
+
+    /// Like `day`, for a query. The day stays in memory for as long as the result exists.
+    fn fetch(&self, away: &Day) -> Result<Arc<Day>, CorruptRecord> {
+        let day = match self.at_hand(away) {
+            Some(day) => day,
+            None => {
+                let _turn = self.0.reading.lock().unwrap_or_else(PoisonError::into_inner);
+                self.day(away)?
+            }
+        };
+        let mut fetched = self.0.fetched.lock().unwrap_or_else(PoisonError::into_inner);
+        fetched.retain(|other| other.strong_count() > 0 && other.as_ptr() != Arc::as_ptr(&day));
+        fetched.push(Arc::downgrade(&day));
         Ok(day)
     }
 
     fn at_hand(&self, away: &Day) -> Option<Arc<Day>> {
         let mut days = self.0.at_hand.lock().unwrap_or_else(PoisonError::into_inner);
         let is_it = |day: &Arc<Day>| day.date == away.date && day.records == away.records;
-        let at = days.iter().position(is_it)?;
+        let Some(at) = days.iter().position(is_it) else {
+            let fetched = self.0.fetched.lock().unwrap_or_else(PoisonError::into_inner);
+            return fetched.iter().filter_map(Weak::upgrade).find(is_it);
+        };
         let day = days.remove(at)?;
         days.push_back(Arc::clone(&day));
         Some(day)
     }
 
     fn keep(&self, day: &Arc<Day>) {
+        // Freeing a large day takes time, so that happens after the cache is unlocked.
+        let mut removed = Vec::new();
         let mut days = self.0.at_hand.lock().unwrap_or_else(PoisonError::into_inner);
         days.retain(|other| other.date != day.date);
         days.push_back(Arc::clone(day));
@@ -91,7 +120,7 @@ impl DayStore {
             days.iter().map(|day| day.last_sequence()).fold(0, u64::saturating_add)
         };
         while days.len() > MIN_CACHED_DAYS && trades(&days) > CACHED_TRADES_LIMIT {
-            days.pop_front();
+            removed.extend(days.pop_front());
         }
     }
 
@@ -123,13 +152,78 @@ pub struct EvictedDay {
     store: DayStore,
 }
 
+/// Identifies the trades of a finished day.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DayVersion {
+    pub date: Date,
+    /// The digest of the records that hold the day's trades and their statuses.
+    pub digest: Digest,
+}
+
+impl Day {
+    fn version(&self) -> DayVersion {
+        DayVersion { date: self.date, digest: self.records.digest() }
+    }
+
+    pub(crate) fn evicted_version(&self) -> Option<DayVersion> {
+        self.is_evicted().then(|| self.version())
+    }
+}
+
 impl EvictedDay {
-    /// Loads the day's trades into the cache, so that the next reader need not wait for the disk.
+    /// Returns the day's date and digest.
+    #[must_use]
+    pub fn version(&self) -> DayVersion {
+        self.day.version()
+    }
+
+    /// Loads the day's trades. While the result exists, the ledger finds them without reading the
+    /// disk.
     ///
     /// # Errors
     /// Fails if the trades cannot be read, or differ from those that were evicted.
-    pub fn fetch(&self) -> Result<(), CorruptRecord> {
-        self.store.day(&self.day).map(drop)
+    pub fn fetch(&self) -> Result<FetchedDay, CorruptRecord> {
+        self.store.fetch(&self.day).map(FetchedDay)
+    }
+
+    /// Loads the day's trades for a single use, without displacing cached days.
+    ///
+    /// # Errors
+    /// Fails like [`Self::fetch`].
+    pub fn read_uncached(&self) -> Result<FetchedDay, CorruptRecord> {
+        Ok(FetchedDay(Arc::new(self.store.read(&self.day)?)))
+    }
+
+    /// Computes every account's net sales, which the ledger then keeps.
+    pub(crate) fn sum_sales(&self) -> Result<(), CorruptRecord> {
+        let _held = self.fetch()?;
+        self.day.turnover(AccountId(0));
+        Ok(())
+    }
+}
+
+/// The trades of a finished day, loaded from disk.
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct FetchedDay(Arc<Day>);
+
+impl FetchedDay {
+    pub(crate) fn trades_of(&self, account: AccountId) -> Vec<TradeRecord> {
+        LoadedDay::ReadBack(Arc::clone(&self.0)).trades_of(account)
+    }
+
+    /// Calls `take` for each account that traded, in order of account. It gets the account's trades
+    /// in order of acceptance, including voided trades.
+    ///
+    /// # Errors
+    /// Returns the first error of `take`.
+    pub fn try_for_each_account<E>(
+        &self,
+        mut take: impl FnMut(AccountId, &mut dyn Iterator<Item = TradeRecord>) -> Result<(), E>,
+    ) -> Result<(), E> {
+        TradesByAccount::of_all(&self.0.trades.slots).iter().try_for_each(|(account, places)| {
+            take(account, &mut places.iter().filter_map(|place| self.0.record_at(*place)))
+        })
     }
 }
 
@@ -155,6 +249,13 @@ impl Ledger {
         if let Some(day) = days.get_mut(&date).filter(|_| !is_last) {
             day.evict_trades(store);
         }
+    }
+
+    /// Returns the days after `after` whose trades are evicted, latest first.
+    #[must_use]
+    pub fn evicted_days_after(&self, after: Option<Date>) -> Vec<DayVersion> {
+        let later = self.days.values().rev().take_while(|day| Some(day.date) > after);
+        later.filter_map(Day::evicted_version).collect()
     }
 
     /// Returns a handle to the day if its trades are evicted.

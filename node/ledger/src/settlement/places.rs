@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use crate::settlement::day::Day;
+use crate::collections::segmented::Segmented;
+use crate::settlement::day::{Day, Slot};
 use crate::types::{AccountId, Trade};
 
 /// Number of consecutive accounts that form one block in the first pass of the counting sort.
@@ -70,6 +71,23 @@ impl TradesByAccount {
             }
         }
         all
+    }
+
+    /// Builds the index of all trades, including voided trades.
+    pub(crate) fn of_all(slots: &Segmented<Slot>) -> Self {
+        let trades = (0..).zip(slots.iter().map(|slot| &slot.trade));
+        let last = trades.clone().map(|(_, trade)| trade.buyer.0.max(trade.seller.0)).max();
+        Self::new(trades, last.and_then(|last| usize::try_from(last).ok()).unwrap_or_default())
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.places.is_empty()
+    }
+
+    /// Iterates over the accounts that have trades, with the indexes of their trades.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (AccountId, &[u32])> {
+        let accounts = (0..).take(self.starts.len()).map(AccountId);
+        accounts.map(|account| (account, self.of(account))).filter(|(_, own)| !own.is_empty())
     }
 
     /// Sorts by account the trade indexes that belong to one block of consecutive accounts. Appends

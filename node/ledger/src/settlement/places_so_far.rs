@@ -32,13 +32,18 @@ impl Clone for LazyTradesByAccount {
 }
 
 impl LazyTradesByAccount {
+    /// Adds up to `limit` new trades to the index, and returns whether it is now complete.
+    pub(crate) fn extend(&self, slots: &Segmented<Slot>, limit: usize) -> bool {
+        let mut chains = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        chains.extend(slots, limit);
+        chains.before.len() >= slots.len()
+    }
+
     /// Returns the indexes of the trades in which an account is buyer or seller, in order of
     /// acceptance and including voided trades.
     pub(crate) fn of(&self, account: AccountId, slots: &Segmented<Slot>) -> Vec<u32> {
         let mut chains = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        for slot in slots.range(chains.before.len()..slots.len()) {
-            chains.add(slot.trade.buyer, slot.trade.seller);
-        }
+        chains.extend(slots, usize::MAX);
         let mut places = Vec::new();
         let mut next = chains.last_of(account);
         while let Some(place) = next.checked_sub(1) {
@@ -54,6 +59,13 @@ impl LazyTradesByAccount {
 }
 
 impl Chains {
+    fn extend(&mut self, slots: &Segmented<Slot>, limit: usize) {
+        let first = self.before.len();
+        for slot in slots.range(first..first.saturating_add(limit)) {
+            self.add(slot.trade.buyer, slot.trade.seller);
+        }
+    }
+
     fn last_of(&self, account: AccountId) -> u32 {
         let account = usize::try_from(account.0).unwrap_or(usize::MAX);
         self.last.get(account).copied().unwrap_or_default()

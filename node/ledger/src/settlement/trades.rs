@@ -56,8 +56,9 @@ pub(crate) struct Away {
     pub(crate) chunks: u32,
     /// The store from which the trades are reloaded.
     pub(crate) store: DayStore,
-    /// Each account's net sales, computed on first use.
-    pub(crate) sales: OnceLock<Arc<NetSales>>,
+    /// Each account's net sales, computed on first use. Clones of the day share the result, so a
+    /// query can compute it without locking the ledger.
+    pub(crate) sales: Arc<OnceLock<NetSales>>,
 }
 
 impl DayTrades {
@@ -141,7 +142,10 @@ impl LoadedDay<'_> {
         let places = match self {
             Self::Here(day) if day.clearing.is_some() => trades.by_account.of(account).to_vec(),
             Self::Here(_) => trades.by_account_so_far.of(account, &trades.slots),
-            // Queries of evicted days are rare, so scanning is cheaper than building an index.
+            Self::ReadBack(_) if !trades.by_account.is_empty() => {
+                trades.by_account.of(account).to_vec()
+            }
+            // A small day is loaded without an index.
             Self::ReadBack(_) => {
                 let sides = |slot: &Slot| [slot.trade.buyer, slot.trade.seller];
                 let all = (0_u32..).zip(trades.slots.iter());
@@ -183,7 +187,7 @@ impl Day {
             count: self.trades.count(),
             chunks: self.trades.chunk_count(),
             store: store.clone(),
-            sales: OnceLock::new(),
+            sales: Arc::default(),
         });
     }
 }

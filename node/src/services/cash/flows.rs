@@ -19,8 +19,8 @@ use crate::services::rpc::status;
 
 /// Maximum payment lines in one message, about 512 KiB.
 const LINES_PER_MESSAGE: usize = 16_384;
-/// Trades scanned per acquisition of the ledger's lock, which takes a few milliseconds.
-const TRADES_PER_SCAN: usize = 1 << 16;
+/// Trades scanned per acquisition of the ledger's lock, which takes a fraction of a millisecond.
+const TRADES_PER_SCAN: usize = 1 << 13;
 /// Maximum number of attempts to scan a day's trades in batches. After that, the ledger stays
 /// locked for the whole scan, which blocks writes.
 const TRIES: usize = 5;
@@ -134,19 +134,20 @@ async fn added_up(
         let date = fields::date(&message.date, "date")?;
         ledger.payment_day(date, fields::bank(message.bank_id, "bank_id")?)
     };
+    let (turn, _held) = gateway.fetch_day(&message.date).await?;
     for _ in 0..TRIES {
-        let (stamp, day) = gateway.look(basis, asked).await?;
-        let _turn = gateway.long_read().await;
-        gateway.fetch_day(&message.date).await?;
-        let mut sides = gateway.replica.ledger().read().await.ledger.repo_sides(day.date, day.bank);
+        let begin =
+            |ledger: &Ledger| asked(ledger).map(|day| (day, ledger.repo_sides(day.date, day.bank)));
+        let (stamp, (day, mut sides)) = gateway.scan_step(&turn, basis, begin).await?;
         for after in (0..day.trades).step_by(TRADES_PER_SCAN) {
-            let view = gateway.replica.ledger().read().await;
-            sides.extend(view.ledger.payment_sides(day, after, TRADES_PER_SCAN as u64));
+            let step =
+                |ledger: &Ledger| Ok(ledger.payment_sides(day, after, TRADES_PER_SCAN as u64));
+            sides.extend(gateway.scan_step(&turn, basis, step).await?.1);
         }
-        let (_, still) = gateway.look(basis, asked).await?;
+        let (_, still) = gateway.scan_step(&turn, basis, asked).await?;
         if still == day {
             // Sorting millions of lines would block the async runtime.
-            let added = move || PaymentInstructions::of(day, sides);
+            let added = move || turn.measure(|| PaymentInstructions::of(day, sides));
             let found = blocking(added).await;
             return Ok((stamp, found.map_err(|e| status::fault(&e.to_string()))?));
         }
@@ -155,7 +156,7 @@ async fn added_up(
         let day = asked(ledger)?;
         ledger.payment_instructions(day.date, day.bank)
     };
-    gateway.look(basis, at_once).await
+    gateway.scan_step(&turn, basis, at_once).await
 }
 
 /// Returns the number of messages needed for `lines` payment lines. A day without lines still needs

@@ -31,5 +31,5 @@ pub(in crate::services) async fn check_original(
         );
         Err(Rejection::new(Reason::NotReversible, "event", message).into())
     };
-    LiveHistory::of(gateway, Basis::Quorum).read_without_permit(compare).await
+    LiveHistory::of(gateway, Basis::Quorum).look_up(compare).await
 }

@@ -48,6 +48,7 @@ pub(super) fn in_use(config: &Config) -> Vec<NodeSetting> {
             request_timeout_ms,
             concurrent_requests_per_connection,
             calls_per_second_per_caller,
+            query_ms_per_second,
             max_connections,
             connections_per_caller,
             open_calls_per_caller,

@@ -235,6 +235,7 @@ pub(super) fn statement(stamp: proto::Stamp, statement: &Statement) -> proto::Ge
             .collect(),
         bought_yuan: format_yuan(statement.bought),
         sold_yuan: format_yuan(statement.sold),
+        next_after_sequence: 0,
     }
 }
 

@@ -11,11 +11,12 @@ use crate::decode::fields;
 use crate::security::{Caller, Role, Scope};
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::reading::Basis;
+use crate::services::rpc::scheduler::QueryKind;
 use crate::services::rpc::status;
 use crate::services::{encode, holder};
 
-/// Names scanned per acquisition of the ledger's lock, which takes a few milliseconds.
-const NAMES_PER_SCAN: u32 = 1 << 14;
+/// Names scanned per acquisition of the ledger's lock, which takes about a millisecond.
+const NAMES_PER_SCAN: u32 = 1 << 12;
 /// Maximum names scanned for one response. If more names remain, the caller must request the next
 /// page.
 const NAMES_PER_RESPONSE: u32 = 1 << 20;
@@ -116,17 +117,18 @@ struct Search<'a> {
 
 impl Search<'_> {
     async fn run(&self, basis: Basis, after: u32) -> Result<FindAccountsReply, Status> {
-        let (stamp, known) = self.look(basis, |ledger| self.known(ledger, after)).await?;
+        let (stamp, known) =
+            self.gateway.look(basis, |ledger| Ok(self.known(ledger, after))).await?;
         if let Some(found) = known {
             return Ok(reply(stamp, found, 0));
         }
-        let _turn = self.gateway.long_read().await;
+        let turn = self.gateway.scheduler.turn(QueryKind::Scan).await;
         let (mut accounts, mut next) = (Vec::new(), after);
         let end = after.saturating_add(NAMES_PER_RESPONSE);
         loop {
             let limit = self.limit.saturating_sub(accounts.len());
-            let look = |ledger: &Ledger| self.named(ledger, next, limit);
-            let (_, (found, next_after)) = self.look(basis, look).await?;
+            let look = |ledger: &Ledger| Ok(self.named(ledger, next, limit));
+            let (_, (found, next_after)) = self.gateway.scan_step(&turn, basis, look).await?;
             accounts.extend(found);
             match next_after {
                 None => return Ok(reply(stamp, accounts, 0)),
@@ -135,16 +137,7 @@ impl Search<'_> {
                 }
                 Some(next_after) => next = next_after,
             }
-            tokio::task::yield_now().await;
         }
-    }
-
-    async fn look<T>(
-        &self,
-        basis: Basis,
-        look: impl FnOnce(&Ledger) -> T,
-    ) -> Result<(Stamp, T), Status> {
-        self.gateway.look(basis, |ledger| Ok(look(ledger))).await
     }
 
     /// Handles the cases that need no scan: a lookup by credit code, and a firm's own account.

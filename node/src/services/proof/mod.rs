@@ -43,7 +43,7 @@ impl Proofs {
             other => return Err(unexpected(other)),
         };
         let history = LiveHistory::of(&self.0, Basis::Quorum);
-        let stored = history.read_without_permit(move |it| Ok(it.journal().event(event)?)).await?;
+        let stored = history.look_up(move |it| Ok(it.journal().event(event)?)).await?;
         let canonical = stored.bytes.into();
         Ok(Response::new(proto::CertifyReply { stamp: Some(stamp), event, canonical }))
     }

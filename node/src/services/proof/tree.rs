@@ -65,7 +65,7 @@ pub(super) async fn proof(
     let (_, (policy_event, handover)) = gateway.read(OWN_STATE, look).await?;
     let read =
         move |it: &LiveHistory| Ok((it.journal().event(number)?.bytes, it.event(number)?.salt));
-    let (event, salt) = history(gateway).read_without_permit(read).await?;
+    let (event, salt) = history(gateway).look_up(read).await?;
     // A caller that presents an event's bytes may get a proof of that event. This applies only to a
     // salted event, whose bytes cannot be guessed. Compare hashes, because the timing of a byte
     // comparison would leak the content.
@@ -89,10 +89,7 @@ pub(super) async fn proof(
         let path = TiledTree { tiles: it.journal(), size }.path_of(index)?;
         Ok(Certificate { event, index, path, signed }.to_string())
     };
-    Ok(proto::GetProofReply {
-        certificate: history(gateway).read_without_permit(prove).await?,
-        lacking,
-    })
+    Ok(proto::GetProofReply { certificate: history(gateway).look_up(prove).await?, lacking })
 }
 
 pub(super) async fn checkpoint(gateway: &Gateway) -> Result<proto::GetCheckpointReply, Status> {
@@ -104,9 +101,7 @@ pub(super) async fn checkpoint(gateway: &Gateway) -> Result<proto::GetCheckpoint
     Ok(proto::GetCheckpointReply {
         checkpoint: it.signed.to_string(),
         lacking: it.lacking.clone().unwrap_or_default(),
-        first_public_leaf: history(gateway)
-            .read_without_permit(move |it| first_public_leaf(it, size))
-            .await?,
+        first_public_leaf: history(gateway).look_up(move |it| first_public_leaf(it, size)).await?,
     })
 }
 
@@ -165,7 +160,7 @@ pub(super) async fn tile(
         }
         Ok(Some(it.journal().hashes(tile)?))
     };
-    let hashes = history(gateway).read_without_permit(read).await?;
+    let hashes = history(gateway).look_up(read).await?;
     let hashes = hashes.ok_or_else(|| {
         denied(caller, "read the hashes of early, unsalted events, whose content could be guessed")
     })?;

@@ -27,6 +27,7 @@ use crate::services::query::{HistoryError, LiveHistory};
 use crate::services::rpc::feed::HeartbeatTimer;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::reading::Basis;
+use crate::services::rpc::scheduler::QueryKind;
 use crate::services::rpc::status;
 use crate::storage::StoredEvent;
 
@@ -36,7 +37,7 @@ const LIST_PAGE_BYTES: usize = 512 << 10;
 ///
 /// The next message is read only when the transport requests it, and stays buffered until the
 /// subscriber reads it. This limit therefore bounds the memory that a stalled stream uses.
-const FEED_MESSAGE: PageLimit = PageLimit { events: 128, bytes: 8 << 10 };
+const FEED_MESSAGE: PageLimit = PageLimit { events: 128, bytes: 8 << 10, kind: QueryKind::Feed };
 
 /// The limits on one page of events. An event is never split, so a page can exceed `bytes` by one
 /// event.
@@ -45,6 +46,8 @@ struct PageLimit {
     events: usize,
     /// Limit on the total stored size of the events.
     bytes: usize,
+    /// The lane in which the page is read.
+    kind: QueryKind,
 }
 
 pub(in crate::services) struct Events(pub(in crate::services) Gateway);
@@ -184,7 +187,7 @@ impl Events {
             0 => message.after_event,
             index => event_of(history.clone(), end, index).await?,
         };
-        let limit = PageLimit { events: limit, bytes: LIST_PAGE_BYTES };
+        let limit = PageLimit { events: limit, bytes: LIST_PAGE_BYTES, kind: QueryKind::Scan };
         let page = page(history, wanted, after, last, limit).await?;
         let next_after_event = if page.through < last { page.through } else { 0 };
         #[cfg(feature = "planted")]
@@ -295,7 +298,7 @@ async fn page(
     limit: PageLimit,
 ) -> Result<Page, Status> {
     history
-        .read_without_permit(move |history| {
+        .read_as(limit.kind, move |history| {
             let (stored, through) = found(history, wanted, after, last, limit)?;
             let shown = stored.into_iter().map(|stored| {
                 shown(stored, wanted).map_err(|error| history.damaged(error.to_string()))

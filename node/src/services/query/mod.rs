@@ -5,6 +5,7 @@ mod cursor;
 mod encode_history;
 mod encumbered;
 pub(super) mod event;
+pub(super) mod indexer;
 pub(super) mod price;
 pub(super) mod publication;
 mod source;
@@ -262,13 +263,19 @@ impl Queries {
         let TradeQuery { date, number, only_of } = asked;
         let last = |ledger: &Ledger| Ok(ledger.journal().leaves());
         let (stamp, last) = self.0.look(basis, last).await?;
-        let look = move |source: &LiveHistory| match history::trade_steps(source, date, number) {
-            Err(HistoryError::Refused(no))
-                if only_of.is_some() && no.reason == Reason::UnknownTrade =>
-            {
-                Ok(Vec::new())
+        let look = move |source: &LiveHistory| {
+            let Some(own) = only_of else { return history::trade_steps(source, date, number) };
+            match history::own_trade_steps(
+                source,
+                fields::account(own, "account_id")?,
+                date,
+                number,
+            ) {
+                Err(HistoryError::Refused(no)) if no.reason == Reason::UnknownTrade => {
+                    Ok(Vec::new())
+                }
+                steps => steps,
             }
-            steps => steps,
         };
         let steps = LiveHistory::of(&self.0, basis).read(look).await?;
         let steps: Vec<_> = steps.iter().filter(|step| step.event <= last).collect();

@@ -1,15 +1,26 @@
 //! Gives historical queries access to this node's ledger and journal.
 
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use parking_lot::Mutex;
 use registry_ledger::history::Source;
 use registry_ledger::journal::{Event, Subject};
-use registry_ledger::{Ledger, Rejection};
+use registry_ledger::{AccountId, DayVersion, Ledger, Rejection, TradeRecord};
+use registry_proto::registry::Stamp;
+use tokio::time::Instant;
 use tonic::Status;
 
 use crate::env::blocking;
+use crate::raft::LedgerView;
 use crate::services::rpc::gateway::Gateway;
 use crate::services::rpc::reading::Basis;
+use crate::services::rpc::scheduler::{QueryKind, Turn};
 use crate::services::rpc::status;
 use crate::storage::{Journal, StorageError};
+
+/// How long a query works before it checks its budget again.
+const WORK_INTERVAL: Duration = Duration::from_millis(1);
 
 /// This node's ledger and journal. Reads block the thread, so use [`LiveHistory::read`].
 #[derive(Clone)]
@@ -18,6 +29,32 @@ pub(in crate::services) struct LiveHistory {
     /// Whether a quorum confirmed that the state is current. Missing data is reported as not found
     /// only after such a confirmation.
     basis: Basis,
+    /// Set while a query runs on a blocking thread.
+    running: Option<Arc<RunningQuery>>,
+}
+
+/// Counts the work of a query, and interrupts it when its budget is used up.
+struct RunningQuery {
+    turn: Turn,
+    /// When the work began that has not been charged yet.
+    working_since: Mutex<Instant>,
+    /// Can be upgraded for as long as the caller waits for the result.
+    caller: Weak<()>,
+}
+
+impl RunningQuery {
+    /// Charges the work so far, and rests if the budget requires it. `wait` does not count as work.
+    fn interrupt<T>(&self, wait: impl FnOnce() -> T) -> T {
+        let work = self.working_since.lock().elapsed();
+        self.turn.charge(work);
+        // In a simulation, work takes no time and the thread must never sleep.
+        if !work.is_zero() {
+            self.turn.rest_blocking();
+        }
+        let result = wait();
+        *self.working_since.lock() = Instant::now();
+        result
+    }
 }
 
 /// Why a historical query failed.
@@ -25,6 +62,8 @@ pub(in crate::services) struct LiveHistory {
 pub(in crate::services) enum HistoryError {
     Refused(Rejection),
     Storage(StorageError),
+    /// The caller no longer waits for the result.
+    Cancelled,
 }
 
 impl From<Rejection> for HistoryError {
@@ -41,39 +80,72 @@ impl From<StorageError> for HistoryError {
 
 impl LiveHistory {
     pub(in crate::services) fn of(gateway: &Gateway, basis: Basis) -> Self {
-        Self { gateway: gateway.clone(), basis }
+        Self { gateway: gateway.clone(), basis, running: None }
     }
 
     pub(in crate::services) fn journal(&self) -> &Journal {
         self.gateway.replica.journal()
     }
 
-    /// Runs `read` on a blocking thread, where disk access and decoding delay no other task. First
-    /// waits for a permit, which limits the number of concurrent long reads.
+    /// Runs a scan on a blocking thread, where disk access and decoding delay no other task.
     pub(in crate::services) async fn read<T: Send + 'static>(
         self,
         read: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
     ) -> Result<T, Status> {
-        let turn = self.gateway.long_read().await;
-        self.read_without_permit(move |history| {
-            let _until_read = turn;
-            read(history)
-        })
-        .await
+        self.read_as(QueryKind::Scan, read).await
     }
 
-    /// Runs a short `read` on a blocking thread, without waiting for a permit.
-    pub(in crate::services) async fn read_without_permit<T: Send + 'static>(
+    /// Like [`Self::read`], for a query that reads only a few events.
+    pub(in crate::services) async fn look_up<T: Send + 'static>(
         self,
         read: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
     ) -> Result<T, Status> {
-        let (gateway, basis) = (self.gateway.clone(), self.basis);
-        let found = blocking(move || read(&self)).await;
-        match found.map_err(|e| status::fault(&e.to_string()))? {
+        self.read_as(QueryKind::Lookup, read).await
+    }
+
+    /// Waits for a turn in the lane of `kind`, and runs `read` on a blocking thread.
+    pub(in crate::services) async fn read_as<T: Send + 'static>(
+        mut self,
+        kind: QueryKind,
+        read: impl FnOnce(&Self) -> Result<T, HistoryError> + Send + 'static,
+    ) -> Result<T, Status> {
+        let (gateway, basis, waiting) = (self.gateway.clone(), self.basis, Arc::new(()));
+        let (turn, caller) = (gateway.scheduler.turn(kind).await, Arc::downgrade(&waiting));
+        let found = blocking(move || {
+            let query =
+                Arc::new(RunningQuery { turn, working_since: Instant::now().into(), caller });
+            self.running = Some(query.clone());
+            let found = read(&self);
+            query.turn.charge(query.working_since.lock().elapsed());
+            found
+        });
+        match found.await.map_err(|e| status::fault(&e.to_string()))? {
             Ok(found) => Ok(found),
             Err(HistoryError::Refused(rejection)) => Err(gateway.refused(basis, &rejection).await),
             Err(HistoryError::Storage(error)) => Err(status::fault(&error.to_string())),
+            Err(HistoryError::Cancelled) => Err(Status::cancelled("")),
         }
+    }
+
+    /// Reads the ledger, and returns the response metadata of the state that was read.
+    pub(in crate::services) fn stamped<T>(&self, look: impl FnOnce(&Ledger) -> T) -> (Stamp, T) {
+        self.view(|view| (self.gateway.stamp(view, self.basis), look(&view.ledger)))
+    }
+
+    fn view<T>(&self, look: impl FnOnce(&LedgerView) -> T) -> T {
+        let lock = || self.gateway.replica.wait_for_ledger();
+        look(&self.running.as_ref().map_or_else(lock, |query| query.interrupt(lock)))
+    }
+
+    /// Runs before each read from disk. It rests if the query has used up its budget, and ends a
+    /// query whose caller has left.
+    fn pace(&self) -> Result<(), HistoryError> {
+        let Some(query) = &self.running else { return Ok(()) };
+        let is_due = query.working_since.lock().elapsed() >= WORK_INTERVAL;
+        if is_due {
+            query.interrupt(|| ());
+        }
+        query.caller.upgrade().map(drop).ok_or(HistoryError::Cancelled)
     }
 }
 
@@ -81,19 +153,31 @@ impl Source for LiveHistory {
     type Error = HistoryError;
 
     fn ledger<T>(&self, look: impl FnOnce(&Ledger) -> T) -> T {
-        look(&self.gateway.replica.wait_for_ledger().ledger)
+        self.view(|view| look(&view.ledger))
+    }
+
+    fn indexed_trades(
+        &self,
+        day: DayVersion,
+        account: AccountId,
+    ) -> Result<Option<Vec<TradeRecord>>, HistoryError> {
+        self.pace()?;
+        Ok(self.gateway.statements.trades_of(day, account))
     }
 
     fn event(&self, ordinal: u64) -> Result<Event, HistoryError> {
+        self.pace()?;
         let stored = self.journal().event(ordinal)?;
         Event::from_bytes(&stored.bytes).map_err(|error| self.damaged(error.to_string()))
     }
 
     fn about(&self, subject: Subject, after: u64, limit: usize) -> Result<Vec<u64>, HistoryError> {
+        self.pace()?;
         Ok(self.journal().history(subject, after, limit)?)
     }
 
     fn covering(&self, places: Subject) -> Result<Option<u64>, HistoryError> {
+        self.pace()?;
         Ok(self.journal().covering(places)?)
     }
 

@@ -15,6 +15,7 @@ use tonic::transport::server::{TcpConnectInfo, TlsConnectInfo};
 
 use super::pace::{LONGEST_WAIT, RateLimiter, RateLimits, Turn};
 use super::requests::{Call, Counted, Requests};
+use super::scheduler::on_behalf_of;
 use super::status;
 use crate::operations::access;
 use crate::raft::{Directory, Unavailable};
@@ -93,9 +94,9 @@ impl<S> Gate<S> {
     fn limit(
         &self,
         caller: &Caller,
+        identity: Identity,
         place: usize,
     ) -> Result<(Option<CallQuota>, Option<RateLimiter>), LimitReached> {
-        let identity = Identity::of(&caller.principal);
         let (pace, identity) = match caller.rpc.starts_with(HEALTH_SERVICE) {
             true => (None, identity.for_health_checks()),
             false => (self.paces.as_ref().and_then(|paces| paces.of(&identity)), identity),
@@ -208,11 +209,14 @@ where
                 tracing::warn!(path = request.uri().path(), %error, "call refused");
                 status::access(&error)
             })?;
-            let limits =
-                self.limit(&caller, place).map_err(|why| status::refused_at_limit(&why))?;
-            Ok((place, caller, limits))
+            let identity = Identity::of(&caller.principal);
+            let participant = identity.is_participant().then(|| identity.clone());
+            let limits = self
+                .limit(&caller, identity, place)
+                .map_err(|why| status::refused_at_limit(&why))?;
+            Ok((place, caller, participant, limits))
         });
-        let (place, caller, (quota, pace)) = match admitted {
+        let (place, caller, participant, (quota, pace)) = match admitted {
             Ok(admitted) => admitted,
             Err(refused) => return Box::pin(ready(Ok(refused.into_http()))),
         };
@@ -230,7 +234,10 @@ where
                     return Ok(overloaded.into_http());
                 }
                 // A handler does nothing until it is polled, so it has not run during the wait.
-                _ => answer.await?,
+                _ => match participant {
+                    Some(participant) => on_behalf_of(participant, answer).await?,
+                    None => answer.await?,
+                },
             };
             // Wrap the body in the quota first and in the rate limiter second, so that bytes which
             // the rate limiter delays still count against the quota.

@@ -244,7 +244,7 @@ fn a_health_check_is_exempt_from_its_callers_rate_limit() {
     let is_paced = |rpc| {
         let principal = Principal { role: Role::Bank, name: "102".to_owned() };
         let caller = Caller { principal, rpc, scope: Scope::All, signature: None };
-        gate.limit(&caller, 0).unwrap().1.is_some()
+        gate.limit(&caller, Identity::of(&caller.principal), 0).unwrap().1.is_some()
     };
     assert!(is_paced("registry.v1.CashService/ListBanks"));
     assert!(!is_paced("grpc.health.v1.Health/Check") && !is_paced("grpc.health.v1.Health/Watch"));

@@ -8,14 +8,16 @@ use registry_ledger::{Answer, Reason, Receipt, Rejection};
 use registry_proto::registry::Stamp;
 use registry_proto::storage::log_command::Command;
 use registry_proto::storage::{LogCommand, Signature};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::sync::watch;
 use tonic::Status;
 
 use crate::config::Config;
 use crate::raft::{Replica, Unavailable, whole_ms};
 use crate::security::{Caller, Certificates};
 use crate::services::quota::Quotas;
+use crate::services::rpc::scheduler::QueryScheduler;
 use crate::services::rpc::status;
+use crate::storage::StatementIndex;
 
 /// The handles that every service shares.
 #[derive(Clone)]
@@ -26,14 +28,25 @@ pub(in crate::services) struct Gateway {
     pub(in crate::services) quotas: Arc<Quotas>,
     /// Becomes true when the node stops, which ends the clients' open streams.
     pub(in crate::services) stopping: watch::Receiver<bool>,
-    /// Limits concurrent reads that scan much more data than they return.
-    pub(in crate::services) long_reads: Arc<Semaphore>,
+    pub(in crate::services) scheduler: Arc<QueryScheduler>,
+    pub(in crate::services) statements: StatementIndex,
 }
 
-/// Maximum concurrent long reads. Each may need hundreds of megabytes and a whole core.
-pub(in crate::services) const LONG_READS: usize = 4;
-
 impl Gateway {
+    pub(in crate::services) fn new(
+        config: Arc<Config>,
+        certificates: Arc<Certificates>,
+        replica: Replica,
+        quotas: Arc<Quotas>,
+        stopping: watch::Receiver<bool>,
+    ) -> Self {
+        let trading = replica.clone();
+        let scheduler =
+            QueryScheduler::new(config.limits.query_ms_per_second, move || trading.is_trading());
+        let statements = StatementIndex::new(&config.node.data_dir);
+        Self { config, certificates, replica, quotas, stopping, scheduler, statements }
+    }
+
     /// Queues a command immediately, in call order, and returns a future for its response.
     ///
     /// # Errors
@@ -76,12 +89,6 @@ impl Gateway {
             recovery_epoch: directory.recovery_epoch(),
             ..Stamp::default()
         }
-    }
-
-    /// Waits for a permit to run a long read. Dropping the permit lets the next waiting read start.
-    pub(in crate::services) async fn long_read(&self) -> Option<OwnedSemaphorePermit> {
-        // Acquiring cannot fail, because the semaphore is never closed.
-        self.long_reads.clone().acquire_owned().await.ok()
     }
 
     /// Builds the status for a cluster that is currently unavailable.

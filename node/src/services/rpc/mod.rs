@@ -11,5 +11,6 @@ pub(super) mod reading;
 pub(super) mod reading_tests;
 pub(super) mod reflection;
 pub(crate) mod requests;
+pub(super) mod scheduler;
 pub(crate) mod status;
 pub(super) mod writes;

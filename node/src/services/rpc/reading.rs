@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use registry_ledger::{Date, Ledger, Reason, Rejection};
+use registry_ledger::{Date, FetchedDay, Ledger, Reason, Rejection};
 use registry_proto::registry::{Consistency, Stamp};
 use tonic::Status;
 
@@ -13,6 +13,7 @@ use crate::decode;
 use crate::env::blocking;
 use crate::raft::{LedgerView, Replica, Unavailable};
 use crate::services::rpc::gateway::{Gateway, milliseconds};
+use crate::services::rpc::scheduler::{QueryKind, Turn};
 use crate::services::rpc::status::{self, LocalResponder};
 
 /// Maximum time that a `STALE_OK` read waits for a quorum, when it needs to confirm that an item
@@ -103,10 +104,33 @@ impl Gateway {
         basis: Basis,
         look: impl FnOnce(&Ledger) -> Result<T, Rejection>,
     ) -> Result<(Stamp, T), Status> {
+        let turn = self.scheduler.turn(QueryKind::Lookup).await;
+        self.look_in_turn(&turn, basis, look).await
+    }
+
+    /// Runs one step of a scan that locks the ledger several times. Each step must be short, because
+    /// commands wait for it.
+    pub(in crate::services) async fn scan_step<T>(
+        &self,
+        turn: &Turn,
+        basis: Basis,
+        look: impl FnOnce(&Ledger) -> Result<T, Rejection>,
+    ) -> Result<(Stamp, T), Status> {
+        tokio::task::yield_now().await;
+        turn.rest().await;
+        self.look_in_turn(turn, basis, look).await
+    }
+
+    async fn look_in_turn<T>(
+        &self,
+        turn: &Turn,
+        basis: Basis,
+        look: impl FnOnce(&Ledger) -> Result<T, Rejection>,
+    ) -> Result<(Stamp, T), Status> {
         self.must_serve()?;
         let view = self.replica.ledger().read().await;
         let found = match view.ledger.genesis() {
-            Some(_) => look(&view.ledger),
+            Some(_) => turn.measure(|| look(&view.ledger)),
             None => {
                 // A node without a ledger must not report that the data does not exist.
                 let message =
@@ -121,16 +145,22 @@ impl Gateway {
         }
     }
 
-    /// Loads a finished day's trades from disk before a read locks the ledger, so that other tasks
-    /// do not wait for the disk. An invalid date is ignored here, because the read rejects it.
-    pub(in crate::services) async fn fetch_day(&self, date: &str) -> Result<(), Status> {
+    /// Waits for a turn to scan a day, and loads the day's trades if they are on disk. While the
+    /// result exists, reading the day under the ledger's lock needs no disk access. An invalid date is
+    /// ignored here, because the read rejects it.
+    pub(in crate::services) async fn fetch_day(
+        &self,
+        date: &str,
+    ) -> Result<(Turn, Option<FetchedDay>), Status> {
         self.must_serve()?;
-        let Some(date) = Date::parse(date) else { return Ok(()) };
-        let put_away = self.replica.ledger().read().await.ledger.evicted_day(date);
-        let Some(day) = put_away else { return Ok(()) };
-        let fetched = blocking(move || day.fetch()).await;
-        let fetched = fetched.map_err(|e| status::fault(&e.to_string()))?;
-        fetched.map_err(|corrupt| status::fault(&corrupt.to_string()))
+        let turn = self.scheduler.turn(QueryKind::Scan).await;
+        let Some(date) = Date::parse(date) else { return Ok((turn, None)) };
+        let evicted = self.replica.ledger().read().await.ledger.evicted_day(date);
+        let Some(day) = evicted else { return Ok((turn, None)) };
+        // The thread owns the turn, so that a cancelled call cannot start a second load.
+        let loaded = blocking(move || turn.measure(|| day.fetch()).map(|day| (turn, Some(day))));
+        let loaded = loaded.await.map_err(|e| status::fault(&e.to_string()))?;
+        loaded.map_err(|corrupt| status::fault(&corrupt.to_string()))
     }
 
     /// Builds the status for a rejection that arose outside the ledger's lock, for example in the
@@ -168,7 +198,7 @@ impl Gateway {
         self.replica.serves().map_err(|reason| self.unavailable(&reason))
     }
 
-    fn stamp(&self, view: &LedgerView, basis: Basis) -> Stamp {
+    pub(in crate::services) fn stamp(&self, view: &LedgerView, basis: Basis) -> Stamp {
         let stale = basis == Basis::OwnState;
         Stamp {
             term: view.term,

@@ -11,7 +11,7 @@ use prost::encoding::{WireType, encode_key, encode_varint};
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, FileDescriptorSet};
 use registry_proto::registry::{Consistency, Stamp, VerifyPledgesReply, verify_pledges_reply};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use tonic::body::Body;
 use tonic::codegen::http;
 use tonic::service::Routes;
@@ -19,7 +19,7 @@ use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 use tower::ServiceExt as _;
 
-use super::gateway::{Gateway, LONG_READS};
+use super::gateway::Gateway;
 use crate::raft::Replica;
 use crate::raft::copies::served_copy_tests::Stored;
 use crate::security::{Caller, Certificates, Principal, Role, Scope};
@@ -77,17 +77,15 @@ pub(in crate::services) struct Served {
 impl Served {
     pub(in crate::services) async fn new() -> Self {
         let (stored, (stop, stopping)) = (Stored::new().await, watch::channel(false));
-        let gateway = Gateway {
-            quotas: Quotas::new(&stored.config.limits),
-            config: Arc::new(stored.config.clone()),
-            certificates: Arc::new(
-                Certificates::load_for_copy(&stored.config, &stored.config.node.data_dir)
-                    .expect("a pki"),
-            ),
-            replica: Replica::Copy(stored.open().expect("a whole copy")),
+        let certificates =
+            Certificates::load_for_copy(&stored.config, &stored.config.node.data_dir);
+        let gateway = Gateway::new(
+            Arc::new(stored.config.clone()),
+            Arc::new(certificates.expect("a pki")),
+            Replica::Copy(stored.open().expect("a whole copy")),
+            Quotas::new(&stored.config.limits),
             stopping,
-            long_reads: Arc::new(Semaphore::new(LONG_READS)),
-        };
+        );
         Self { gateway, _stored: stored, _stop: stop }
     }
 }

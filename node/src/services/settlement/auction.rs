@@ -1,7 +1,7 @@
 //! The auction service: announces and lists auction notices.
 
 use registry_ledger::amount::format_price;
-use registry_ledger::{AuctionNotice, AuctionSide, Quantity};
+use registry_ledger::{AuctionNotice, AuctionSide, Ledger, Quantity, history};
 use registry_proto::registry as proto;
 use registry_proto::registry::auction_service_server::AuctionService;
 use tonic::{Request, Response, Status};
@@ -9,7 +9,9 @@ use tonic::{Request, Response, Status};
 use crate::decode::fields;
 use crate::security::Caller;
 use crate::services::encode::wire_field::OnWire as _;
+use crate::services::query::LiveHistory;
 use crate::services::rpc::gateway::Gateway;
+use crate::services::rpc::reading::Basis;
 use crate::services::rpc::writes::writes;
 
 pub(in crate::services) struct Auctions(pub(in crate::services) Gateway);
@@ -26,16 +28,39 @@ impl AuctionService for Auctions {
     ) -> Result<Response<proto::ListAuctionsReply>, Status> {
         let _caller = Caller::of(request.extensions())?;
         let asked = request.into_inner();
-        self.0.fetch_day(&asked.date).await?;
-        let read = self.0.read(asked.consistency, |ledger| {
-            let notices = ledger.auctions_of(fields::date(&asked.date, "date")?);
-            Ok(notices
-                .map(|(number, it)| auction(number, it, ledger.auctioned(it, None)))
-                .collect())
-        });
-        let (stamp, auctions) = read.await?;
-        Ok(Response::new(proto::ListAuctionsReply { stamp: Some(stamp), auctions }))
+        let list = |basis| auctions_of(&self.0, basis, &asked.date);
+        self.0.answer(asked.consistency, list).await.map(Response::new)
     }
+}
+
+async fn auctions_of(
+    gateway: &Gateway,
+    basis: Basis,
+    date: &str,
+) -> Result<proto::ListAuctionsReply, Status> {
+    let validate = |ledger: &Ledger| {
+        let date = fields::date(date, "date")?;
+        Ok(ledger.auctions_of(date).next().map(|_| date))
+    };
+    let (stamp, date) = gateway.look(basis, validate).await?;
+    let Some(date) = date else {
+        return Ok(proto::ListAuctionsReply { stamp: Some(stamp), auctions: Vec::new() });
+    };
+    let read = move |source: &LiveHistory| {
+        history::index_open_day(source);
+        let (stamp, notices) = source.stamped(|ledger| {
+            let with_trades = |(number, notice): (u32, &AuctionNotice)| {
+                (number, notice.clone(), ledger.own_trades(date, notice.applicant))
+            };
+            ledger.auctions_of(date).map(with_trades).collect::<Vec<_>>()
+        });
+        let mut auctions = Vec::new();
+        for (number, notice, trades) in notices {
+            auctions.push(auction(number, &notice, notice.traded(&trades.read(source)?, None)));
+        }
+        Ok(proto::ListAuctionsReply { stamp: Some(stamp), auctions })
+    };
+    LiveHistory::of(gateway, basis).read(read).await
 }
 
 pub(in crate::services) fn auction(

@@ -4,6 +4,7 @@
 pub(super) mod auction;
 pub(super) mod deliver_day;
 pub(super) mod settle_trades;
+mod statement;
 pub(super) mod submit_trades;
 
 use std::sync::Arc;
@@ -19,7 +20,6 @@ use tonic::{Request, Response, Status, Streaming};
 use crate::decode::fields;
 use crate::security::{Caller, Scope};
 use crate::services::encode;
-use crate::services::holder::account::unknown_account;
 use crate::services::rpc::gateway::{Gateway, page_size};
 use crate::services::rpc::writes::writes;
 
@@ -99,18 +99,7 @@ impl SettlementService for Settlement {
         request: Request<proto::GetStatementRequest>,
     ) -> Result<Response<proto::GetStatementReply>, Status> {
         let _caller = Caller::of_account(request.extensions(), request.get_ref().account_id)?;
-        let message = request.into_inner();
-        self.0.fetch_day(&message.date).await?;
-        let (stamp, statement) = self
-            .0
-            .read(message.consistency, |ledger| {
-                let date = fields::date(&message.date, "date")?;
-                let account = fields::account(message.account_id, "account_id")?;
-                ledger.day(date).ok_or_else(|| unknown_day(date))?;
-                ledger.statement(date, account).ok_or_else(|| unknown_account(account))
-            })
-            .await?;
-        Ok(Response::new(encode::statement(stamp, &statement)))
+        statement::get(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn raise_objection(
@@ -188,7 +177,7 @@ impl SettlementService for Settlement {
         let _caller = Caller::of(request.extensions())?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
-        self.0.fetch_day(&message.date).await?;
+        let _held = self.0.fetch_day(&message.date).await?;
         let (stamp, (trades, more)) = self
             .0
             .read(message.consistency, |ledger| {

@@ -167,8 +167,15 @@ impl Journal {
     /// # Errors
     /// Fails like [`Self::read`].
     pub(crate) fn event(&self, ordinal: u64) -> Result<StoredEvent, StorageError> {
-        let mut page = self.read(ordinal..=ordinal, 1, usize::MAX)?;
-        page.pop().ok_or_else(|| missing(ordinal))
+        // Read the events in memory before the database, as `read` does.
+        let (first_in_tail, mut tail) = self.tail.lock().from(ordinal, 1);
+        let bytes = if ordinal < first_in_tail {
+            let key = [&[EVENT][..], &ordinal.to_be_bytes()].concat();
+            self.with_db(|db, family| db.get_cf(family, key).map_err(StorageError::rocks(READ)))?
+        } else {
+            tail.pop().map(|event| event.bytes.clone())
+        };
+        bytes.map(|bytes| StoredEvent { ordinal, bytes }).ok_or_else(|| missing(ordinal))
     }
 
     /// Returns the numbers of up to `limit` events about a subject after event `after`, oldest

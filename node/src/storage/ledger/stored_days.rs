@@ -1,9 +1,9 @@
 //! Evicts the trades of finished days from the ledger's memory, and reads them back from the
 //! database on demand.
 //!
-//! A day is evicted when it is final, a later day is open and its records are written. A reader
-//! fetches the day before it locks the ledger (`services::rpc::reading`), so other tasks do not wait for
-//! the disk.
+//! A day is evicted when it is final, a later day is open and its records are written. A query
+//! reads the day from the statement index, or fetches it before it locks the ledger, so that commands
+//! do not wait for the disk.
 
 use std::fmt;
 use std::sync::Arc;

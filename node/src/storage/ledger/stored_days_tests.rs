@@ -12,10 +12,10 @@ use registry_ledger::{
 };
 use registry_proto::storage::AppliedMark;
 
-use crate::storage::{LedgerStore, LedgerWrite, MARK_FORMAT, StorageThreads};
+use crate::storage::{LedgerStore, LedgerWrite, MARK_FORMAT, StatementIndex, StorageThreads};
 
 const BANK: BankId = BankId(102);
-/// Of a day: several chunks, and several records of statuses.
+/// The trades of a day. They fill several chunks, and several records of statuses.
 const TRADES: u64 = 300;
 
 fn day(number: u32) -> Date {
@@ -86,6 +86,10 @@ impl Books {
 
     /// A day from its opening to its end.
     fn settle(&mut self, date: Date) {
+        self.settle_many(date, TRADES);
+    }
+
+    fn settle_many(&mut self, date: Date, count: u64) {
         let midnight = calendar::beijing_midnight(date).0;
         self.now = LedgerTime(midnight + 16 * 3_600_000);
         self.apply(Command::OpenDay { date, topup_window_ms: 1_000 });
@@ -101,14 +105,14 @@ impl Books {
             price: Price(4_306),
             traded_at: LedgerTime(midnight + 10 * 3_600_000),
         };
-        let trades: Vec<Trade> = (1..=TRADES).map(trade).collect();
+        let trades: Vec<Trade> = (1..=count).map(trade).collect();
         let mut hasher = TradesHasher::new(date);
         trades.iter().for_each(|trade| hasher.add(trade));
-        for (number, trades) in (1..).zip(trades.chunks(70)) {
+        for (number, trades) in (1..).zip(trades.chunks((trades.len() / 4).min(4_096))) {
             self.apply(Command::SubmitTrades(Chunk { date, number, trades: trades.to_vec() }));
         }
         let manifest = Manifest {
-            trade_count: TRADES,
+            trade_count: count,
             quantity: Quantity(trades.iter().map(|trade| trade.quantity.0).sum()),
             amount: Fen(trades.iter().map(|t| t.amount().expect("small").0).sum()),
             trades_sha256: hasher.finish(),
@@ -117,7 +121,9 @@ impl Books {
         self.apply(Command::ClearDay(date));
         let clearing_sha256 = self.whole.clearing(date).expect("cleared").sha256;
         self.apply(Command::ConfirmClearing { date, clearing_sha256 });
-        self.apply(Command::DeliverTrades { date, from_sequence: 1, max_trades: 8_192 });
+        for from_sequence in (1..=count).step_by(8_192) {
+            self.apply(Command::DeliverTrades { date, from_sequence, max_trades: 8_192 });
+        }
         self.apply(Command::IssueStatements(date));
         self.apply(Command::FinalizeDay(date));
     }
@@ -201,4 +207,66 @@ async fn finished_days_are_on_the_disk_alone_and_nobody_can_tell() {
     }
     drop(store);
     tokio::task::spawn_blocking(move || threads.join()).await.expect("closed");
+}
+
+#[tokio::test]
+async fn the_statement_index_never_returns_wrong_trades_whichever_byte_is_damaged() {
+    let folder = tempfile::tempdir().expect("temporary folder");
+    let (_threads, store, ledger) = open(folder.path());
+    let mut books = Books::new(ledger);
+    (0..3).for_each(|number| books.settle(day(number)));
+    store.flush(books.changed()).await.expect("queued").finished().await.expect("written");
+    store.evict_finished_days(&mut books.lean);
+    let [first, second] =
+        [0, 1].map(|number| books.lean.evicted_day(day(number)).expect("evicted"));
+    let (index, version) = (StatementIndex::new(folder.path()), first.version());
+    assert!(!index.has(version) && index.trades_of(version, AccountId(1)).is_none());
+    index.add(version, &first.read_uncached().expect("stored")).expect("written");
+    let expected =
+        |account| books.whole.statement(day(0), account).map(|it| it.lines).unwrap_or_default();
+    let accounts = [0, 1, 2, 3, 4].map(AccountId);
+    for account in accounts {
+        assert_eq!(index.trades_of(version, account), Some(expected(account)));
+    }
+
+    let path = folder.path().join("statements").join(day(0).to_string());
+    let intact = std::fs::read(&path).expect("the file");
+    // Every byte of the table and the footer, and a sample of the trades' bytes.
+    for at in (0..intact.len()).filter(|at| at % 499 == 0 || intact.len() - at < 140) {
+        let mut damaged = intact.clone();
+        damaged[at] ^= 0x10;
+        std::fs::write(&path, damaged).expect("writable");
+        for account in accounts {
+            assert!(
+                index.trades_of(version, account).is_none_or(|it| it == expected(account)),
+                "byte {at}"
+            );
+        }
+        assert!(!path.exists(), "the damage at byte {at} was not noticed");
+    }
+    std::fs::write(&path, intact).expect("writable");
+    let other_history = registry_ledger::DayVersion { digest: second.version().digest, ..version };
+    assert!(index.has(version) && !index.has(other_history));
+}
+
+#[tokio::test]
+async fn a_day_that_a_query_holds_needs_no_disk_although_other_queries_displace_it() {
+    let folder = tempfile::tempdir().expect("temporary folder");
+    let (threads, store, ledger) = open(folder.path());
+    let mut books = Books::new(ledger);
+    // The cache has room for only two of these three days.
+    (0..3).for_each(|number| books.settle_many(day(number), 45_000));
+    books.settle(day(3));
+    store.flush(books.changed()).await.expect("queued").finished().await.expect("written");
+    store.evict_finished_days(&mut books.lean);
+    let fetch = |number| books.lean.evicted_day(day(number)).expect("evicted").fetch();
+    let held = fetch(0).expect("stored");
+    [1, 2].into_iter().for_each(|number| drop(fetch(number).expect("stored")));
+    drop(store);
+    tokio::task::spawn_blocking(move || threads.join()).await.expect("closed");
+
+    let statement = |of: &Ledger| of.statement(day(0), AccountId(2));
+    assert_eq!(statement(&books.lean), statement(&books.whole));
+    drop(held);
+    assert!(fetch(0).is_err(), "the day has left the cache, and the database is closed");
 }

@@ -68,7 +68,7 @@ fn check_space(data_dir: &Path, copied_bytes: u64, free_bytes: u64) -> Result<()
 
 fn bytes_to_copy(listed: Vec<DirEntry>, can_link: bool) -> Result<u64, StorageError> {
     let mut total: u64 = 0;
-    for entry in listed.iter().filter(|entry| !is_staging(entry)) {
+    for entry in listed.iter().filter(|entry| !is_reproducible(entry)) {
         let (path, Some(found)) = (entry.path(), readable_metadata(entry)?) else { continue };
         let bytes = match found.is_dir() {
             true => match entries(&path) {
@@ -95,10 +95,11 @@ fn readable_metadata(entry: &DirEntry) -> Result<Option<fs::Metadata>, StorageEr
     }
 }
 
-/// Returns whether an entry is a staging directory. These hold unfinished snapshots, which can be
-/// made again and need not be copied.
-fn is_staging(entry: &DirEntry) -> bool {
-    entry.file_name().to_string_lossy().starts_with(STAGING)
+/// Returns whether an entry holds an unfinished snapshot or the statement index. Both can be made
+/// again and need not be copied.
+fn is_reproducible(entry: &DirEntry) -> bool {
+    let name = entry.file_name();
+    name == crate::storage::statement_index::FOLDER || name.to_string_lossy().starts_with(STAGING)
 }
 
 fn is_table(path: &Path) -> bool {
@@ -107,7 +108,7 @@ fn is_table(path: &Path) -> bool {
 
 fn copy_entries(listed: Vec<DirEntry>, to: &Path) -> Result<(), StorageError> {
     fs::create_dir(to).map_err(|e| io_error("create", to, e))?;
-    for entry in listed.iter().filter(|entry| !is_staging(entry)) {
+    for entry in listed.iter().filter(|entry| !is_reproducible(entry)) {
         let (path, target) = (entry.path(), to.join(entry.file_name()));
         if path.is_dir() {
             copy_entries(entries(&path)?, &target)?;

@@ -86,6 +86,7 @@ impl Statement {
             date: self.date.date(global).await?,
             account_id: own::account(self.account.as_ref(), global).await?,
             consistency: global.consistency(),
+            ..Default::default()
         };
         let reply = global.reads()?.get_statement(request).await?;
         let totals = Record::default()

@@ -1,0 +1,129 @@
+//! Statements of finished days come from the statement index, in pages if requested. A node that
+//! resumes after a pause keeps its clients' connections.
+
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use registry_chaos_tests::cluster::{Cluster, Layout};
+use registry_chaos_tests::day::ExchangeDay;
+use registry_chaos_tests::market::Market;
+use registry_chaos_tests::scratch;
+use registry_chaos_tests::wait::eventually;
+use registry_client::ReadClient;
+use registry_client::pki::{self, Role};
+use registry_client::proto::{GetStatementRequest, GetTradeHistoryRequest, Trade};
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_client::HealthClient;
+
+use super::reason;
+
+const DAYS: [&str; 2] = ["2021-12-16", "2021-12-17"];
+const DEADLINE: Duration = Duration::from_secs(90);
+
+async fn start(name: &str) -> anyhow::Result<Cluster> {
+    let plan = scratch::plan(name, Layout::SingleCity, |_| {})?;
+    Cluster::start_bootstrapped(plan, Duration::ZERO).await
+}
+
+/// Reads firm 1's statement of the first day, and returns its trades and the number of pages.
+async fn statement(firm: &ReadClient, page_size: u32) -> anyhow::Result<(Vec<Trade>, usize)> {
+    let date = DAYS[0].to_owned();
+    let mut request = GetStatementRequest { date, account_id: 1, page_size, ..Default::default() };
+    let (mut trades, mut totals) = (Vec::new(), Vec::new());
+    loop {
+        let page = firm.get_statement(request.clone()).await?;
+        trades.extend(page.lines.into_iter().filter_map(|line| line.trade));
+        totals.push((page.bought_yuan, page.sold_yuan));
+        request.after_sequence = page.next_after_sequence;
+        if request.after_sequence == 0 {
+            assert!(totals.iter().all(|each| *each == totals[0]), "{totals:?}");
+            return Ok((trades, totals.len()));
+        }
+    }
+}
+
+async fn indexed(file: &Path) -> anyhow::Result<Vec<u8>> {
+    eventually("the day to be indexed", DEADLINE, || async { Ok(fs::read(file).ok()) }).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_finished_day_is_indexed_paged_and_survives_damage_to_its_file() -> anyhow::Result<()> {
+    let mut cluster = start("statement-index").await?;
+    let market = Market::set_up(&cluster.officers()?, 8, 100_000, 1_000_000_000).await?;
+    let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
+    for date in DAYS {
+        let day = ExchangeDay::new(date, market.trades(date, 1, 200)?)?;
+        Box::pin(day.settle(&registry, &exchange, 64)).await?;
+    }
+    let is_own = |trade: &Trade| trade.buyer_account == 1 || trade.seller_account == 1;
+    let (own, others): (Vec<_>, Vec<_>) =
+        market.trades(DAYS[0], 1, 200)?.into_iter().partition(is_own);
+    let node = cluster.node_ids()[0];
+    let file = cluster.data_dir(node)?.join("statements").join(DAYS[0]);
+    let intact = indexed(&file).await?;
+
+    pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, "1")?;
+    let firm = ReadClient::new(cluster.connect_to("firm-1", &[node])?);
+    assert_eq!(statement(&firm, 0).await?, (own.clone(), 1));
+    assert_eq!(statement(&firm, 7).await?, (own.clone(), own.len().div_ceil(7)));
+    assert_eq!(statement(&firm, u32::try_from(own.len())?).await?.1, 1, "no empty last page");
+    let too_large = GetStatementRequest {
+        date: DAYS[0].to_owned(),
+        account_id: 1,
+        page_size: 10_001,
+        ..Default::default()
+    };
+    assert_eq!(reason(firm.get_statement(too_large).await), "OUT_OF_RANGE");
+    let history = |trade: &Trade| {
+        let (date, trade_number) = (DAYS[0].to_owned(), trade.trade_number);
+        firm.get_trade_history(GetTradeHistoryRequest {
+            date,
+            trade_number,
+            account_id: 1,
+            ..Default::default()
+        })
+    };
+    assert_eq!(history(&own[0]).await?.steps.len(), 2, "accepted and delivered");
+    assert_eq!(reason(history(&others[0]).await), "UNKNOWN_TRADE");
+
+    // The file begins with the trades of account 1, so the node notices only if it reads them there.
+    let mut damaged = intact.clone();
+    damaged[20] ^= 1;
+    fs::write(&file, damaged)?;
+    assert_eq!(statement(&firm, 0).await?.0, own);
+    assert!(cluster.log(node)?.contains("a file of the statement index is unusable"));
+    cluster.stop(node).await?;
+    cluster.restart(node).await?;
+    assert_eq!(indexed(&file).await?, intact);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn calls_that_time_out_during_a_pause_do_not_cost_the_connection() -> anyhow::Result<()> {
+    let cluster = start("cancelled-calls").await?;
+    let node = cluster.node_ids()[0];
+    let mut health = HealthClient::new(cluster.channel("bank-102", node).await?);
+    let mut open_stream = health.watch(HealthCheckRequest::default()).await?.into_inner();
+    open_stream.message().await?;
+    cluster.pause(node)?;
+    let abandoned = (0..200).map(|_| {
+        let mut health = health.clone();
+        let call = async move { health.check(HealthCheckRequest::default()).await };
+        tokio::time::timeout(Duration::from_millis(300), call)
+    });
+    assert!(futures::future::join_all(abandoned).await.iter().all(Result::is_err));
+    // A further call that times out gives the client time to send all cancellations.
+    let last = tokio::time::timeout(
+        Duration::from_millis(300),
+        health.check(HealthCheckRequest::default()),
+    );
+    assert!(last.await.is_err());
+    cluster.resume(node)?;
+    health.check(HealthCheckRequest::default()).await?;
+    if let Ok(next) = tokio::time::timeout(Duration::from_millis(300), open_stream.message()).await
+    {
+        assert!(matches!(next, Ok(Some(_))), "the connection was closed: {next:?}");
+    }
+    Ok(())
+}

@@ -1,0 +1,58 @@
+//! One account's statement for one settlement day.
+
+use registry_ledger::history;
+use registry_ledger::{Ledger, Statement};
+use registry_proto::registry::{GetStatementReply, GetStatementRequest};
+use tonic::Status;
+
+use super::unknown_day;
+use crate::decode::fields;
+use crate::services::encode;
+use crate::services::holder::account::unknown_account;
+use crate::services::query::LiveHistory;
+use crate::services::rpc::gateway::{Gateway, page_size_of};
+use crate::services::rpc::reading::Basis;
+
+/// The most lines in one page. They take about 1 MiB.
+const LINES_LIMIT: u32 = 10_000;
+
+/// Returns the requested page, or the whole statement if the request has no page size.
+pub(super) async fn get(
+    gateway: &Gateway,
+    request: &GetStatementRequest,
+) -> Result<GetStatementReply, Status> {
+    let limit = match request.page_size {
+        0 => usize::MAX,
+        size => page_size_of(size, LINES_LIMIT, LINES_LIMIT)?,
+    };
+    gateway.answer(request.consistency, |basis| page(gateway, basis, request, limit)).await
+}
+
+async fn page(
+    gateway: &Gateway,
+    basis: Basis,
+    request: &GetStatementRequest,
+    limit: usize,
+) -> Result<GetStatementReply, Status> {
+    let validate = |ledger: &Ledger| {
+        let date = fields::date(&request.date, "date")?;
+        let account = fields::account(request.account_id, "account_id")?;
+        ledger.day(date).ok_or_else(|| unknown_day(date))?;
+        ledger.account(account).ok_or_else(|| unknown_account(account))?;
+        Ok((date, account))
+    };
+    let (_, (date, account)) = gateway.look(basis, validate).await?;
+    let after = request.after_sequence;
+    let read = move |source: &LiveHistory| {
+        history::index_open_day(source);
+        let (stamp, trades) = source.stamped(|ledger| ledger.own_trades(date, account));
+        let mut statement = Statement::of(date, account, trades.read(source)?);
+        statement.lines.retain(|line| line.sequence > after);
+        let has_more = statement.lines.len() > limit;
+        statement.lines.truncate(limit);
+        let last = statement.lines.last().filter(|_| has_more);
+        let next_after_sequence = last.map_or(0, |line| line.sequence);
+        Ok(GetStatementReply { next_after_sequence, ..encode::statement(stamp, &statement) })
+    };
+    LiveHistory::of(gateway, basis).read(read).await
+}
