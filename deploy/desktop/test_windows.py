@@ -133,3 +133,6 @@ class Windows(client.ClientTests):
     def test_backups_and_drills_are_refused_clearly(self) -> None:
         for line in ("backup create --out backup", "drill all"):
             self.assertIn("run this command on Linux", self.ctl(line, code=2))
+
+    def test_the_sandbox_says_where_to_run_it(self) -> None:
+        self.assertIn("WSL", self.ctl("sandbox", code=2))

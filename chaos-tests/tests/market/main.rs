@@ -34,6 +34,7 @@ mod renamed;
 mod repo;
 mod rules_v9;
 mod sample_days;
+mod sandbox;
 mod served;
 mod settle_stream;
 mod strict;

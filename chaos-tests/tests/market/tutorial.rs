@@ -60,20 +60,30 @@ pub(crate) async fn run(name: &str, page: &str) -> anyhow::Result<()> {
     // Stops the cluster if the page fails before its last block.
     let _cluster = LeftRunning(folder.join("target/demo"));
     std::fs::create_dir_all(&home)?;
+    run_blocks(name, page, &folder, &home).await?;
+    let contexts = std::fs::read_to_string(home.join(".config/registryctl/contexts.toml"))?;
+    ensure!(!contexts.contains("demo"), "the demo's context was not removed: {contexts}");
+    Ok(())
+}
+
+/// Runs the page's blocks in `folder`. Fails if a command fails, or if expected output is missing.
+pub(crate) async fn run_blocks(
+    name: &str,
+    page: &str,
+    folder: &Path,
+    home: &Path,
+) -> anyhow::Result<()> {
     let (script, expectations) = extract_script(page);
     ensure!(expectations.len() > 5, "the page has too few expectations: {expectations:?}");
     let path = folder.join(format!("{name}.sh"));
     std::fs::write(&path, format!("{MAKE_STUB}{script}"))?;
 
-    let mut shell = fresh_shell(&folder, &home)?;
+    let mut shell = fresh_shell(folder, home)?;
     let result = shell.args(["-e", "-o", "pipefail"]).arg(&path).output().await?;
     let stdout = String::from_utf8_lossy(&result.stdout);
     let stderr = String::from_utf8_lossy(&result.stderr);
     ensure!(result.status.success(), "{}: {stdout}\n{stderr}", result.status);
-    check_output(&expectations, &stdout)?;
-    let contexts = std::fs::read_to_string(home.join(".config/registryctl/contexts.toml"))?;
-    ensure!(!contexts.contains("demo"), "the demo's context was not removed: {contexts}");
-    Ok(())
+    check_output(&expectations, &stdout)
 }
 
 /// Returns the page's `sh` blocks as one script, with markers around each checked command.

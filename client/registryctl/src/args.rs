@@ -41,6 +41,7 @@ use crate::commands::query::journal::JournalCommand;
 use crate::commands::query::price::PriceCommand;
 use crate::commands::query::publish::PublishCommand;
 use crate::commands::repo::RepoCommand;
+use crate::commands::sandbox::Sandbox;
 use crate::commands::settlement::auction::AuctionCommand;
 use crate::commands::settlement::day::DayCommand;
 use crate::commands::settlement::generate::{GenerateDay, GeneratePopulation};
@@ -379,6 +380,7 @@ pub(crate) enum Command {
     /// quantities and prices for the whole day. It therefore cannot catch a wrong trade. To have
     /// the trades checked, first enter the published notice with `auction announce`.
     SettleDay(SettleDay),
+    Sandbox(Sandbox),
     Template(Template),
     Explain(Explain),
     Runbook(Runbook),

@@ -312,6 +312,7 @@ const LINES: &[&str] = &[
     "compliance apply --account 1 --year 2025 --offset 3 --quantity 5",
     "lock take --lock 3 --quantity 5 --to 21 --document D",
     "offset list --account 1 --province 42",
+    "sandbox --dir trial --port 0 --reset --play-officers --node-program bin/registry-node",
     "generate-population --firms 10 --out p.csv",
     "generate-day --figures f.csv --date 2021-12-16 --population p.csv --out t.csv",
     "load-population --population p.csv --reference-price 43.06 --trades t.csv --trades-out u.csv \

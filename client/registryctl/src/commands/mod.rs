@@ -15,6 +15,7 @@ pub(crate) mod pledge;
 pub(crate) mod proof;
 pub(crate) mod query;
 pub(crate) mod repo;
+pub(crate) mod sandbox;
 pub(crate) mod settlement;
 
 use anyhow::Result;
@@ -82,6 +83,7 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         Command::GenerateDay(command) => command.run()?,
         Command::LoadPopulation(command) => Box::pin(command.run(global)).await?,
         Command::SettleDay(command) => Box::pin(command.run(global)).await?,
+        Command::Sandbox(command) => Box::pin(command.run(cli)).await?,
         Command::Template(command) => command.run(global.lang)?,
         Command::Explain(command) => command.run()?,
         Command::Runbook(command) => command.run()?,

@@ -13,7 +13,7 @@ use registry_client::hex;
 use sha2::{Digest as _, Sha256};
 
 /// Below `docs`; the Chinese page has the same path below `docs/zh`.
-const PAGES: [&str; 11] = [
+const PAGES: [&str; 12] = [
     "concepts.md",
     "controls.md",
     "getting-started/desktop.md",
@@ -24,6 +24,7 @@ const PAGES: [&str; 11] = [
     "guides/forms.md",
     "guides/officer.md",
     "guides/province.md",
+    "integration/sandbox.md",
     "reference/errors.md",
 ];
 const FOLDERS: [&str; 2] = ["market", "runbooks"];
