@@ -1,0 +1,64 @@
+package registry.client;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+
+/**
+ * Stores one feed's position across restarts. The file has the event's number, and the file with
+ * the added suffix {@code .cluster-id} has the cluster id. Only one reader may use a file.
+ */
+public final class PositionFile {
+  private final Path eventFile;
+  private final Path clusterFile;
+  private FeedPosition saved;
+
+  /** Names the file, which need not exist yet. Its folder must exist. */
+  public PositionFile(Path file) {
+    eventFile = file.toAbsolutePath();
+    clusterFile = DurableFiles.withSuffix(eventFile, ".cluster-id");
+  }
+
+  /**
+   * Returns the saved position, or the start of the journal if nothing was saved.
+   *
+   * @throws SetupException if the file is damaged or cannot be read
+   */
+  public synchronized FeedPosition load() {
+    try {
+      return new FeedPosition(read(clusterFile, ""), Long.parseLong(read(eventFile, "0")));
+    } catch (IOException | IllegalArgumentException error) {
+      throw new SetupException("cannot read the feed's position in " + eventFile + ": " + error, error);
+    }
+  }
+
+  private static String read(Path file, String ifMissing) throws IOException {
+    try {
+      return Files.readString(file).replace("\uFEFF", "").strip();
+    } catch (NoSuchFileException missing) {
+      return ifMissing;
+    }
+  }
+
+  /**
+   * Saves a position durably.
+   *
+   * @throws SetupException if the file cannot be written
+   */
+  public synchronized void save(FeedPosition position) {
+    if (position.equals(saved)) {
+      return;
+    }
+    try {
+      // The id comes first, so that a crash never leaves a number without its cluster.
+      if (saved == null || !saved.clusterId().equals(position.clusterId())) {
+        DurableFiles.replace(clusterFile, position.clusterId());
+      }
+      DurableFiles.replace(eventFile, Long.toString(position.event()));
+      saved = position;
+    } catch (IOException error) {
+      throw new SetupException("cannot save the feed's position in " + eventFile + ": " + error, error);
+    }
+  }
+}

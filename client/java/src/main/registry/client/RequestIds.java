@@ -1,0 +1,175 @@
+package registry.client;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A file that stores each write's request id before the write is sent. A restarted program then
+ * repeats its writes under the same ids, instead of booking them again.
+ *
+ * <p>A <em>key</em> is your own name for one write, such as {@code deposit/20260105-0017}. It has 1
+ * to 200 characters without spaces. Threads and processes on one machine may share the file.
+ */
+public final class RequestIds {
+  private static final Pattern VALID_KEY = Pattern.compile("(?!#)[^\\p{Z}\\p{C}]{1,200}");
+  private static final Pattern LINE = Pattern.compile("(?!#)(\\S+) ([A-Za-z0-9._:-]{1,64})\r?");
+  private static final Pattern DATED_ID = Pattern.compile("t([0-9]{1,12})-[0-9a-f]{32}");
+
+  /** The ledger forgets an id after 30 days. One day less allows for a wrong clock. */
+  private static final Duration ID_LIFETIME = Duration.ofDays(29);
+
+  /** A file lock belongs to the whole process, so the threads must take turns first. */
+  private static final Object PROCESS_LOCK = new Object();
+
+  /** A request id. It is new if no earlier call can have used it. */
+  record Id(String value, boolean isNew) {}
+
+  private final Path path;
+  private final Map<String, String> ids = new HashMap<>();
+
+  /** The length of the file's part that {@link #ids} reflects, and the last line of that part. */
+  private long readLength;
+
+  private byte[] lastLine = new byte[0];
+  private int lineCount;
+
+  /** Names the file, which is created when the first id is stored. Its folder must exist. */
+  public RequestIds(Path file) {
+    path = file.toAbsolutePath();
+  }
+
+  /**
+   * Returns the request id for a key. If the key has no id yet, stores a new id durably first.
+   *
+   * @throws SetupException if the file is damaged or cannot be written, or if the key's id is more
+   *     than 29 days old
+   */
+  public String idOf(String key) {
+    return acquire(key).value();
+  }
+
+  Id acquire(String key) {
+    Id id = update(key, stored -> stored == null);
+    Matcher dated = DATED_ID.matcher(id.value());
+    if (dated.matches()
+        && Instant.ofEpochSecond(Long.parseLong(dated.group(1))).plus(ID_LIFETIME).isBefore(Instant.now())) {
+      throw new SetupException(
+          ("the request id %s of %s is more than 29 days old, so the ledger could execute it again. "
+                  + "Check in the journal whether it was booked. Only if it was not, use a new key")
+              .formatted(id.value(), key));
+    }
+    return id;
+  }
+
+  /**
+   * Gives a key a new id, after the ledger has stored a rejection under the old id. Does nothing if
+   * another process has replaced that id already, because the newer id may be in use.
+   */
+  void replace(String key, String rejectedId) {
+    update(key, rejectedId::equals);
+  }
+
+  private Id update(String key, Predicate<String> needsNewId) {
+    if (!VALID_KEY.matcher(key).matches()) {
+      throw new IllegalArgumentException(
+          "the key \"" + key + "\" must have 1 to 200 characters, without spaces, control characters "
+              + "or a leading #");
+    }
+    synchronized (PROCESS_LOCK) {
+      try (FileChannel lock = openLockFile()) {
+        lock.lock(0, 1, false);
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+          boolean hasChanged = readNewLines(file);
+          boolean isNew = needsNewId.test(ids.get(key));
+          if (isNew) {
+            // An incomplete last line was never confirmed, so no write has used its id.
+            file.setLength(readLength);
+            file.seek(readLength);
+            file.write((key + " " + newId() + "\n").getBytes(StandardCharsets.UTF_8));
+            readNewLines(file);
+          }
+          // Another process may have crashed after it wrote a line and before it synced the file.
+          if (isNew || hasChanged) {
+            file.getFD().sync();
+            DurableFiles.syncFolderOf(path);
+          }
+          return new Id(ids.get(key), isNew);
+        }
+      } catch (IOException error) {
+        forget();
+        throw new SetupException("cannot use the request ids in " + path + ": " + error, error);
+      }
+    }
+  }
+
+  private static String newId() {
+    return "t" + Instant.now().getEpochSecond() + "-" + UUID.randomUUID().toString().replace("-", "");
+  }
+
+  private FileChannel openLockFile() throws IOException {
+    // Two names of one file must lead to the same lock.
+    Path real = Files.exists(path) ? path.toRealPath() : path;
+    return FileChannel.open(
+        DurableFiles.withSuffix(real, ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+  }
+
+  /** Reads the complete lines that were added since the last call, and returns whether any were. */
+  private boolean readNewLines(RandomAccessFile file) throws IOException {
+    long length = file.length();
+    if (length < readLength
+        || !Arrays.equals(lastLine, read(file, readLength - lastLine.length, readLength))) {
+      forget();
+    }
+    byte[] added = read(file, readLength, length);
+    int start = 0;
+    for (int end = 0; end < added.length; end++) {
+      if (added[end] == '\n') {
+        parse(new String(added, start, end - start, StandardCharsets.UTF_8));
+        lastLine = Arrays.copyOfRange(added, start, end + 1);
+        start = end + 1;
+      }
+    }
+    readLength += start;
+    return start > 0;
+  }
+
+  private void parse(String line) throws IOException {
+    lineCount++;
+    Matcher fields = LINE.matcher(line.replace("\uFEFF", ""));
+    if (!fields.matches()) {
+      throw new IOException(
+          "line " + lineCount + " is damaged, or a newer release wrote it. Do not delete the file, "
+              + "because a write that gets a new id can be booked twice");
+    }
+    ids.put(fields.group(1), fields.group(2));
+  }
+
+  private static byte[] read(RandomAccessFile file, long from, long to) throws IOException {
+    byte[] bytes = new byte[Math.toIntExact(to - from)];
+    file.seek(from);
+    file.readFully(bytes);
+    return bytes;
+  }
+
+  /** Makes the next call read the whole file again. */
+  private void forget() {
+    ids.clear();
+    readLength = 0;
+    lastLine = new byte[0];
+    lineCount = 0;
+  }
+}
