@@ -7,6 +7,7 @@ use registry_proto::registry::{Consistency, Day, DayReply, SettleTradeRequest, T
 use tokio::time::{Duration, timeout};
 
 use crate::backup::{BackupClient, FollowOptions, follow};
+use crate::settlement::instructions;
 use crate::transport::fake_node::{FakeNode, Script, status};
 use crate::{ClientError, Connector, ExchangeClient, OperatorClient, ReadClient, SubmitOptions};
 use tonic::Code;
@@ -52,6 +53,30 @@ async fn streams_say_which_cluster_is_meant() {
     reads.watch_events(0, None, |_| ControlFlow::Continue(())).await.expect_err("none");
     reads.verify_pledges(&[1], Consistency::Linearizable).await.expect_err("none");
     all_meant(&node, 5);
+}
+
+#[tokio::test]
+async fn a_client_that_only_opens_a_stream_learns_the_cluster_id() {
+    let node = FakeNode::start(Script { cluster_id: Some(MEANT), ..Default::default() }).await;
+    let addresses = std::slice::from_ref(&node.address);
+    let connectors: [Connector; 5] =
+        std::array::from_fn(|_| Connector::plaintext(addresses, Duration::from_secs(20)));
+    let [submit, deliver, watch, verify, payments] = connectors.clone();
+
+    let options = SubmitOptions { run: "t".to_owned(), in_flight: 1, first_chunk: 1 };
+    let chunks = vec![vec![Trade::default()]];
+    let exchange = ExchangeClient::new(submit);
+    exchange.submit_trades("2021-12-16", chunks, &options, |_| {}).await.expect_err("no script");
+    ExchangeClient::new(deliver).deliver_day("2021-12-16", 0, |_| {}).await.expect_err("no script");
+    let reads = ReadClient::new(watch);
+    reads.watch_events(0, None, |_| ControlFlow::Continue(())).await.expect_err("no script");
+    let reads = ReadClient::new(verify);
+    reads.verify_pledges(&[1], Consistency::Linearizable).await.expect_err("no script");
+    instructions::read(&payments, Default::default()).await.expect_err("no script");
+
+    for (index, connector) in connectors.iter().enumerate() {
+        assert!(connector.cluster_id().is_some_and(|id| id == MEANT), "stream {index}");
+    }
 }
 
 #[tokio::test]

@@ -122,7 +122,7 @@ async fn run_stream(
     let mut client = PledgeServiceClient::new(attempt.channel.clone());
     let opening = client.verify_pledges(attempt.stream(tokio_stream::iter(asked)));
     let mut replies = match tokio::time::timeout(stall, Box::pin(opening)).await {
-        Ok(Ok(opened)) => opened.into_inner(),
+        Ok(Ok(opened)) => connector.accept_stream(opened),
         Ok(Err(status)) => return Ended::ByStatus(status),
         Err(_) => return Ended::Silent,
     };

@@ -14,7 +14,7 @@ use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::{
     EventFilter, WatchEventsReply, WatchEventsRequest, WatchPledgesRequest,
 };
-use tonic::{Status, Streaming};
+use tonic::{Response, Status, Streaming};
 
 use crate::error::ClientError;
 use crate::query::events::in_order;
@@ -56,9 +56,9 @@ impl Watched {
         self,
         attempt: &Attempt,
         after_event: u64,
-    ) -> Result<Streaming<WatchEventsReply>, Status> {
+    ) -> Result<Response<Streaming<WatchEventsReply>>, Status> {
         let channel = attempt.channel.clone();
-        let opened = match self {
+        match self {
             Self::Events(filter) => {
                 let request = WatchEventsRequest { after_event, filter };
                 EventServiceClient::new(channel).watch_events(attempt.stream(request)).await
@@ -67,8 +67,7 @@ impl Watched {
                 let request = WatchPledgesRequest { pledgee_bank, after_event };
                 PledgeServiceClient::new(channel).watch_pledges(attempt.stream(request)).await
             }
-        };
-        opened.map(tonic::Response::into_inner)
+        }
     }
 }
 
@@ -112,7 +111,7 @@ async fn run_stream(
     let all = matches!(watched, Watched::Events(None));
     let opening = watched.open(attempt, report.through_event);
     let mut replies = match tokio::time::timeout(stall, Box::pin(opening)).await {
-        Ok(Ok(opened)) => opened,
+        Ok(Ok(opened)) => connector.accept_stream(opened),
         Ok(Err(status)) => return Ended::ByStatus(status),
         Err(_) => return Ended::Silent,
     };

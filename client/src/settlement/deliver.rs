@@ -76,7 +76,7 @@ async fn run_stream(
     let mut client = SettlementServiceClient::new(attempt.channel.clone());
     let opening = client.deliver_day(attempt.stream(request));
     let mut replies = match tokio::time::timeout(stall, Box::pin(opening)).await {
-        Ok(opened) => opened.map_err(Broken::Status)?.into_inner(),
+        Ok(opened) => connector.accept_stream(opened.map_err(Broken::Status)?),
         Err(_) => return Err(Broken::Silent),
     };
     let mut answered = false;

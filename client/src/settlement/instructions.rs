@@ -32,7 +32,8 @@ pub(crate) async fn read(
             let message = attempt.message(request.clone());
             async move {
                 let mut client = CashServiceClient::new(attempt.channel);
-                let mut replies = client.get_payment_instructions(message).await?.into_inner();
+                let mut replies =
+                    connector.accept_stream(client.get_payment_instructions(message).await?);
                 let mut found = PaymentInstructions::default();
                 while let Some(reply) = replies.message().await? {
                     found.take(reply);

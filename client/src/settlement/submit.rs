@@ -203,7 +203,7 @@ async fn run_stream<I: Iterator<Item = Vec<Trade>>>(
         }
     };
     let mut replies = match tokio::time::timeout(stall, Box::pin(opening)).await {
-        Ok(opened) => opened.map_err(Broken::Status)?.into_inner(),
+        Ok(opened) => connector.accept_stream(opened.map_err(Broken::Status)?),
         Err(_) => return Err(Broken::Silent),
     };
     loop {

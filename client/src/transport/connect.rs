@@ -295,6 +295,13 @@ impl Connector {
         }
     }
 
+    /// Records the headers of a stream that a node has opened, and returns the stream. Without
+    /// this, a client that uses only streams would never learn the cluster id or recovery epoch.
+    pub(crate) fn accept_stream<S>(&self, opened: tonic::Response<S>) -> S {
+        self.heard(opened.metadata());
+        opened.into_inner()
+    }
+
     /// Returns the addresses of all known nodes.
     #[must_use]
     pub fn endpoints(&self) -> Vec<String> {

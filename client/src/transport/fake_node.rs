@@ -47,6 +47,8 @@ pub(crate) struct Script {
     pub(crate) watch_events: AllBy<WatchEventsRequest, WatchEventsReply>,
     /// Whether the node responds to `GetStatus`, with an empty status.
     pub(crate) tells_status: bool,
+    /// The `cluster-id` header of the responses. If it is set, an error comes after the headers.
+    pub(crate) cluster_id: Option<&'static str>,
     /// The response metadata of list responses.
     pub(crate) stamp: Option<Stamp>,
     /// Existing banks. Opening one of them again is rejected.
@@ -73,6 +75,7 @@ impl Default for Script {
             list_events: Box::new(move |_| Err(unused())),
             watch_events: Box::new(move |_| vec![Err(unused())]),
             tells_status: false,
+            cluster_id: None,
             stamp: None,
             banks: Vec::new(),
             instruments: Vec::new(),
@@ -257,7 +260,15 @@ impl StreamingService<Bytes> for Call {
 
     fn call(&mut self, request: Request<Streaming<Bytes>>) -> Self::Future {
         let call = self.clone();
-        Box::pin(async move { call.replies(request.into_inner()).await.map(Response::new) })
+        let cluster_id = self.node.script.cluster_id;
+        Box::pin(async move {
+            let replies = call.replies(request.into_inner()).await;
+            let Some(cluster_id) = cluster_id else { return replies.map(Response::new) };
+            let replies = replies.unwrap_or_else(|status| stream::iter([Err(status)]).boxed());
+            let mut response = Response::new(replies);
+            response.metadata_mut().insert(CLUSTER_ID, cluster_id.parse().expect("ASCII"));
+            Ok(response)
+        })
     }
 }
 
