@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -77,9 +77,13 @@ console-vendor: ## Rebuilds the console's libraries and the offline verifier's s
 	@.ci/setup-console
 	@node $(CONSOLE)/vendor/make.js
 
-examples: build ## Checks the Python and Java examples, and runs them against nodes whose responses are sometimes lost (ARGS="-k bank")
-	@.ci/setup-examples
+examples: build ## Tests the Python and Java libraries, and runs their examples against nodes whose responses are sometimes lost (ARGS="-k bank")
+	@client/python/test
+	@client/java/test
 	@REGISTRY_PROGRAMS=$(BIN) client/examples/tests/run $(ARGS)
+
+test-conformance: build ## Runs the Rust, Python and Java libraries through the same faults on real nodes (ARGS="-k java")
+	@REGISTRY_PROGRAMS=$(BIN) client/conformance/run-all $(ARGS)
 
 chaos: build ## Tests simulated and real clusters under faults, and writes target/chaos/report.json (SEEDS=200 MINUTES=5)
 	@$(BIN)/simulate --seeds=$(or $(SEEDS),200)

@@ -1,61 +1,53 @@
 """The examples against real nodes, on a way that loses answers."""
 
+import os
 import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import closing
+from decimal import Decimal
 from pathlib import Path
 
 import pytest
-from lossy import BREAK, DENY, PASS, SILENCE, LossyNodes
-from market import BANK, Market, example, moved, run
+from suite.cluster import OFFICER, Cluster
+from suite.lossy import Fault, LossyNodes, always
+from suite.market import BANK
+from trading import EXAMPLES, TradingMarket, example, moved, run
 
+PROGRAMS = Path(os.environ["REGISTRY_PROGRAMS"])
 LANGUAGES = ["python", "java"]
 TRADES = 9_000  # Three chunks, and three messages of results.
 PATIENCE_S = 60
 
 
 @pytest.fixture(scope="session")
-def market(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Market]:
-    """With a settled close, for without one nothing can be pledged."""
-    market = Market(tmp_path_factory.mktemp("cluster"))
-    try:
-        market.start()
-        settle(market, "python", market.next_day(), 10)
+def market(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TradingMarket]:
+    with Cluster(PROGRAMS, tmp_path_factory.mktemp("cluster")) as cluster:
+        cluster.bootstrap()
+        market = TradingMarket(cluster)
+        market.populate()
         yield market
-    finally:
-        market.stop()
-
-
-def settle(market: Market, language: str, date: str, count: int) -> None:
-    """With the nodes themselves: nothing is lost."""
-    file = market.trades(market.folder / f"{date}.csv", date, count)
-    ids = market.folder / f"{date}.ids"
-    nodes = ",".join(market.nodes)
-    told = run(*example(language, "exchange", nodes, market.pki, date, file, ids))
-    assert told == f"{date}: {count} of {count} trades delivered\n"
-    market.finish(date)
 
 
 @pytest.fixture(scope="session")
-def pledge(market: Market) -> int:
+def pledge(market: TradingMarket) -> int:
     return market.pledge()
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_a_day_is_settled_once_though_answers_are_lost_and_the_exchange_dies(
-    market: Market, language: str, tmp_path: Path
+    market: TradingMarket, language: str, tmp_path: Path
 ) -> None:
     date = market.next_day()
     before = market.books()
     file = market.trades(tmp_path / "day.csv", date, TRADES)
     faults = {
-        "OpenDay": [BREAK],
-        "SubmitTrades": [PASS, BREAK, BREAK],
-        "SubmitManifest": [SILENCE],
-        "ClearDay": [SILENCE],
-        "ConfirmClearing": [BREAK],
-        "DeliverDay": [PASS, BREAK],
+        "OpenDay": [Fault.BREAK],
+        "SubmitTrades": [Fault.PASS, Fault.BREAK, Fault.BREAK],
+        "SubmitManifest": [Fault.SILENCE],
+        "ClearDay": [Fault.SILENCE],
+        "ConfirmClearing": [Fault.BREAK],
+        "DeliverDay": [Fault.PASS, Fault.BREAK],
     }
     with closing(LossyNodes(market.nodes, market.pki, faults)) as nodes:
         command = example(
@@ -84,13 +76,13 @@ def test_a_day_is_settled_once_though_answers_are_lost_and_the_exchange_dies(
 
 
 def test_a_write_without_a_decision_is_reported_as_unknown_with_its_request_id(
-    market: Market, tmp_path: Path
+    market: TradingMarket, tmp_path: Path
 ) -> None:
     date, ids = market.next_day(), tmp_path / "ids"
     file = market.trades(tmp_path / "day.csv", date, 10)
     for language in LANGUAGES:
-        for faults in ([SILENCE] * 6, [BREAK, DENY]):
-            is_interrupted = SILENCE in faults
+        for faults in ([Fault.SILENCE] * 6, [Fault.BREAK, Fault.DENY]):
+            is_interrupted = Fault.SILENCE in faults
             lossy = LossyNodes(market.nodes, market.pki, {"OpenDay": faults})
             with closing(lossy) as nodes:
                 addresses = ",".join(nodes.addresses)
@@ -116,8 +108,8 @@ def test_a_write_without_a_decision_is_reported_as_unknown_with_its_request_id(
 class Follower:
     """A bank that follows its pledges, in one language."""
 
-    def __init__(self, market: Market, language: str, folder: Path) -> None:
-        faults = {"WatchPledges": [BREAK, PASS, SILENCE]}
+    def __init__(self, market: TradingMarket, language: str, folder: Path) -> None:
+        faults = {"WatchPledges": [Fault.BREAK, Fault.PASS, Fault.SILENCE]}
         self.nodes = LossyNodes(market.nodes, market.pki, faults)
         self._printed = folder / f"{language}.txt"
         self._place = folder / f"{language}.place"
@@ -153,7 +145,7 @@ class Follower:
 
 
 def test_a_bank_hears_of_everything_once_though_its_feed_breaks_and_falls_silent(
-    market: Market, pledge: int, tmp_path: Path
+    market: TradingMarket, pledge: int, tmp_path: Path
 ) -> None:
     followers = [Follower(market, language, tmp_path) for language in LANGUAGES]
     try:
@@ -174,7 +166,7 @@ def test_a_bank_hears_of_everything_once_though_its_feed_breaks_and_falls_silent
 
 
 def test_an_old_answer_says_that_it_is_one_and_denies_nothing(
-    market: Market, pledge: int
+    market: TradingMarket, pledge: int
 ) -> None:
     unknown = 999
     commands = [
@@ -194,7 +186,7 @@ def test_an_old_answer_says_that_it_is_one_and_denies_nothing(
         known, denied = run(*command).splitlines()
         assert known.startswith(f"pledge {pledge}: ") and known.endswith(" recognised")
         assert denied == f"pledge {unknown}: there is no such pledge"
-    with market.cities_parted():
+    with market.without_quorum():
         asking = [
             subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
             for command in commands
@@ -207,3 +199,37 @@ def test_an_old_answer_says_that_it_is_one_and_denies_nothing(
             assert undecided == (
                 f"pledge {unknown}: nobody can tell now whether there is such a pledge"
             )
+
+
+def test_the_short_bank_books_a_payment_once_though_it_is_killed_and_run_twice(
+    tmp_path: Path,
+) -> None:
+    # A bank may book payments only under strict controls, so this is another cluster.
+    with Cluster(PROGRAMS, tmp_path / "strict", {11: "sh-1"}) as cluster:
+        cluster.bootstrap()
+        market = TradingMarket(cluster)
+        market.populate()
+        strict = ["controls", "strict", "--document", "1"]
+        market.approve(market.ctl(OFFICER, "parameter", "set", *strict))
+        for language in LANGUAGES:
+            account, reference = market.open_account(), f"payment-{language}"
+            faults = {"Deposit": always(Fault.SILENCE)}
+            with LossyNodes(market.nodes, market.pki, faults) as nodes:
+                command = example(
+                    *(language, "short_bank", nodes.addresses[0], market.pki, BANK),
+                    *(tmp_path / "ids", account, "1200.29", reference),
+                )
+                with subprocess.Popen(command) as first:
+                    was_booked = nodes.silent.wait(PATIENCE_S)
+                    first.kill()
+                assert was_booked
+                faults.clear()
+                for _ in range(2):
+                    printed = run(*command)
+                    assert printed == f"{reference}: booked, 1200.29 yuan available\n"
+            assert market.balance(account) == Decimal("1200.29")
+
+
+@pytest.mark.parametrize("source", ["python/short_bank.py", "java/ShortBank.java"])
+def test_the_short_bank_has_under_40_lines(source: str) -> None:
+    assert len((EXAMPLES / source).read_text().splitlines()) < 40

@@ -1,0 +1,1 @@
+"""Shows that the suite can fail, with drivers that have one flaw each."""

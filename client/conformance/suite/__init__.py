@@ -1,0 +1,1 @@
+"""The nodes, faults and checks of the conformance suite."""

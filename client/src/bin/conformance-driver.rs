@@ -1,0 +1,158 @@
+//! Connects the client library to the conformance suite.
+//!
+//! The program reads one JSON request per line, and writes one JSON result per line.
+//! `docs/integration/conformance.md` describes the protocol.
+
+use std::io::{self, Write as _};
+use std::ops::ControlFlow;
+use std::path::Path;
+use std::time::Duration;
+
+use registry_client::amount::{format_fen, parse_fen};
+use registry_client::proto::event_filter::About;
+use registry_client::proto::{
+    Consistency, DepositRequest, EventFilter, GetAccountRequest, PledgeRequest,
+};
+use registry_client::{BankClient, ClientError, Cluster, Identity};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+/// An idle feed sends a message every 3 s, so a shorter timeout would break healthy feeds.
+const MIN_STALL_TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Deserialize)]
+#[serde(tag = "op", rename_all = "snake_case")]
+enum Request {
+    Open(Settings),
+    Deposit { payment: String, account_id: u64, bank_id: u32, amount_yuan: String },
+    Balance { account_id: u64, bank_id: u32 },
+    Events { account_id: u64, after_event: u64 },
+    Watch { account_id: u64, after_event: u64, count: usize },
+    AcceptPledge { payment: String, pledge_id: u64, version: u32 },
+}
+
+#[derive(Deserialize)]
+struct Settings {
+    endpoints: Vec<String>,
+    ca: String,
+    cert: String,
+    key: String,
+    signing_key: Option<String>,
+    attempt_timeout_ms: u64,
+    call_timeout_ms: u64,
+}
+
+fn main() -> io::Result<()> {
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+    let mut client = None;
+    for line in io::stdin().lines() {
+        let request = serde_json::from_str(&line?)?;
+        let result = runtime.block_on(Box::pin(perform(&mut client, request)));
+        print(&result.unwrap_or_else(|error| describe(&error)))?;
+    }
+    Ok(())
+}
+
+fn print(line: &Value) -> io::Result<()> {
+    writeln!(io::stdout(), "{line}")
+}
+
+fn describe(error: &ClientError) -> Value {
+    let outcome = match error {
+        ClientError::Rejected(_) => "rejected",
+        _ if error.outcome_unknown() => "unknown",
+        _ => "failed",
+    };
+    let reason = error.reason().unwrap_or_default();
+    json!({"outcome": outcome, "reason": reason, "message": error.to_string()})
+}
+
+fn open(settings: Settings) -> Result<BankClient, ClientError> {
+    let [ca, cert, key] = [&settings.ca, &settings.cert, &settings.key].map(Path::new);
+    let mut identity = Identity::from_files(ca, cert, key)?;
+    if let Some(signing_key) = &settings.signing_key {
+        identity = identity.signing_with(Path::new(signing_key))?;
+    }
+    let mut cluster = Cluster::new(settings.endpoints, identity);
+    cluster.attempt_timeout = Duration::from_millis(settings.attempt_timeout_ms);
+    cluster.call_timeout = Duration::from_millis(settings.call_timeout_ms);
+    cluster.stream_stall_timeout = cluster.attempt_timeout.max(MIN_STALL_TIMEOUT);
+    Ok(BankClient::new(cluster.connector()?))
+}
+
+/// Performs one request. The library leaves durable request ids to its caller, so the name of a
+/// payment is its request id.
+async fn perform(client: &mut Option<BankClient>, request: Request) -> Result<Value, ClientError> {
+    match (request, client.clone()) {
+        (Request::Open(settings), _) => {
+            *client = None;
+            *client = Some(open(settings)?);
+            Ok(json!({"outcome": "ok"}))
+        }
+        (_, None) => Err(ClientError::Setup("no client is open: send `open` first".to_owned())),
+        (Request::Deposit { payment, account_id, bank_id, amount_yuan }, Some(bank)) => {
+            let amount_yuan = match parse_fen(&amount_yuan) {
+                Ok(fen) => format_fen(fen),
+                Err(why) => return Ok(json!({"outcome": "rejected", "message": why.to_string()})),
+            };
+            let request = DepositRequest {
+                request_id: payment,
+                account_id,
+                bank_id,
+                amount_yuan,
+                bank_reference: String::new(),
+            };
+            let balance = bank.deposit(request).await?.balance;
+            Ok(json!({"outcome": "ok", "available_yuan": balance.map(|cash| cash.available_yuan)}))
+        }
+        (Request::Balance { account_id, bank_id }, Some(bank)) => {
+            let consistency = Consistency::Linearizable.into();
+            let reply = bank.reads().get_account(GetAccountRequest { account_id, consistency });
+            let cash = reply.await?.account.unwrap_or_default().cash;
+            let cash = cash.into_iter().find(|cash| cash.bank_id == bank_id);
+            Ok(json!({"outcome": "ok", "available_yuan": cash.map(|cash| cash.available_yuan)}))
+        }
+        (Request::Events { account_id, after_event }, Some(bank)) => {
+            let filter = Some(about(account_id));
+            let mut pages = bank.reads().all_events(after_event, filter, Consistency::Linearizable);
+            let mut events = Vec::new();
+            while let Some(event) = pages.next().await? {
+                events.push(event.event);
+            }
+            Ok(json!({"outcome": "ok", "events": events}))
+        }
+        (Request::Watch { account_id, after_event, count }, Some(bank)) => {
+            watch(&bank, account_id, after_event, count).await
+        }
+        (Request::AcceptPledge { payment, pledge_id, version }, Some(bank)) => {
+            let request = PledgeRequest { request_id: payment, pledge_id, version };
+            bank.accept_pledge(request).await?;
+            Ok(json!({"outcome": "ok"}))
+        }
+    }
+}
+
+async fn watch(
+    bank: &BankClient,
+    account_id: u64,
+    after_event: u64,
+    mut remaining: usize,
+) -> Result<Value, ClientError> {
+    let feed = bank.reads().watch_events(after_event, Some(about(account_id)), |reply| {
+        for event in reply.events.iter().take(remaining) {
+            if print(&json!({"event": event.event})).is_err() {
+                // The suite has gone. Printing the result fails too, which ends the program.
+                return ControlFlow::Break(());
+            }
+            remaining -= 1;
+        }
+        if remaining == 0 { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    });
+    feed.await?;
+    Ok(json!({"outcome": "ok"}))
+}
+
+fn about(account_id: u64) -> EventFilter {
+    EventFilter { about: Some(About::AccountId(account_id)) }
+}
