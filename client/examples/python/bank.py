@@ -4,45 +4,35 @@ python bank.py NODES PKI BANK verify PLEDGE...
 python bank.py NODES PKI BANK follow FILE      # FILE stores the position in the feed
 """
 
-import logging
 import math
+import os
 import sys
 from pathlib import Path
 
-from cluster import Cluster, Refused, keep
-from registry.v1.common_pb2 import (
-    CONSISTENCY_LINEARIZABLE,
-    CONSISTENCY_STALE_OK,
-    Consistency,
-)
-from registry.v1.pledge_pb2 import (
-    VerifyPledgeReply,
-    VerifyPledgeRequest,
-    WatchPledgesRequest,
-)
-from registry.v1.pledge_pb2_grpc import PledgeServiceStub
+from carbon_registry import Registry, RegistryError, RejectedError, UnavailableError
+from carbon_registry.v1.common_pb2 import CONSISTENCY_LINEARIZABLE, CONSISTENCY_STALE_OK
+from carbon_registry.v1.pledge_pb2 import VerifyPledgeReply
+from cluster import Cluster
 
 
-def verify(cluster: Cluster, pledge: int) -> str:
+def verify(registry: Registry, pledge: int) -> str:
     """Describes a pledge's status. Without a quorum, falls back to a stale read, and
     says that the result must not be relied on."""
+    pledges = registry.with_timeout(4).pledge
     for consistency in (CONSISTENCY_LINEARIZABLE, CONSISTENCY_STALE_OK):
         try:
-            return told(ask(cluster, pledge, consistency))
-        except Refused as refused:
-            if refused.reason == "UNKNOWN_PLEDGE":
-                return "there is no such pledge"
-            if not refused.is_temporary:
+            reply = pledges.verify_pledge(pledge_id=pledge, consistency=consistency)
+            return describe(reply)
+        except UnavailableError:
+            continue
+        except RejectedError as rejection:
+            if rejection.reason != "UNKNOWN_PLEDGE":
                 raise
+            return "there is no such pledge"
     return "nobody can tell now whether there is such a pledge"
 
 
-def ask(cluster: Cluster, pledge: int, consistency: Consistency) -> VerifyPledgeReply:
-    request = VerifyPledgeRequest(pledge_id=pledge, consistency=consistency)
-    return cluster.call(lambda node: PledgeServiceStub(node).VerifyPledge, request, 4)
-
-
-def told(reply: VerifyPledgeReply) -> str:
+def describe(reply: VerifyPledgeReply) -> str:
     pledge = reply.pledge
     recognised = "recognised" if reply.recognised else "not recognised"
     what = f"{pledge.quantity_tco2e} t of {pledge.instrument}, {recognised}"
@@ -52,35 +42,47 @@ def told(reply: VerifyPledgeReply) -> str:
     return what
 
 
-def follow(cluster: Cluster, bank: int, place: Path) -> None:
+def follow(nodes: list[str], pki: Path, bank: int, position: Path) -> None:
     """Prints each event once, even if connections break. After a restart, the last
     events may be printed again. Their numbers identify them as duplicates.
 
-    POSITION_AHEAD ends the feed: the registry was restored to a state before the saved
-    position. A person must then reconcile the lost events and correct the file.
+    OTHER_CLUSTER and POSITION_AHEAD end the feed: the registry was restored from a
+    backup. A person must then reconcile the lost events and correct both files.
     """
-    after = int(place.read_text()) if place.exists() else 0
-    messages = cluster.stream(
-        lambda node: PledgeServiceStub(node).WatchPledges,
-        lambda: WatchPledgesRequest(pledgee_bank=bank, after_event=after),
-        within_s=math.inf,
-    )
-    for message in messages:
-        for event in message.events:
-            print(event.event, event.WhichOneof("what"), flush=True)
-        # A message without events is a heartbeat, and can also advance the position.
-        after = message.through_event
-        keep(place, str(after))
+    id_file = Path(f"{position}.cluster-id")
+    cluster_id = id_file.read_text().strip() if id_file.exists() else None
+    after = int(position.read_text()) if position.exists() else 0
+    with Cluster(nodes, pki, f"bank-{bank}", cluster_id) as registry:
+        pledges = registry.with_timeout(math.inf).pledge
+        for message in pledges.watch_pledges(pledgee_bank=bank, after_event=after):
+            for event in message.events:
+                print(event.event, event.WhichOneof("what"), flush=True)
+            if registry.cluster_id and not id_file.exists():
+                save(id_file, registry.cluster_id)
+            # A message without events is a heartbeat, and can also advance the position.
+            save(position, str(message.through_event))
 
 
-def main(nodes: str, pki: str, bank: str, what: str, *about: str) -> None:
-    cluster = Cluster(nodes.split(","), Path(pki), f"bank-{bank}")
-    if what == "follow":
-        follow(cluster, int(bank), Path(about[0]))
-    for pledge in about:
-        print(f"pledge {pledge}: {verify(cluster, int(pledge))}")
+def save(path: Path, text: str) -> None:
+    """Replaces a file atomically. A power failure leaves the old or the new content."""
+    new = Path(f"{path}.new")
+    with new.open("w") as file:
+        file.write(text)
+        file.flush()
+        os.fsync(file.fileno())
+    new.replace(path)
+
+
+def main(nodes: str, pki: str, bank: str, command: str, *arguments: str) -> None:
+    if command == "follow":
+        follow(nodes.split(","), Path(pki), int(bank), Path(arguments[0]))
+    with Cluster(nodes.split(","), Path(pki), f"bank-{bank}") as registry:
+        for pledge in arguments:
+            print(f"pledge {pledge}: {verify(registry, int(pledge))}")
 
 
 if __name__ == "__main__":
-    logging.basicConfig()
-    main(*sys.argv[1:])
+    try:
+        main(*sys.argv[1:])
+    except RegistryError as error:
+        sys.exit(str(error))

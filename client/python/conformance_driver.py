@@ -1,0 +1,113 @@
+"""Lets the conformance suite test the installed library.
+
+docs/integration/conformance.md defines the requests on standard input and their results.
+"""
+
+import json
+import sys
+from contextlib import closing
+from decimal import Decimal
+from itertools import islice
+from pathlib import Path
+from typing import Any
+
+from carbon_registry import (
+    DeniedError,
+    FileSigner,
+    Identity,
+    OutcomeUnknownError,
+    Registry,
+    RegistryError,
+    RejectedError,
+    RequestIds,
+    Timeouts,
+    parse_yuan,
+)
+from carbon_registry.v1.event_pb2 import EventFilter
+
+Json = dict[str, Any]
+
+
+def emit(line: Json) -> None:
+    print(json.dumps(line), flush=True)
+
+
+class Driver:
+    """Has one method per operation of the suite."""
+
+    registry: Registry
+    ids: RequestIds
+
+    def open(self, request: Json) -> Json:
+        self.close()
+        signer = FileSigner(request["signing_key"]) if request.get("signing_key") else None
+        identity = Identity(request["ca"], request["cert"], request["key"], signer=signer)
+        attempt, call = request["attempt_timeout_ms"] / 1000, request["call_timeout_ms"] / 1000
+        timeouts = Timeouts(call=call, attempt=attempt, stream_stall=max(attempt, 5))
+        self.registry = Registry(request["endpoints"], identity, timeouts=timeouts)
+        self.ids = RequestIds(Path(request["state_dir"], "request-ids"))
+        return {}
+
+    def close(self) -> None:
+        if hasattr(self, "registry"):
+            self.registry.close()
+
+    def deposit(self, request: Json) -> Json:
+        reply = self.registry.cash.deposit(
+            request_id=self.ids.get(request["payment"]),
+            account_id=request["account_id"],
+            bank_id=request["bank_id"],
+            amount_yuan=parse_yuan(request["amount_yuan"]),
+        )
+        return {"available_yuan": str(parse_yuan(reply.balance.available_yuan))}
+
+    def balance(self, request: Json) -> Json:
+        account = self.registry.account.get_account(account_id=request["account_id"]).account
+        at_bank = (cash for cash in account.cash if cash.bank_id == request["bank_id"])
+        return {
+            "available_yuan": str(sum((parse_yuan(it.available_yuan) for it in at_bank), Decimal()))
+        }
+
+    def events(self, request: Json) -> Json:
+        pages = self.registry.event.list_events_pages(
+            filter=EventFilter(account_id=request["account_id"]),
+            after_event=request["after_event"],
+            page_size=request["page_size"],
+        )
+        return {"events": [event.event for page in pages for event in page.events]}
+
+    def watch(self, request: Json) -> Json:
+        feed = self.registry.event.watch_events(
+            filter=EventFilter(account_id=request["account_id"]), after_event=request["after_event"]
+        )
+        with closing(feed):
+            events = (event for message in feed for event in message.events)
+            for event in islice(events, request["count"]):
+                emit({"event": event.event})
+        return {}
+
+    def accept_pledge(self, request: Json) -> Json:
+        self.registry.pledge.accept_pledge(
+            request_id=self.ids.get(request["payment"]),
+            pledge_id=request["pledge_id"],
+            version=request["version"],
+        )
+        return {}
+
+
+def perform(driver: Driver, request: Json) -> Json:
+    try:
+        return {"outcome": "ok", **getattr(driver, request["op"])(request)}
+    except (RegistryError, ValueError) as error:
+        outcome = "failed"
+        if isinstance(error, OutcomeUnknownError):
+            outcome = "unknown"
+        elif isinstance(error, RejectedError | ValueError) and not isinstance(error, DeniedError):
+            outcome = "rejected"
+        return {"outcome": outcome, "reason": getattr(error, "reason", ""), "message": str(error)}
+
+
+if __name__ == "__main__":
+    with closing(Driver()) as driver:
+        for line in sys.stdin.buffer:
+            emit(perform(driver, json.loads(line)))

@@ -1,0 +1,81 @@
+"""Verifies proof certificates offline, with the same verdicts as `registryctl verify`."""
+
+from dataclasses import dataclass
+
+from carbon_registry.proof.certificate import Certificate, Checkpoint
+from carbon_registry.proof.claims import (
+    Allowances,
+    CancellationClaim,
+    CashLine,
+    Claim,
+    ComplianceClaim,
+    GoodsLine,
+    PledgeClaim,
+    PolicyClaim,
+    StatementClaim,
+    SurrenderClaim,
+    decode_event,
+)
+from carbon_registry.proof.errors import InvalidProofError
+from carbon_registry.proof.policy import Cosignature, Policy
+from carbon_registry.proof.text import canonical_text, decode_text, is_signed_by_nodes
+
+__all__ = [
+    "Allowances",
+    "CancellationClaim",
+    "CashLine",
+    "Claim",
+    "ComplianceClaim",
+    "Cosignature",
+    "GoodsLine",
+    "InvalidProofError",
+    "PledgeClaim",
+    "Policy",
+    "PolicyClaim",
+    "Proof",
+    "StatementClaim",
+    "SurrenderClaim",
+    "verify",
+]
+
+_MAX_CERTIFICATE_BYTES = 1 << 20
+
+
+@dataclass(frozen=True)
+class Proof:
+    """What a genuine proof certificate states. The state may have changed since it was issued."""
+
+    claim: Claim
+    certified_at_ms: int
+    origin: str
+    """The name of the registry's public log."""
+    event: int
+    log_index: int
+    cosignatures: tuple[Cosignature, ...]
+
+
+def verify(certificate: bytes | str, policy: Policy) -> Proof:
+    """Verifies the content of a proof certificate's file, or raises `InvalidProofError`.
+
+    Obtain the policy from the registry through a channel that you trust. A forger can supply a
+    policy that matches the forged certificate.
+    """
+    content = certificate.encode() if isinstance(certificate, str) else certificate
+    if is_signed_by_nodes(content):
+        raise InvalidProofError(
+            "node-signed", "the file is a report or notice: check it with `registryctl verify`"
+        )
+    if len(content) > _MAX_CERTIFICATE_BYTES:
+        raise InvalidProofError("malformed", "the file is larger than 1 MiB")
+    text = decode_text(content)
+    if Checkpoint.matches(text.replace("\r\n", "\n")):
+        raise InvalidProofError("checkpoint", "the file is a log checkpoint, which states no fact")
+    parsed = Certificate.parse(canonical_text(text))
+    parsed.check_inclusion()
+    cosignatures = policy.check_signatures(parsed.checkpoint)
+    event, log_index, time_ms, claim = decode_event(parsed.event)
+    if event != parsed.index + 1:
+        raise InvalidProofError("not-a-certificate", "the event's number is not its position")
+    if isinstance(claim, PolicyClaim) and event <= policy.follows_event:
+        raise InvalidProofError("older-policy", "the certified policy is older than yours")
+    return Proof(claim, time_ms, parsed.checkpoint.origin, event, log_index, cosignatures)

@@ -1,0 +1,77 @@
+"""Streams that a node sends in response to one request."""
+
+from collections.abc import Generator
+
+import grpc
+from google.protobuf.message import Message
+
+from carbon_registry.errors import ProtocolError
+from carbon_registry.transport.attempts import Attempts
+from carbon_registry.transport.failure import StreamEnded
+from carbon_registry.transport.method import Method, Reply, encode
+from carbon_registry.transport.paging import check_order
+from carbon_registry.transport.session import Session
+from carbon_registry.transport.stream import StreamIdle, open_stream
+from carbon_registry.v1.event_pb2 import WatchEventsReply, WatchEventsRequest
+
+
+def watch(
+    session: Session, method: Method[Reply], request: Message, position: str
+) -> Generator[Reply, None, None]:
+    """Yields a feed's messages without a gap or a duplicate, until the caller stops.
+
+    A broken feed resumes with the request's `after_<position>` set to the last message's
+    `through_<position>`.
+    """
+    attempts = Attempts(session, method.name, method.kind)
+    while True:
+        attempt = attempts.next()
+        try:
+            with open_stream(attempts, attempt, method, [encode(request)]) as replies:
+                for reply in replies:
+                    through = getattr(reply, f"through_{position}")
+                    _check_continuity(
+                        request, reply, getattr(request, f"after_{position}"), through
+                    )
+                    setattr(request, f"after_{position}", through)
+                    yield reply
+                    attempts.progressed()
+                raise StreamEnded
+        except StreamIdle:
+            # The first release sends no heartbeats, so silence alone must not end the feed.
+            attempts.progressed()
+            attempts.move_on(attempt)
+        except grpc.RpcError as error:
+            attempts.failed(attempt, error)
+
+
+def read_once(
+    session: Session, method: Method[Reply], request: Message
+) -> Generator[Reply, None, None]:
+    """Yields the messages of a stream that cannot resume. It is retried until its first message."""
+    attempts = Attempts(session, method.name, method.kind)
+    has_started = False
+    while not has_started:
+        attempt = attempts.next()
+        try:
+            with open_stream(attempts, attempt, method, [encode(request)]) as replies:
+                for reply in replies:
+                    has_started = True
+                    yield reply
+                return
+        except grpc.RpcError as error:
+            attempts.failed(attempt, error)
+    raise attempts.give_up()
+
+
+def _check_continuity(request: Message, reply: Message, after: int, through: int) -> None:
+    is_consistent = through >= after
+    if isinstance(reply, WatchEventsReply):
+        is_consistent = check_order(reply.events, after) <= through
+        if isinstance(request, WatchEventsRequest) and not request.filter.ListFields():
+            is_consistent &= through == after + len(reply.events)
+    if not is_consistent:
+        raise ProtocolError(
+            f"the feed is inconsistent: a message that ends at {through} does not continue from "
+            f"{after}. Resume after {after}, and notify the registry"
+        )

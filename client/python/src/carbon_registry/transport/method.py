@@ -1,0 +1,69 @@
+"""Describes a gRPC call, and builds its request."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from enum import Enum, auto
+from typing import Any, Generic, TypeVar
+
+import grpc
+from google.protobuf.message import Message
+
+from carbon_registry.amounts import format_yuan
+
+Reply = TypeVar("Reply", bound=Message)
+Request = TypeVar("Request", bound=Message)
+
+
+class Kind(Enum):
+    """Decides which node gets a call, and whether the call may be repeated."""
+
+    READ = auto()
+    LEADER_READ = auto()
+    WRITE = auto()
+    """A call whose request id makes it idempotent."""
+    IDEMPOTENT = auto()
+    """A call with an effect that is safe to repeat without a request id."""
+    ONCE = auto()
+    """A call that must not be repeated after it may have taken effect."""
+
+    @property
+    def has_effect(self) -> bool:
+        return self not in (Kind.READ, Kind.LEADER_READ)
+
+
+@dataclass(frozen=True)
+class Method(Generic[Reply]):
+    """A call of `registry.v1`. Requests are encoded once, so every attempt sends the same bytes."""
+
+    service: str
+    name: str
+    kind: Kind
+    reply_type: type[Reply]
+
+    @property
+    def path(self) -> str:
+        return f"/registry.v1.{self.service}/{self.name}"
+
+    def bind_unary(self, channel: grpc.Channel) -> "grpc.UnaryUnaryMultiCallable[bytes, Reply]":
+        return channel.unary_unary(self.path, None, self.reply_type.FromString)
+
+    def bind_stream(self, channel: grpc.Channel) -> "grpc.StreamStreamMultiCallable[bytes, Reply]":
+        """Binds any streaming call. On the wire, a single request is a stream of one message."""
+        return channel.stream_stream(self.path, None, self.reply_type.FromString)
+
+
+def encode(message: Message) -> bytes:
+    return message.SerializeToString(deterministic=True)
+
+
+def build_request(request_type: type[Request], fields: Mapping[str, Any]) -> Request:
+    """Builds a request from a method's arguments, and converts its amounts to text."""
+    values = {name: value for name, value in fields.items() if value is not None}
+    for name, value in values.items():
+        if name.endswith("_yuan") and not isinstance(value, Message):
+            is_repeated = request_type.DESCRIPTOR.fields_by_name[name].is_repeated
+            try:
+                values[name] = list(map(format_yuan, value)) if is_repeated else format_yuan(value)
+            except (TypeError, ValueError) as error:
+                raise type(error)(f"{name}: {error}") from None
+    return request_type(**values)

@@ -1,0 +1,107 @@
+"""Sends many independent requests over one stream, and resends those without a response."""
+
+from collections import deque
+from collections.abc import Callable, Generator, Iterable
+from dataclasses import dataclass
+from itertools import islice
+from queue import SimpleQueue
+from typing import Any, TypeVar
+
+import grpc
+from google.protobuf.message import Message
+
+from carbon_registry.errors import RejectedError
+from carbon_registry.transport.attempts import Attempts
+from carbon_registry.transport.failure import Failure, RequestRefused, StreamEnded
+from carbon_registry.transport.method import Kind, Method, Reply, encode
+from carbon_registry.transport.session import Session
+from carbon_registry.transport.stream import open_stream
+from carbon_registry.transport.unary import request_id_of
+
+Result = TypeVar("Result")
+
+WINDOW = 256
+"""The maximum number of requests that wait for their responses."""
+
+
+@dataclass
+class _Pending:
+    request_id: str
+    message: bytes
+    is_in_doubt: bool = False
+    """Whether a stream broke after it may have delivered this write."""
+
+
+def run(
+    session: Session,
+    method: Method[Reply],
+    requests: Iterable[Message],
+    result_of: Callable[[Reply], Result],
+) -> Generator[Result | RejectedError, None, None]:
+    """Yields each request's result or rejection, in the order of the requests."""
+    pending = deque(_Pending(request_id_of(request), encode(request)) for request in requests)
+    if method.kind == Kind.WRITE and not all(request.request_id for request in pending):
+        # The caller may stop iterating at any time, and then needs the ids of the writes in flight.
+        raise ValueError(f"{method.name} sent nothing, because a request has no request id")
+    return _exchange(Attempts(session, method.name, method.kind), method, pending, result_of)
+
+
+def _exchange(
+    attempts: Attempts,
+    method: Method[Reply],
+    pending: deque[_Pending],
+    result_of: Callable[[Reply], Result],
+) -> Generator[Result | RejectedError, None, None]:
+    attempts.progressed()
+    _report_window(attempts, pending)
+    while pending:
+        attempt = attempts.next()
+        outgoing: SimpleQueue[bytes | None] = SimpleQueue()
+        for request in islice(pending, WINDOW):
+            outgoing.put(request.message)
+        has_replies = False
+        try:
+            with open_stream(attempts, attempt, method, iter(outgoing.get, None)) as replies:
+                for reply in replies:
+                    has_replies = True
+                    rejection = _rejection(pending[0], reply)
+                    pending.popleft()
+                    if len(pending) >= WINDOW:
+                        outgoing.put(pending[WINDOW - 1].message)
+                    yield rejection or result_of(reply)
+                    if not pending:
+                        return
+                    attempts.progressed()
+                raise StreamEnded
+        except grpc.RpcError as error:
+            # A refusal describes one request only, unless the node refused the whole stream.
+            if method.kind == Kind.WRITE and (
+                has_replies or Failure.of_error(error).may_be_applied
+            ):
+                for request in islice(pending, WINDOW):
+                    request.is_in_doubt = True
+            _report_window(attempts, pending)
+            attempts.failed(attempt, error)
+        finally:
+            outgoing.put(None)
+
+
+def _report_window(attempts: Attempts, pending: deque[_Pending]) -> None:
+    window = list(islice(pending, WINDOW))
+    attempts.request_ids = [request.request_id for request in window if request.request_id]
+    attempts.is_in_doubt = any(request.is_in_doubt for request in window)
+
+
+def _rejection(request: _Pending, reply: Any) -> RejectedError | None:
+    """Returns the rejection in the reply to the oldest request, or `None` after a success."""
+    outcome = reply.WhichOneof("outcome")
+    if outcome is None or request_id_of(reply) != request.request_id:
+        raise RequestRefused(
+            Failure(grpc.StatusCode.INTERNAL, "the response is empty or belongs to another request")
+        )
+    if outcome != "refused":
+        return None
+    failure = Failure.of_refusal(reply.refused)
+    if not failure.is_final or (request.is_in_doubt and not failure.decides(request.request_id)):
+        raise RequestRefused(failure)
+    return failure.rejection(request.request_id)
