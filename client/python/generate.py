@@ -152,9 +152,11 @@ class Call:
         if self.method.client_streaming:
             return [self._pipelined(name)]
         if self.method.server_streaming:
-            positions = self.cursors("through_", "after_")
+            positions = [
+                (f"after_{it}", f"through_{it}") for it in self.cursors("through_", "after_")
+            ] + [("cursor", "cursor")] * ("cursor" in self.cursors("", ""))
             if self.method.name.startswith("Watch") and len(positions) == 1:
-                return [self._method(name, generator, "feeds.watch", repr(positions[0]))]
+                return [self._method(name, generator, "feeds.watch", *map(repr, positions[0]))]
             return [self._method(name, generator, "feeds.read_once")]
         methods = [self._method(name, reply, "unary.call")]
         if self.kind() == "READ" and (cursors := self.cursors("next_", "")):

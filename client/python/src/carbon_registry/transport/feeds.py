@@ -1,6 +1,7 @@
 """Streams that a node sends in response to one request."""
 
 from collections.abc import Generator
+from typing import Any
 
 import grpc
 from google.protobuf.message import Message
@@ -16,12 +17,11 @@ from carbon_registry.v1.event_pb2 import WatchEventsReply, WatchEventsRequest
 
 
 def watch(
-    session: Session, method: Method[Reply], request: Message, position: str
+    session: Session, method: Method[Reply], request: Message, start: str, end: str
 ) -> Generator[Reply, None, None]:
     """Yields a feed's messages without a gap or a duplicate, until the caller stops.
 
-    A broken feed resumes with the request's `after_<position>` set to the last message's
-    `through_<position>`.
+    A broken feed resumes with the request's field `start` set to the last message's field `end`.
     """
     attempts = Attempts(session, method.name, method.kind)
     while True:
@@ -29,11 +29,9 @@ def watch(
         try:
             with open_stream(attempts, attempt, method, [encode(request)]) as replies:
                 for reply in replies:
-                    through = getattr(reply, f"through_{position}")
-                    _check_continuity(
-                        request, reply, getattr(request, f"after_{position}"), through
-                    )
-                    setattr(request, f"after_{position}", through)
+                    position = getattr(reply, end)
+                    _check_continuity(request, reply, getattr(request, start), position)
+                    setattr(request, start, position)
                     yield reply
                     attempts.progressed()
                 raise StreamEnded
@@ -64,8 +62,9 @@ def read_once(
     raise attempts.give_up()
 
 
-def _check_continuity(request: Message, reply: Message, after: int, through: int) -> None:
-    is_consistent = through >= after
+def _check_continuity(request: Message, reply: Message, after: Any, through: Any) -> None:
+    # Only a numeric position has an order that the client can check.
+    is_consistent = isinstance(through, str) or through >= after
     if isinstance(reply, WatchEventsReply):
         is_consistent = check_order(reply.events, after) <= through
         if isinstance(request, WatchEventsRequest) and not request.filter.ListFields():
