@@ -15,11 +15,15 @@ NEW_SERVICE = """
 syntax = "proto3";
 package registry.v1;
 service LaterService {
-  rpc WatchLater(Position) returns (stream Position);
-  rpc PayLater(Payment) returns (Position);
+  rpc WatchLater(LaterPosition) returns (stream LaterPosition);
+  rpc PayLater(LaterPayment) returns (LaterPosition);
 }
-message Position { string cursor = 6; }
-message Payment { string request_id = 1; repeated string parts_yuan = 2; map<string, int64> in = 3; }
+message LaterPosition { string cursor = 6; }
+message LaterPayment {
+  string request_id = 1;
+  repeated string parts_yuan = 2;
+  map<string, int64> in = 3;
+}
 """
 PROGRAM = """
 import sys
