@@ -15,6 +15,16 @@ install_wheel() {
   export PYTHONPATH=$work/installed:$packages:$PWD/client/conformance PYTHONDONTWRITEBYTECODE=1
 }
 
+# Builds the jar, and compiles the given sources with it. `java` then finds their classes.
+compile_with_jar() { # SOURCE...
+  local cache jar
+  cache=$(.ci/setup-java)
+  jar=$(client/java/build "$work/java")
+  CLASSPATH=$jar:$(cat "$cache/classpath"):$work/classes
+  export CLASSPATH LD_LIBRARY_PATH=$cache/native
+  javac -J-XX:TieredStopAtLevel=1 -encoding UTF-8 -Xlint:all,-path -Werror -proc:none -d "$work/classes" "$@"
+}
+
 lint_python() { # FOLDER...
   python3 -m ruff check --quiet --no-cache "$@"
   python3 -m ruff format --quiet --no-cache --check "$@" ||

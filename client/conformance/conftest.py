@@ -126,7 +126,9 @@ def verdicts(
 
         @cache
         def run(check: Check) -> dict[str, str] | SuiteError:
-            names = [name for selected_check, name in selected if selected_check is check]
+            names = [
+                name for selected_check, name in selected if selected_check is check
+            ]
             try:
                 return run_check(check, world, [clients[name] for name in names])
             except SuiteError as error:
@@ -164,4 +166,6 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     flaws = [results.get(f"{flaw.check}-{name}") for name, flaw in FLAWS.items()]
     if tried := len(flaws) - flaws.count(None):
         caught = flaws.count("pass")
-        terminalreporter.write_line(f"The suite caught {caught} of {tried} flawed drivers.")
+        terminalreporter.write_line(
+            f"The suite caught {caught} of {tried} flawed drivers."
+        )

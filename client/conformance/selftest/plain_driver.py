@@ -87,14 +87,18 @@ class Client:
                 raise Failure("rejected", reason)
             is_refusal = code in ("FAILED_PRECONDITION", "PERMISSION_DENIED")
             is_refusal |= info.metadata.get("outcome") == "not_applied"
-            is_in_doubt = not is_refusal or (is_in_doubt and FLAW != "last-error-decides")
+            is_in_doubt = not is_refusal or (
+                is_in_doubt and FLAW != "last-error-decides"
+            )
             is_final = code not in RETRIED or reason == FINAL_BY_FLAW.get(FLAW)
             if reason == "OTHER_CLUSTER" and FLAW == "adopts-other-cluster":
                 del self.headers["cluster-id"]
             elif is_final or time.monotonic() > deadline:
                 is_unknown = is_write and is_in_doubt and FLAW != "timeout-is-failure"
                 raise Failure("unknown" if is_unknown else "failed", reason)
-            known = self.endpoints.index(self.node) if self.node in self.endpoints else -1
+            known = (
+                self.endpoints.index(self.node) if self.node in self.endpoints else -1
+            )
             following = self.endpoints[(known + 1) % len(self.endpoints)]
             self.node = info.metadata.get("leader_address") or following
             time.sleep(0.05)
@@ -142,7 +146,9 @@ class Client:
 
     def balance(self, order: Json) -> Json:
         request = account_pb2.GetAccountRequest(account_id=order["account_id"])
-        reply = self.read("AccountService/GetAccount", request, account_pb2.GetAccountReply)
+        reply = self.read(
+            "AccountService/GetAccount", request, account_pb2.GetAccountReply
+        )
         [cash] = [it for it in reply.account.cash if it.bank_id == order["bank_id"]]
         return {"available_yuan": cash.available_yuan}
 
@@ -154,7 +160,9 @@ class Client:
         )
         events = []
         while True:
-            page = self.read("EventService/ListEvents", request, event_pb2.ListEventsReply)
+            page = self.read(
+                "EventService/ListEvents", request, event_pb2.ListEventsReply
+            )
             events += [event.event for event in page.events]
             request.after_event = page.next_after_event
             if not page.next_after_event or FLAW == "first-page-only":
@@ -215,10 +223,16 @@ class Client:
         if FLAW != "signs-without-cluster-id":
             query = proof_pb2.ListPoliciesRequest()
             self.read("ProofService/ListPolicies", query, proof_pb2.ListPoliciesReply)
-        key: Any = load_pem_private_key(Path(self.settings["signing_key"]).read_bytes(), None)
-        digest = hashlib.sha256(ACCEPT_PLEDGE_OPERATION.to_bytes(4, "big") + request).digest()
+        key: Any = load_pem_private_key(
+            Path(self.settings["signing_key"]).read_bytes(), None
+        )
+        digest = hashlib.sha256(
+            ACCEPT_PLEDGE_OPERATION.to_bytes(4, "big") + request
+        ).digest()
         start = f"twin-city-registry/request/v1\n{self.headers.get('cluster-id', '')}\n"
-        return bytes(key.public_key().public_bytes_raw() + key.sign(start.encode() + digest))
+        return bytes(
+            key.public_key().public_bytes_raw() + key.sign(start.encode() + digest)
+        )
 
 
 def error_info(trailers: Any) -> ErrorInfo:

@@ -81,7 +81,9 @@ class LossyNodes:
         self.injected: list[Fault] = []  # The faults so far, other than PASS.
         self.calls: list[Call] = []
         self.silent = Event()  # Set when a response has been replaced by silence.
-        self.redirect: str | None = None  # A node that gets all new calls, without faults.
+        self.redirect: str | None = (
+            None  # A node that gets all new calls, without faults.
+        )
         self.epoch_offset = 0  # Callers see the nodes' recovery epoch plus this number.
         self.request_suffix: dict[str, bytes] = {}  # Appended to a method's requests.
         self._lock = Lock()
@@ -198,7 +200,9 @@ class Relay(grpc.GenericRpcHandler):
             metadata=nodes.translate(context.invocation_metadata(), to_caller=False),
         )
         abandoned = Event()
-        if not (context.add_callback(abandoned.set) and context.add_callback(call.cancel)):
+        if not (
+            context.add_callback(abandoned.set) and context.add_callback(call.cancel)
+        ):
             call.cancel()
             return
         try:

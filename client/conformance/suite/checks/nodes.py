@@ -53,7 +53,9 @@ def new_leader(trial: Trial) -> Steps:
     lossy.faults.clear()
     expect_ok(trial.driver.result(), "a deposit during the change of leader")
     trial.open(trial.leader_first())
-    expect_ok(trial.deposit("after"), "a deposit with a dead node as the first endpoint")
+    expect_ok(
+        trial.deposit("after"), "a deposit with a dead node as the first endpoint"
+    )
     trial.expect_bookings(2)
     trial.expect_feed_ends()
 
@@ -89,7 +91,9 @@ def superseded_nodes(trial: Trial) -> Steps:
     addresses = [node.address for node in trial.cluster.excluded]
     addresses += trial.cluster.addresses
     trial.open(addresses)
-    expect_ok(trial.deposit("superseded"), "a deposit with superseded nodes listed first")
+    expect_ok(
+        trial.deposit("superseded"), "a deposit with superseded nodes listed first"
+    )
     trial.open(addresses)
     expect_amount(trial.read_balance(), AMOUNT, "a read with superseded nodes first")
     trial.watch(addresses, more=1)

@@ -50,12 +50,16 @@ def restored_copy_feed(trial: Trial) -> Steps:
     trial.watch(lossy.addresses, more=1)
     lossy.redirect = copy.addresses[0]
     lossy.faults["WatchEvents"] = [Fault.BREAK]
-    expect_refusal(trial.reader.receive(), "OTHER_CLUSTER", "resuming a feed at the copy")
+    expect_refusal(
+        trial.reader.receive(), "OTHER_CLUSTER", "resuming a feed at the copy"
+    )
 
     # A new client does not know the cluster id. It has only its saved position.
     trial.open(copy.addresses)
     position = {"account_id": trial.account, "after_event": trial.events()[-1]}
     trial.driver.send("watch", **position, count=1)
-    expect_refusal(trial.driver.receive(), "POSITION_AHEAD", "a feed after the last event")
+    expect_refusal(
+        trial.driver.receive(), "POSITION_AHEAD", "a feed after the last event"
+    )
     listed = trial.driver.call("events", **position, page_size=100)
     expect_refusal(listed, "POSITION_AHEAD", "a list after the last event")

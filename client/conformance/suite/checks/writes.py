@@ -73,7 +73,9 @@ def lost_responses(trial: Trial) -> None:
     trial.open(lossy.addresses)
     expect_ok(trial.deposit("lost"), "a deposit whose first responses are lost")
     trial.expect_bookings(1)
-    require(not lossy.faults["Deposit"], "the client reported success without a response")
+    require(
+        not lossy.faults["Deposit"], "the client reported success without a response"
+    )
 
 
 def unknown_at_deadline(trial: Trial) -> None:
