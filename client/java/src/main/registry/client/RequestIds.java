@@ -23,6 +23,9 @@ import java.util.regex.Pattern;
  *
  * <p>A <em>key</em> is your own name for one write, such as {@code deposit/20260105-0017}. It has 1
  * to 200 characters without spaces. Threads and processes on one machine may share the file.
+ *
+ * <p>A request id belongs to the caller's TLS identity. If another identity repeats a key, the
+ * ledger executes the write again.
  */
 public final class RequestIds {
   private static final Pattern VALID_KEY = Pattern.compile("(?!#)[^\\p{Z}\\p{C}]{1,200}");
@@ -31,6 +34,9 @@ public final class RequestIds {
 
   /** The ledger forgets an id after 30 days. One day less allows for a wrong clock. */
   private static final Duration ID_LIFETIME = Duration.ofDays(29);
+
+  /** An id of this length is unique, even if a crash has cut off its end. */
+  private static final int RANDOM_ID_LENGTH = 32;
 
   /** A file lock belongs to the whole process, so the threads must take turns first. */
   private static final Object PROCESS_LOCK = new Object();
@@ -144,6 +150,13 @@ public final class RequestIds {
       }
     }
     readLength += start;
+    // An editor may have removed only the last line feed. That line's id may be in use.
+    Matcher rest = LINE.matcher(new String(added, start, added.length - start, StandardCharsets.UTF_8));
+    if (rest.matches() && rest.group(2).length() >= RANDOM_ID_LENGTH) {
+      file.seek(length);
+      file.write('\n');
+      return readNewLines(file);
+    }
     return start > 0;
   }
 

@@ -85,6 +85,14 @@ public final class RequestIdsTest {
   }
 
   @Test
+  public void idIsKeptIfOnlyItsLineFeedIsMissing() throws IOException {
+    String id = new RequestIds(file).idOf("key");
+    Files.writeString(file, Files.readString(file).strip());
+    new RequestIds(file).idOf("other");
+    assertEquals(id, new RequestIds(file).idOf("key"));
+  }
+
+  @Test
   public void fileThatAnotherProgramRewroteIsReadAgain() throws IOException {
     Files.writeString(file, "first id-1\n");
     RequestIds ids = new RequestIds(file);

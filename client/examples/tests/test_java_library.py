@@ -1,0 +1,48 @@
+"""The Java library's streams and signed chunks against real nodes."""
+
+import json
+import os
+from decimal import Decimal
+from pathlib import Path
+
+from suite.cluster import OFFICER, Cluster
+from suite.market import beijing_now
+from trading import EXAMPLES, TradingMarket, example, moved, run
+
+TRADES = 500
+
+
+def require_exchange_signatures(market: TradingMarket) -> None:
+    key = market.pki / "users" / "exchange-sh.signing.key"
+    created = json.loads(market.cluster.offline("signing", "new-key", "--out", key))
+    holder = ["--holder", "exchange/sh", "--public-key", created["public_key"]]
+    demand = ["--role", "exchange", "--from-date", f"{beijing_now():%Y-%m-%d}"]
+    for command in (["register", *holder], ["demand", *demand]):
+        market.approve(market.ctl(OFFICER, "signing", *command, "--document", "1"))
+
+
+def test_a_signed_day_with_immediate_trades_is_settled(tmp_path: Path) -> None:
+    # The program is compiled into the last folder of the class path, next to the examples.
+    classes = os.environ["CLASSPATH"].split(os.pathsep)[-1]
+    source = EXAMPLES.parent / "java/src/test/RealNodes.java"
+    run("javac", "-Xlint:all,-path", "-Werror", "-proc:none", "-d", classes, source)
+    with Cluster(Path(os.environ["REGISTRY_PROGRAMS"]), tmp_path) as cluster:
+        cluster.bootstrap()
+        market = TradingMarket(cluster)
+        market.populate()
+        pledge = market.pledge()
+        require_exchange_signatures(market)
+        date = market.next_day()
+        trades = market.trades(tmp_path / "day.csv", date, TRADES)
+        # With the leader last, every stream of writes is first refused by a follower.
+        leader = cluster.leader().address
+        nodes = ",".join(sorted(market.nodes, key=lambda node: node == leader))
+        arguments = (nodes, market.pki, date, trades, tmp_path / "ids", pledge)
+        output = run(*example("java", "real_nodes", *arguments))
+    assert output.splitlines() == [
+        "settled {UNKNOWN_ACCOUNT=1, ok=300}",
+        "DAY_STATE_CONFIRMED",
+        f"listed {TRADES}",
+        f"net {Decimal(moved(TRADES)[1]).scaleb(-2)}",
+        "verified {UNKNOWN_PLEDGE=1, ok=1}",
+    ]

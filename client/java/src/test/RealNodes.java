@@ -1,0 +1,77 @@
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import registry.client.Identity;
+import registry.client.Outcome;
+import registry.client.RegistryClient;
+import registry.client.RequestIds;
+import registry.client.TradingDay;
+import registry.v1.Cash.GetPaymentInstructionsRequest;
+import registry.v1.PledgeOuterClass.VerifyPledgeRequest;
+import registry.v1.Settlement.ConfirmClearingRequest;
+import registry.v1.Settlement.DayRequest;
+import registry.v1.Settlement.ListTradesReply;
+import registry.v1.Settlement.ListTradesRequest;
+import registry.v1.Settlement.OpenDayRequest;
+import registry.v1.Settlement.SettleTradeRequest;
+import registry.v1.Settlement.Trade;
+
+/**
+ * Makes the calls that neither the examples nor the conformance suite make, and prints the results.
+ * client/examples/tests/test_java_library.py runs it against real nodes.
+ *
+ * <pre>java RealNodes NODES PKI DATE TRADES IDS PLEDGE</pre>
+ */
+final class RealNodes {
+  /** More trades than one stream has in flight. */
+  private static final int IMMEDIATE_TRADES = 300;
+
+  public static void main(String[] args) throws IOException {
+    TradingDay day = new TradingDay(LocalDate.parse(args[2]), TradeFile.read(Path.of(args[3])));
+    String date = args[2];
+    RequestIds ids = new RequestIds(Path.of(args[4]));
+    try (RegistryClient exchange = connect(args, "exchange-sh");
+        RegistryClient officer = connect(args, "registry-officer-1");
+        RegistryClient bank = connect(args, "bank-102")) {
+      officer.settlement().openDay(OpenDayRequest.newBuilder().setDate(date).build());
+      List<Trade> immediate = new ArrayList<>(day.trades().subList(0, IMMEDIATE_TRADES));
+      immediate.add(1, immediate.get(0).toBuilder().setTradeNumber(999_999).setBuyerAccount(999_999).build());
+      List<SettleTradeRequest> requests =
+          immediate.stream().map(it -> SettleTradeRequest.newBuilder().setDate(date).setTrade(it).build()).toList();
+      System.out.println("settled " + count(exchange.trades().settle(requests)));
+
+      TradingDay chunked = new TradingDay(day.date(), day.trades().subList(IMMEDIATE_TRADES, day.trades().size()));
+      exchange.trades().submit(chunked, ids);
+      exchange.settlement().submitManifest(chunked.manifest());
+      officer.settlement().clearDay(DayRequest.newBuilder().setDate(date).build());
+      ConfirmClearingRequest confirmation =
+          ConfirmClearingRequest.newBuilder().setDate(date).setClearingSha256(day.clearingSha256()).build();
+      System.out.println(exchange.settlement().confirmClearing(confirmation).getDay().getState());
+      exchange.trades().deliver(day.date(), 0, results -> {});
+
+      ListTradesRequest list = ListTradesRequest.newBuilder().setDate(date).setPageSize(70).build();
+      System.out.println("listed " + officer.settlement().listTradesPages(list).items(ListTradesReply::getTradesList).count());
+      GetPaymentInstructionsRequest payments =
+          GetPaymentInstructionsRequest.newBuilder().setDate(date).setBankId(102).build();
+      System.out.println("net " + bank.getPaymentInstructions(payments).getNetYuan());
+      List<VerifyPledgeRequest> pledges =
+          Stream.of(Long.parseLong(args[5]), 999L).map(id -> VerifyPledgeRequest.newBuilder().setPledgeId(id).build()).toList();
+      System.out.println("verified " + count(bank.verifyPledges(pledges)));
+    }
+  }
+
+  private static RegistryClient connect(String[] args, String user) {
+    return RegistryClient.connect(List.of(args[0].split(",")), Identity.fromPki(Path.of(args[1]), user));
+  }
+
+  private static Map<String, Integer> count(List<? extends Outcome<?, ?>> outcomes) {
+    Map<String, Integer> counts = new TreeMap<>();
+    outcomes.forEach(it -> counts.merge(it.error() == null ? "ok" : it.error().reason(), 1, Integer::sum));
+    return counts;
+  }
+}
