@@ -14,6 +14,8 @@ FLAWS = {
     "float-amounts": Flaw("exact_amounts", "must report"),
     "rounds-amounts": Flaw("exact_amounts", "1.005 yuan must be refused"),
     "drops-reason": Flaw("rejection", "with UNKNOWN_ACCOUNT"),
+    "logs-to-stdout": Flaw("rejection", "is not a JSON object"),
+    "crashes": Flaw("rejection", "the driver exited during `open`"),
     "new-id-per-attempt": Flaw("lost_responses", "bookings, but must have 1"),
     "overload-is-final": Flaw("lost_responses", "must succeed"),
     "timeout-is-failure": Flaw("unknown_at_deadline", "must be `unknown`"),

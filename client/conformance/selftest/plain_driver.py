@@ -247,6 +247,10 @@ def main() -> None:
     client = None
     for line in sys.stdin:
         order, result = json.loads(line), {"outcome": "ok"}
+        if FLAW == "logs-to-stdout":
+            print("performing", order["op"], flush=True)
+        if FLAW == "crashes":
+            sys.exit(1)
         try:
             if order["op"] == "open":
                 for channel in client.channels.values() if client else ():

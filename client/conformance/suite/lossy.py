@@ -31,6 +31,7 @@ class Fault(Enum):
     BREAK = auto()  # UNAVAILABLE, as from a broken connection.
     SILENCE = auto()  # Nothing more, although the connection stays open.
     END = auto()  # The regular end of the stream.
+    SHUTDOWN = auto()  # The connection breaks, and all proxies refuse new connections.
     CANCEL = auto()
     INTERNAL = auto()
     DENY = auto()  # The refusal of a revoked TLS certificate.
@@ -121,11 +122,14 @@ class LossyNodes:
         return list(self._proxy_of.values())
 
     def close(self) -> None:
-        for stopped in [server.stop(grace=0) for server in self._servers]:
+        for stopped in self.stop_listening():
             stopped.wait()
         with self._lock:
             for channel in self._channels.values():
                 channel.close()
+
+    def stop_listening(self) -> list[Event]:
+        return [server.stop(grace=0) for server in self._servers]
 
     def next_fault(self, method: str) -> Fault:
         with self._lock:
@@ -212,6 +216,9 @@ class Relay(grpc.GenericRpcHandler):
                 fault = Fault.PASS if redirect else nodes.next_fault(method)
                 if fault in ERRORS:
                     abort(context, *ERRORS[fault])
+                if fault is Fault.SHUTDOWN:
+                    nodes.stop_listening()
+                    abandoned.wait()
                 if fault is Fault.SILENCE:
                     nodes.silent.set()
                     abandoned.wait()

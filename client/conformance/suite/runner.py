@@ -1,6 +1,6 @@
 """Runs a check for all clients concurrently, so that they share each fault."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Generator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -34,7 +34,7 @@ def run_check(check: Check, world: World, clients: list[Client]) -> dict[str, st
     """Returns the broken rule of each client that failed, by the client's name."""
     violations: dict[str, str] = {}
 
-    def steps(client: Client) -> Steps:
+    def steps(client: Client) -> Generator[Callable[[World], None], None, None]:
         client.driver.note(f"# check {check.__name__}")
         folder = client.folder / check.__name__
         trial = Trial(world, client.driver, client.reader, folder)
@@ -45,6 +45,7 @@ def run_check(check: Check, world: World, clients: list[Client]) -> dict[str, st
                 violations[client.name] = f"{violation}\nLog: {client.driver.log}"
                 client.kill()  # It may be in the middle of a request.
 
+    world.heal()
     running = [steps(client) for client in clients]
     pool = ThreadPoolExecutor(len(clients))
     try:
@@ -59,5 +60,7 @@ def run_check(check: Check, world: World, clients: list[Client]) -> dict[str, st
         raise
     finally:
         pool.shutdown()
-        world.heal()
+        for unfinished in running:
+            unfinished.close()
+        world.stop_extra_nodes()
     return violations

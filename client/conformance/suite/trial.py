@@ -99,15 +99,14 @@ class Trial:
         for timeout_s in (SHORT_CALL_TIMEOUT_S, 10, 30, LONG_CALL_TIMEOUT_S):
             lossy.faults["Deposit"], injected = list(faults), len(lossy.injected)
             self.open(lossy.addresses, timeout_s)
-            self.send_deposit(name)
-            result = self.driver.result()
+            result = self.deposit(name)
             # On a busy machine, the call can end before it has reached the leader.
             if len(lossy.injected) > injected:
                 return result
         raise Violation(f"the deposit never reached the leader: {result}")
 
     def await_fault(self, lossy: LossyNodes, driver: Driver, count: int = 1) -> None:
-        """Waits until `count` responses are lost, or the driver has something to say."""
+        """Waits until `count` responses are lost, or the driver has written a line."""
         try:
             wait_until(lambda: len(lossy.injected) >= count or driver.has_output(), "")
         except SuiteError:

@@ -52,11 +52,14 @@ class World:
     def start_superseded_nodes(self) -> None:
         self.cluster.start(self.cluster.excluded)
 
-    def heal(self) -> None:
-        """Ends every fault. A recovery cannot be undone."""
+    def stop_extra_nodes(self) -> None:
+        """Stops the superseded nodes and the restored copy."""
         for node in self.cluster.excluded + (self.copy.nodes if self.copy else []):
             node.kill()
         self.copy = None
+
+    def heal(self) -> None:
+        """Resumes paused nodes, restarts killed nodes, and waits for a quorum."""
         for node in self.cluster.nodes:
             if node.is_paused:
                 node.resume()

@@ -96,6 +96,7 @@ def unknown_after_refusal(trial: Trial) -> None:
         "denied": [Fault.BREAK, *always(Fault.DENY)],
         "no-quorum": [Fault.BREAK, *always(Fault.NO_QUORUM)],
         "internal": always(Fault.INTERNAL),
+        "unreachable": always(Fault.SHUTDOWN),
     }
     for name, faults in cases.items():
         result = trial.deposit_in_doubt(name, lossy, faults)
