@@ -41,7 +41,8 @@ final class Exchange {
 
   private static RegistryClient connect(String[] args, String user) {
     RegistryClient client =
-        RegistryClient.connect(List.of(args[0].split(",")), Identity.fromPki(Path.of(args[1]), user));
+        RegistryClient.connect(
+            List.of(args[0].split(",")), Identity.fromPki(Path.of(args[1]), user));
     // Ctrl-C, SIGTERM and SIGHUP run the shutdown hooks.
     Runtime.getRuntime().addShutdownHook(new Thread(() -> reportUnknownWrites(client)));
     return client;
@@ -57,15 +58,24 @@ final class Exchange {
   private static void settle(
       RegistryClient exchange, RegistryClient registry, RequestIds ids, TradingDay day) {
     String date = day.date().toString();
-    registry.settlement().openDay(OpenDayRequest.newBuilder().setDate(date).build(), ids, date + "/open");
+    registry
+        .settlement()
+        .openDay(OpenDayRequest.newBuilder().setDate(date).build(), ids, date + "/open");
     exchange.trades().submit(day, ids);
     exchange.settlement().submitManifest(day.manifest(), ids, date + "/manifest");
-    registry.settlement().clearDay(DayRequest.newBuilder().setDate(date).build(), ids, date + "/clear");
+    registry
+        .settlement()
+        .clearDay(DayRequest.newBuilder().setDate(date).build(), ids, date + "/clear");
     ConfirmClearingRequest confirmation =
-        ConfirmClearingRequest.newBuilder().setDate(date).setClearingSha256(day.clearingSha256()).build();
-    DayReply confirmed = exchange.settlement().confirmClearing(confirmation, ids, date + "/confirm");
+        ConfirmClearingRequest.newBuilder()
+            .setDate(date)
+            .setClearingSha256(day.clearingSha256())
+            .build();
+    DayReply confirmed =
+        exchange.settlement().confirmClearing(confirmation, ids, date + "/confirm");
     if (confirmed.getDay().getState() != DayState.DAY_STATE_CONFIRMED) {
-      throw new IllegalStateException(date + " is disputed: find the trades that differ, and amend them");
+      throw new IllegalStateException(
+          date + " is disputed: find the trades that differ, and amend them");
     }
   }
 
@@ -73,7 +83,9 @@ final class Exchange {
   private static void deliver(RegistryClient exchange, LocalDate date) {
     AtomicLong delivered = new AtomicLong();
     long trades =
-        exchange.trades().deliver(date, 0, reply -> reply.getResultsList().forEach(it -> count(it, delivered)));
+        exchange
+            .trades()
+            .deliver(date, 0, reply -> reply.getResultsList().forEach(it -> count(it, delivered)));
     System.out.printf("%s: %d of %d trades delivered%n", date, delivered.get(), trades);
   }
 
@@ -81,7 +93,8 @@ final class Exchange {
     switch (result.getStatus()) {
       case TRADE_STATUS_DELIVERED, TRADE_STATUS_RESERVE_COVERED -> delivered.incrementAndGet();
       default ->
-          System.out.printf("trade %d is not delivered: %s%n", result.getTradeNumber(), result.getReason());
+          System.out.printf(
+              "trade %d is not delivered: %s%n", result.getTradeNumber(), result.getReason());
     }
   }
 }

@@ -28,10 +28,13 @@ import registry.v1.EventOuterClass.ListEventsReply;
 import registry.v1.EventOuterClass.ListEventsRequest;
 import registry.v1.PledgeOuterClass.PledgeRequest;
 
-/** Lets the conformance suite drive the library. docs/integration/conformance.md has the protocol. */
+/**
+ * Lets the conformance suite drive the library. docs/integration/conformance.md has the protocol.
+ */
 final class ConformanceDriver {
   private static final Gson JSON = new Gson();
-  private static final PrintStream OUTPUT = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+  private static final PrintStream OUTPUT =
+      new PrintStream(System.out, true, StandardCharsets.UTF_8);
 
   private RegistryClient client;
   private RequestIds ids;
@@ -39,7 +42,8 @@ final class ConformanceDriver {
 
   public static void main(String[] args) throws IOException {
     ConformanceDriver driver = new ConformanceDriver();
-    BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    BufferedReader input =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       OUTPUT.println(JSON.toJson(driver.respond(JSON.fromJson(line, JsonObject.class))));
     }
@@ -88,7 +92,8 @@ final class ConformanceDriver {
     }
     ids = new RequestIds(path("state_dir").resolve("request-ids"));
     client =
-        RegistryClient.builder(List.of(JSON.fromJson(request.get("endpoints"), String[].class)), identity)
+        RegistryClient.builder(
+                List.of(JSON.fromJson(request.get("endpoints"), String[].class)), identity)
             .attemptTimeout(Duration.ofMillis(number("attempt_timeout_ms")))
             .callTimeout(Duration.ofMillis(number("call_timeout_ms")))
             .streamStallTimeout(Duration.ofMillis(Math.max(5_000, number("attempt_timeout_ms"))))
@@ -103,11 +108,13 @@ final class ConformanceDriver {
             .setBankId((int) number("bank_id"))
             .setAmountYuan(Yuan.format(Yuan.parse(text("amount_yuan"))))
             .build();
-    return available(client.cash().deposit(deposit, ids, text("payment")).getBalance().getAvailableYuan());
+    return available(
+        client.cash().deposit(deposit, ids, text("payment")).getBalance().getAvailableYuan());
   }
 
   private Map<String, Object> balance() {
-    GetAccountRequest query = GetAccountRequest.newBuilder().setAccountId(number("account_id")).build();
+    GetAccountRequest query =
+        GetAccountRequest.newBuilder().setAccountId(number("account_id")).build();
     return available(
         client.account().getAccount(query).getAccount().getCashList().stream()
             .filter(cash -> cash.getBankId() == number("bank_id"))
@@ -129,7 +136,12 @@ final class ConformanceDriver {
             .build();
     return Map.of(
         "events",
-        client.event().listEventsPages(query).items(ListEventsReply::getEventsList).map(Event::getEvent).toList());
+        client
+            .event()
+            .listEventsPages(query)
+            .items(ListEventsReply::getEventsList)
+            .map(Event::getEvent)
+            .toList());
   }
 
   private Map<String, Object> watch() {
@@ -147,7 +159,10 @@ final class ConformanceDriver {
 
   private Map<String, Object> acceptPledge() {
     PledgeRequest acceptance =
-        PledgeRequest.newBuilder().setPledgeId(number("pledge_id")).setVersion((int) number("version")).build();
+        PledgeRequest.newBuilder()
+            .setPledgeId(number("pledge_id"))
+            .setVersion((int) number("version"))
+            .build();
     client.pledge().acceptPledge(acceptance, ids, text("payment"));
     return Map.of();
   }

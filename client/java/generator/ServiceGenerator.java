@@ -29,7 +29,8 @@ final class ServiceGenerator {
       Set.of("BackupService", "ClusterService", "RecoveryService");
 
   private static final String READ_NAME = "(Get|List|Find|Verify)[A-Z].*";
-  private static final String HEADER = "// Generated from the protos. Do not edit.\npackage registry.client;\n\n";
+  private static final String HEADER =
+      "// Generated from the protos. Do not edit.\npackage registry.client;\n\n";
 
   private static final String SERVICE =
       """
@@ -122,7 +123,8 @@ final class ServiceGenerator {
     for (FileDescriptorProto file : files) {
       for (DescriptorProto message : file.getMessageTypeList()) {
         String javaName = "registry.v1." + outerClass(file) + "." + message.getName();
-        List<String> fields = message.getFieldList().stream().map(FieldDescriptorProto::getName).toList();
+        List<String> fields =
+            message.getFieldList().stream().map(FieldDescriptorProto::getName).toList();
         messages.put(".registry.v1." + message.getName(), new MessageType(javaName, fields));
       }
     }
@@ -132,7 +134,8 @@ final class ServiceGenerator {
         String service = file.getService(index).getName();
         if (!OPERATOR_SERVICES.contains(service)) {
           String name = service.replaceFirst("Service$", "");
-          Files.writeString(folder.resolve(name + "Client.java"), HEADER + service(file, index, name));
+          Files.writeString(
+              folder.resolve(name + "Client.java"), HEADER + service(file, index, name));
           accessors.append(ACCESSOR.formatted(name, lowerFirst(name)));
         }
       }
@@ -148,7 +151,8 @@ final class ServiceGenerator {
       MethodDescriptorProto method = service.getMethod(at);
       // Each stream has its own rule for resuming, so its method is written by hand.
       if (!method.getClientStreaming() && !method.getServerStreaming()) {
-        List<Integer> path = List.of(services, index, ServiceDescriptorProto.METHOD_FIELD_NUMBER, at);
+        List<Integer> path =
+            List.of(services, index, ServiceDescriptorProto.METHOD_FIELD_NUMBER, at);
         methods.append(method(service.getName(), method, comment(file, path)));
       }
     }
@@ -163,12 +167,17 @@ final class ServiceGenerator {
     if (request.fields().contains("request_id")) {
       template = WRITE;
     } else if (name.matches(READ_NAME)) {
-      boolean hasPages = request.fields().stream().anyMatch(it -> response.fields().contains("next_" + it));
+      boolean hasPages =
+          request.fields().stream().anyMatch(it -> response.fields().contains("next_" + it));
       template = hasPages ? READ + PAGES : READ;
     } else {
       throw new IllegalArgumentException(
-          service + "/" + name + " is neither a read nor a write: give its request a request_id, "
-              + "or make its name match " + READ_NAME);
+          service
+              + "/"
+              + name
+              + " is neither a read nor a write: give its request a request_id, "
+              + "or make its name match "
+              + READ_NAME);
     }
     String descriptor = "registry.v1." + service + "Grpc.get" + name + "Method()";
     return template.formatted(
@@ -184,7 +193,9 @@ final class ServiceGenerator {
     boolean isTaken =
         file.getServiceList().stream().anyMatch(it -> it.getName().equals(name))
             || file.getEnumTypeList().stream().anyMatch(it -> it.getName().equals(name))
-            || file.getMessageTypeList().stream().flatMap(ServiceGenerator::typeNames).anyMatch(name::equals);
+            || file.getMessageTypeList().stream()
+                .flatMap(ServiceGenerator::typeNames)
+                .anyMatch(name::equals);
     return isTaken ? name + "OuterClass" : name;
   }
 

@@ -40,38 +40,55 @@ final class RealNodes {
         RegistryClient bank = connect(args, "bank-102")) {
       officer.settlement().openDay(OpenDayRequest.newBuilder().setDate(date).build());
       List<Trade> immediate = new ArrayList<>(day.trades().subList(0, IMMEDIATE_TRADES));
-      immediate.add(1, immediate.get(0).toBuilder().setTradeNumber(999_999).setBuyerAccount(999_999).build());
+      immediate.add(
+          1, immediate.get(0).toBuilder().setTradeNumber(999_999).setBuyerAccount(999_999).build());
       List<SettleTradeRequest> requests =
-          immediate.stream().map(it -> SettleTradeRequest.newBuilder().setDate(date).setTrade(it).build()).toList();
+          immediate.stream()
+              .map(it -> SettleTradeRequest.newBuilder().setDate(date).setTrade(it).build())
+              .toList();
       System.out.println("settled " + count(exchange.trades().settle(requests)));
 
-      TradingDay chunked = new TradingDay(day.date(), day.trades().subList(IMMEDIATE_TRADES, day.trades().size()));
+      TradingDay chunked =
+          new TradingDay(day.date(), day.trades().subList(IMMEDIATE_TRADES, day.trades().size()));
       exchange.trades().submit(chunked, ids);
       exchange.settlement().submitManifest(chunked.manifest());
       officer.settlement().clearDay(DayRequest.newBuilder().setDate(date).build());
       ConfirmClearingRequest confirmation =
-          ConfirmClearingRequest.newBuilder().setDate(date).setClearingSha256(day.clearingSha256()).build();
+          ConfirmClearingRequest.newBuilder()
+              .setDate(date)
+              .setClearingSha256(day.clearingSha256())
+              .build();
       System.out.println(exchange.settlement().confirmClearing(confirmation).getDay().getState());
       exchange.trades().deliver(day.date(), 0, results -> {});
 
       ListTradesRequest list = ListTradesRequest.newBuilder().setDate(date).setPageSize(70).build();
-      System.out.println("listed " + officer.settlement().listTradesPages(list).items(ListTradesReply::getTradesList).count());
+      System.out.println(
+          "listed "
+              + officer
+                  .settlement()
+                  .listTradesPages(list)
+                  .items(ListTradesReply::getTradesList)
+                  .count());
       GetPaymentInstructionsRequest payments =
           GetPaymentInstructionsRequest.newBuilder().setDate(date).setBankId(102).build();
       System.out.println("net " + bank.getPaymentInstructions(payments).getNetYuan());
       List<VerifyPledgeRequest> pledges =
-          Stream.of(Long.parseLong(args[5]), 999L).map(id -> VerifyPledgeRequest.newBuilder().setPledgeId(id).build()).toList();
+          Stream.of(Long.parseLong(args[5]), 999L)
+              .map(id -> VerifyPledgeRequest.newBuilder().setPledgeId(id).build())
+              .toList();
       System.out.println("verified " + count(bank.verifyPledges(pledges)));
     }
   }
 
   private static RegistryClient connect(String[] args, String user) {
-    return RegistryClient.connect(List.of(args[0].split(",")), Identity.fromPki(Path.of(args[1]), user));
+    return RegistryClient.connect(
+        List.of(args[0].split(",")), Identity.fromPki(Path.of(args[1]), user));
   }
 
   private static Map<String, Integer> count(List<? extends Outcome<?, ?>> outcomes) {
     Map<String, Integer> counts = new TreeMap<>();
-    outcomes.forEach(it -> counts.merge(it.error() == null ? "ok" : it.error().reason(), 1, Integer::sum));
+    outcomes.forEach(
+        it -> counts.merge(it.error() == null ? "ok" : it.error().reason(), 1, Integer::sum));
     return counts;
   }
 }

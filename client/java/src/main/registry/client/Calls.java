@@ -125,7 +125,9 @@ final class Calls {
       if (nodes.clusterId().isEmpty()) {
         read(
             ProofServiceGrpc.getListPoliciesMethod(),
-            ListPoliciesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE_OK).build());
+            ListPoliciesRequest.newBuilder()
+                .setConsistency(Consistency.CONSISTENCY_STALE_OK)
+                .build());
       }
       if (nodes.clusterId().isEmpty()) {
         throw new InvalidResponseException("cannot sign: the node did not report its cluster id");
@@ -145,7 +147,8 @@ final class Calls {
       MethodDescriptor<Q, A> method, Q request, String id, boolean wasUsed, Metadata headers) {
     track(id);
     try {
-      return single(retries(method, Route.LEADER).asWrite(id, wasUsed).withHeaders(headers), request);
+      return single(
+          retries(method, Route.LEADER).asWrite(id, wasUsed).withHeaders(headers), request);
     } finally {
       untrack(id);
     }
@@ -226,7 +229,9 @@ final class Calls {
   }
 
   static <Q extends Message> Q identified(Q request) {
-    return requestId(request).isEmpty() ? withRequestId(request, UUID.randomUUID().toString()) : request;
+    return requestId(request).isEmpty()
+        ? withRequestId(request, UUID.randomUUID().toString())
+        : request;
   }
 
   private static String requestId(Message request) {

@@ -36,11 +36,13 @@ record Failure(Status status, String reason, Map<String, String> metadata, boole
       Pattern.compile("HTTP/2 error code|HTTP status code|invalid content-type");
 
   private static final Pattern PERMANENT_TLS_ALERT =
-      Pattern.compile("(?i)certificate|unknown.ca|handshake.failure|decrypt.error|protocol.version");
+      Pattern.compile(
+          "(?i)certificate|unknown.ca|handshake.failure|decrypt.error|protocol.version");
 
   static Failure of(Status status, Metadata trailers, boolean wasSent) {
     byte[] details = trailers.get(DETAILS);
-    return parse(status, details == null ? ByteString.EMPTY : ByteString.copyFrom(details), wasSent);
+    return parse(
+        status, details == null ? ByteString.EMPTY : ByteString.copyFrom(details), wasSent);
   }
 
   /** Returns the failure of one item of a stream. */
@@ -98,8 +100,15 @@ record Failure(Status status, String reason, Map<String, String> metadata, boole
       // Without a reason code, RESOURCE_EXHAUSTED comes from a GOAWAY frame or from a proxy.
       case RESOURCE_EXHAUSTED -> !reason.isEmpty() && !reason.equals("OVERLOADED");
       // A node's gRPC library gives no reason code for an unknown call or an oversized request.
-      case UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT, NOT_FOUND, ALREADY_EXISTS,
-          FAILED_PRECONDITION, OUT_OF_RANGE, UNIMPLEMENTED -> !isFromTransport();
+      case UNAUTHENTICATED,
+          PERMISSION_DENIED,
+          INVALID_ARGUMENT,
+          NOT_FOUND,
+          ALREADY_EXISTS,
+          FAILED_PRECONDITION,
+          OUT_OF_RANGE,
+          UNIMPLEMENTED ->
+          !isFromTransport();
       default -> false;
     };
   }
@@ -115,7 +124,9 @@ record Failure(Status status, String reason, Map<String, String> metadata, boole
     return wasSent && !isRefused;
   }
 
-  /** Returns whether this rejection proves that no earlier attempt with this content was applied. */
+  /**
+   * Returns whether this rejection proves that no earlier attempt with this content was applied.
+   */
   boolean decidesEarlierAttempts() {
     boolean isMalformed =
         status.getCode() == Status.Code.INVALID_ARGUMENT

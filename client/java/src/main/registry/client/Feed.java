@@ -31,8 +31,10 @@ public final class Feed implements AutoCloseable {
     if (!after.clusterId().isEmpty()) {
       headers.put(Nodes.CLUSTER_ID, after.clusterId());
     }
-    Retries<Q, WatchEventsReply> retries = calls.retries(method, Nodes.Route.ANY).withHeaders(headers);
-    stream = new ResumableStream<>(retries, () -> requestAfter.apply(position.event()), () -> false);
+    Retries<Q, WatchEventsReply> retries =
+        calls.retries(method, Nodes.Route.ANY).withHeaders(headers);
+    stream =
+        new ResumableStream<>(retries, () -> requestAfter.apply(position.event()), () -> false);
   }
 
   /**
@@ -41,8 +43,8 @@ public final class Feed implements AutoCloseable {
    *
    * @throws UnavailableException if no node serves the feed within the call timeout. You may call
    *     this method again, and the feed then resumes.
-   * @throws RejectedException with the reason {@code OTHER_CLUSTER} or {@code POSITION_AHEAD} if the
-   *     registry was restored from a backup. A person must then reconcile the lost events.
+   * @throws RejectedException with the reason {@code OTHER_CLUSTER} or {@code POSITION_AHEAD} if
+   *     the registry was restored from a backup. A person must then reconcile the lost events.
    * @throws InvalidResponseException if a node skipped or repeated an event. The feed is closed.
    */
   public WatchEventsReply next() {

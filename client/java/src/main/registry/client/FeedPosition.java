@@ -15,7 +15,7 @@ public record FeedPosition(String clusterId, long event) {
   public FeedPosition {
     if (event < 0 || !clusterId.matches("[ -~]*")) {
       throw new IllegalArgumentException(
-          "a feed position needs an event number of at least 0 and a cluster id in printable ASCII");
+          "the event number must not be negative, and the cluster id must be printable ASCII");
     }
   }
 }

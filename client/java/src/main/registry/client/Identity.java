@@ -62,9 +62,13 @@ public final class Identity {
     Path users = folder.resolve("users");
     Identity identity =
         fromFiles(
-            folder.resolve("client-ca.pem"), users.resolve(user + ".pem"), users.resolve(user + ".key"));
+            folder.resolve("client-ca.pem"),
+            users.resolve(user + ".pem"),
+            users.resolve(user + ".key"));
     Path signingKey = users.resolve(user + ".signing.key");
-    return Files.exists(signingKey) ? identity.signingWith(RequestSigner.fromFile(signingKey)) : identity;
+    return Files.exists(signingKey)
+        ? identity.signingWith(RequestSigner.fromFile(signingKey))
+        : identity;
   }
 
   /** Reads the CA certificates, the caller's TLS certificate and its PKCS #8 key from PEM files. */
@@ -77,7 +81,8 @@ public final class Identity {
                 new ByteArrayInputStream(PemFiles.encode("CERTIFICATE", chain)),
                 new ByteArrayInputStream(PemFiles.encode("PRIVATE KEY", keys.subList(0, 1))));
     String description = "CA certificate " + ca + " and TLS certificate " + certificate;
-    return new Identity(description, authorities(ca), parse(certificate, chain), key, List.of(), null);
+    return new Identity(
+        description, authorities(ca), parse(certificate, chain), key, List.of(), null);
   }
 
   /** Takes the caller's TLS certificate and key from key managers, for example of a key store. */
@@ -97,10 +102,12 @@ public final class Identity {
     try {
       CertificateFactory factory = CertificateFactory.getInstance("X.509");
       for (byte[] encoding : encodings) {
-        certificates.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(encoding)));
+        certificates.add(
+            (X509Certificate) factory.generateCertificate(new ByteArrayInputStream(encoding)));
       }
     } catch (CertificateException damaged) {
-      throw new SetupException(file + " has a damaged certificate: " + damaged.getMessage(), damaged);
+      throw new SetupException(
+          file + " has a damaged certificate: " + damaged.getMessage(), damaged);
     }
     return certificates;
   }

@@ -51,9 +51,13 @@ final class NodeTrust extends X509ExtendedTrustManager {
     for (byte[] encoding : encodings) {
       X509CRL list;
       try {
-        list = (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(new ByteArrayInputStream(encoding));
+        list =
+            (X509CRL)
+                CertificateFactory.getInstance("X.509")
+                    .generateCRL(new ByteArrayInputStream(encoding));
       } catch (GeneralSecurityException damaged) {
-        throw new SetupException(file + " is not a revocation list: " + damaged.getMessage(), damaged);
+        throw new SetupException(
+            file + " is not a revocation list: " + damaged.getMessage(), damaged);
       }
       if (signers.stream().noneMatch(signer -> hasSigned(signer, list))) {
         throw new SetupException(
@@ -92,14 +96,17 @@ final class NodeTrust extends X509ExtendedTrustManager {
     // A node need not send an issuing CA that is in the CA file, but that CA can be revoked too.
     List<X509Certificate> certificates = new ArrayList<>(List.of(chain));
     for (X509Certificate authority : getAcceptedIssuers()) {
-      if (authority.getSubjectX500Principal().equals(chain[chain.length - 1].getIssuerX500Principal())) {
+      if (authority
+          .getSubjectX500Principal()
+          .equals(chain[chain.length - 1].getIssuerX500Principal())) {
         certificates.add(authority);
       }
     }
     for (X509Certificate certificate : certificates) {
       if (revocationLists.stream().anyMatch(list -> list.isRevoked(certificate))) {
         throw new CertificateException(
-            "the certificate of " + certificate.getSubjectX500Principal()
+            "the certificate of "
+                + certificate.getSubjectX500Principal()
                 + " is revoked: tell the registry's operators");
       }
     }

@@ -83,7 +83,8 @@ final class Nodes {
     return address -> {
       URI uri = URI.create("//" + address);
       try {
-        return Grpc.newChannelBuilderForAddress(uri.getHost(), uri.getPort(), identity.credentials())
+        return Grpc.newChannelBuilderForAddress(
+                uri.getHost(), uri.getPort(), identity.credentials())
             .overrideAuthority(serverName)
             .disableRetry()
             .keepAliveTime(KEEPALIVE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)

@@ -31,7 +31,9 @@ public final class Pages<A extends Message> implements Iterable<A> {
     this.fetch = request -> withoutGap(request, calls.read(method, (Q) request));
   }
 
-  /** Returns the items of all pages, as in {@code pages.items(ListPledgesReply::getPledgesList)}. */
+  /**
+   * Returns the items of all pages, as in {@code pages.items(ListPledgesReply::getPledgesList)}.
+   */
   public <T> Stream<T> items(Function<A, List<T>> itemsOfPage) {
     return StreamSupport.stream(spliterator(), false).flatMap(itemsOfPage.andThen(List::stream));
   }
@@ -95,10 +97,12 @@ public final class Pages<A extends Message> implements Iterable<A> {
       return page;
     }
     Feed.lastInOrder(reply.getEventsList(), events.getAfterEvent());
-    if (!events.getFilter().equals(EventFilter.getDefaultInstance()) || reply.getEventsCount() == 0) {
+    if (!events.getFilter().equals(EventFilter.getDefaultInstance())
+        || reply.getEventsCount() == 0) {
       return page;
     }
-    long first = events.getAfterLogIndex() > 0 ? reply.getEvents(0).getEvent() : events.getAfterEvent() + 1;
+    long first =
+        events.getAfterLogIndex() > 0 ? reply.getEvents(0).getEvent() : events.getAfterEvent() + 1;
     int count = 0;
     while (count < reply.getEventsCount() && reply.getEvents(count).getEvent() == first + count) {
       count++;

@@ -18,7 +18,8 @@ final class PaymentInstructions {
             calls.retries(CashServiceGrpc.getGetPaymentInstructionsMethod(), Nodes.Route.ANY),
             request,
             PaymentInstructions::isComplete);
-    GetPaymentInstructionsReply.Builder joined = parts.get(parts.size() - 1).toBuilder().clearLines();
+    GetPaymentInstructionsReply.Builder joined =
+        parts.get(parts.size() - 1).toBuilder().clearLines();
     parts.forEach(part -> joined.addAllLines(part.getLinesList()));
     GetPaymentInstructionsReply instructions = joined.build();
     if (!isConsistent(instructions)) {

@@ -29,10 +29,16 @@ final class PemFiles {
 
   /** Returns the content of every section with this label. The text must have at least one. */
   static List<byte[]> sections(Path file, String text, String label) {
-    Pattern section = Pattern.compile("-----BEGIN " + label + "-----([^-]*)-----END " + label + "-----");
+    Pattern section =
+        Pattern.compile("-----BEGIN " + label + "-----([^-]*)-----END " + label + "-----");
     List<byte[]> found;
     try {
-      found = section.matcher(text).results().map(it -> Base64.getMimeDecoder().decode(it.group(1))).toList();
+      found =
+          section
+              .matcher(text)
+              .results()
+              .map(it -> Base64.getMimeDecoder().decode(it.group(1)))
+              .toList();
     } catch (IllegalArgumentException damaged) {
       throw new SetupException(file + " has a damaged PEM section " + label, damaged);
     }

@@ -97,7 +97,8 @@ final class Pipeline<Q, I, A> {
       return null;
     }
     if (item.refusal() == null) {
-      throw new InvalidResponseException(retries.name() + ": a response does not match its request");
+      throw new InvalidResponseException(
+          retries.name() + ": a response does not match its request");
     }
     Failure failure = Failure.of(item.refusal());
     if (!failure.isFinal()) {

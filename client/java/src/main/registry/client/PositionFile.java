@@ -29,7 +29,8 @@ public final class PositionFile {
     try {
       return new FeedPosition(read(clusterFile, ""), Long.parseLong(read(eventFile, "0")));
     } catch (IOException | IllegalArgumentException error) {
-      throw new SetupException("cannot read the feed's position in " + eventFile + ": " + error, error);
+      throw new SetupException(
+          "cannot read the feed's position in " + eventFile + ": " + error, error);
     }
   }
 
@@ -58,7 +59,8 @@ public final class PositionFile {
       DurableFiles.replace(eventFile, Long.toString(position.event()));
       saved = position;
     } catch (IOException error) {
-      throw new SetupException("cannot save the feed's position in " + eventFile + ": " + error, error);
+      throw new SetupException(
+          "cannot save the feed's position in " + eventFile + ": " + error, error);
     }
   }
 }

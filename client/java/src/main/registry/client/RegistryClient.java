@@ -92,8 +92,9 @@ public final class RegistryClient extends Services implements AutoCloseable {
   }
 
   /**
-   * Follows any endless stream whose call is named {@code Watch...}. Each time the stream is opened,
-   * {@code request} must return a request that resumes after the last response that you received.
+   * Follows any endless stream whose call is named {@code Watch...}. Each time the stream is
+   * opened, {@code request} must return a request that resumes after the last response that you
+   * received.
    */
   public <Q, A> ResumableStream<A> watch(MethodDescriptor<Q, A> method, Supplier<Q> request) {
     if (method.getType() != MethodDescriptor.MethodType.SERVER_STREAMING
@@ -244,7 +245,8 @@ public final class RegistryClient extends Services implements AutoCloseable {
     }
 
     RegistryClient build(Function<String, ManagedChannel> dialler) {
-      Timeouts timeouts = new Timeouts(callTimeout, attemptTimeout, connectTimeout, streamStallTimeout);
+      Timeouts timeouts =
+          new Timeouts(callTimeout, attemptTimeout, connectTimeout, streamStallTimeout);
       Nodes nodes = new Nodes(endpoints, learnsNodes, clusterId, dialler);
       return new RegistryClient(new Calls(nodes, timeouts, identity), serverName);
     }

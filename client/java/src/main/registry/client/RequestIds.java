@@ -72,10 +72,13 @@ public final class RequestIds {
     Id id = update(key, stored -> stored == null);
     Matcher dated = DATED_ID.matcher(id.value());
     if (dated.matches()
-        && Instant.ofEpochSecond(Long.parseLong(dated.group(1))).plus(ID_LIFETIME).isBefore(Instant.now())) {
+        && Instant.ofEpochSecond(Long.parseLong(dated.group(1)))
+            .plus(ID_LIFETIME)
+            .isBefore(Instant.now())) {
       throw new SetupException(
-          ("the request id %s of %s is more than 29 days old, so the ledger could execute it again. "
-                  + "Check in the journal whether it was booked. Only if it was not, use a new key")
+          ("the request id %s of %s is more than 29 days old, so the ledger could execute it "
+                  + "again. Check in the journal whether it was booked. Use a new key only if it "
+                  + "was not booked")
               .formatted(id.value(), key));
     }
     return id;
@@ -92,7 +95,9 @@ public final class RequestIds {
   private Id update(String key, Predicate<String> needsNewId) {
     if (!VALID_KEY.matcher(key).matches()) {
       throw new IllegalArgumentException(
-          "the key \"" + key + "\" must have 1 to 200 characters, without spaces, control characters "
+          "the key \""
+              + key
+              + "\" must have 1 to 200 characters, without spaces, control characters "
               + "or a leading #");
     }
     synchronized (PROCESS_LOCK) {
@@ -123,14 +128,19 @@ public final class RequestIds {
   }
 
   private static String newId() {
-    return "t" + Instant.now().getEpochSecond() + "-" + UUID.randomUUID().toString().replace("-", "");
+    return "t"
+        + Instant.now().getEpochSecond()
+        + "-"
+        + UUID.randomUUID().toString().replace("-", "");
   }
 
   private FileChannel openLockFile() throws IOException {
     // Two names of one file must lead to the same lock.
     Path real = Files.exists(path) ? path.toRealPath() : path;
     return FileChannel.open(
-        DurableFiles.withSuffix(real, ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        DurableFiles.withSuffix(real, ".lock"),
+        StandardOpenOption.CREATE,
+        StandardOpenOption.WRITE);
   }
 
   /** Reads the complete lines that were added since the last call, and returns whether any were. */
@@ -151,7 +161,8 @@ public final class RequestIds {
     }
     readLength += start;
     // An editor may have removed only the last line feed. That line's id may be in use.
-    Matcher rest = LINE.matcher(new String(added, start, added.length - start, StandardCharsets.UTF_8));
+    Matcher rest =
+        LINE.matcher(new String(added, start, added.length - start, StandardCharsets.UTF_8));
     if (rest.matches() && rest.group(2).length() >= RANDOM_ID_LENGTH) {
       file.seek(length);
       file.write('\n');
@@ -165,7 +176,9 @@ public final class RequestIds {
     Matcher fields = LINE.matcher(line.replace("\uFEFF", ""));
     if (!fields.matches()) {
       throw new IOException(
-          "line " + lineCount + " is damaged, or a newer release wrote it. Do not delete the file, "
+          "line "
+              + lineCount
+              + " is damaged, or a newer release wrote it. Do not delete the file, "
               + "because a write that gets a new id can be booked twice");
     }
     ids.put(fields.group(1), fields.group(2));

@@ -84,12 +84,14 @@ public final class RequestSigner {
     String text = PemFiles.text(file);
     if (text.split("-----BEGIN", 2)[0].contains("pkcs11-key-")) {
       throw new SetupException(
-          file + " refers to a hardware module: use Identity.fromFiles, and pass the module's keys "
+          file
+              + " refers to a hardware module: use Identity.fromFiles, and pass the module's keys "
               + "to RequestSigner.of");
     }
     byte[] encoded = PemFiles.sections(file, text, "PRIVATE KEY").get(0);
     try {
-      PrivateKey key = KeyFactory.getInstance(ALGORITHM).generatePrivate(new PKCS8EncodedKeySpec(encoded));
+      PrivateKey key =
+          KeyFactory.getInstance(ALGORITHM).generatePrivate(new PKCS8EncodedKeySpec(encoded));
       return of(pairOfSeed(((EdECPrivateKey) key).getBytes().orElseThrow()));
     } catch (GeneralSecurityException other) {
       throw new SetupException(file + " is not an Ed25519 private key", other);
@@ -125,7 +127,8 @@ public final class RequestSigner {
   /** Returns the public key followed by the signature. */
   byte[] sign(String clusterId, int operation, byte[] request) {
     ByteArrayOutputStream message = new ByteArrayOutputStream();
-    message.writeBytes(("twin-city-registry/request/v1\n" + clusterId + "\n").getBytes(StandardCharsets.UTF_8));
+    message.writeBytes(
+        ("twin-city-registry/request/v1\n" + clusterId + "\n").getBytes(StandardCharsets.UTF_8));
     message.writeBytes(new Digest().int32(operation).bytes(request).finish().toByteArray());
     try {
       ByteArrayOutputStream signed = new ByteArrayOutputStream();
@@ -140,7 +143,9 @@ public final class RequestSigner {
 
   private byte[] signAndCheck(byte[] message) throws GeneralSecurityException {
     Signature signing =
-        provider == null ? Signature.getInstance(ALGORITHM) : Signature.getInstance(ALGORITHM, provider);
+        provider == null
+            ? Signature.getInstance(ALGORITHM)
+            : Signature.getInstance(ALGORITHM, provider);
     signing.initSign(privateKey);
     signing.update(message);
     byte[] signature = signing.sign();

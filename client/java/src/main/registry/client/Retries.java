@@ -184,7 +184,8 @@ final class Retries<Q, A> {
       return;
     }
     // A node that was only slow to connect may still accept the TLS certificate.
-    boolean noneConnects = !anyFailure(it -> it.wasSent() || it.isTimeout() || !it.reason().isEmpty());
+    boolean noneConnects =
+        !anyFailure(it -> it.wasSent() || it.isTimeout() || !it.reason().isEmpty());
     if (noneConnects && anyFailure(Failure::isCertificateRefused)) {
       String why = "no node can be reached with " + identity.get() + ": " + describeFailures();
       throw isUnknown() ? giveUp(why) : new SetupException(name() + ": " + why);

@@ -75,7 +75,10 @@ public final class TradeStreams {
     byte[] signature =
         calls.sign(signer, method, RequestSigner.SUBMIT_TRADES, chunk.toByteArray(), id, wasUsed);
     SignedTrades signed =
-        SignedTrades.newBuilder().setRequest(request).setSignature(ByteString.copyFrom(signature)).build();
+        SignedTrades.newBuilder()
+            .setRequest(request)
+            .setSignature(ByteString.copyFrom(signature))
+            .build();
     return calls.send(method, signed, id, wasUsed, new Metadata());
   }
 
@@ -92,7 +95,9 @@ public final class TradeStreams {
         DeliverDayRequest.newBuilder().setDate(date.toString()).setAfterSequence(afterSequence);
     try (ResumableStream<DeliverDayReply> stream =
         new ResumableStream<>(
-            calls.retries(SettlementServiceGrpc.getDeliverDayMethod(), Route.LEADER).asWrite("", false),
+            calls
+                .retries(SettlementServiceGrpc.getDeliverDayMethod(), Route.LEADER)
+                .asWrite("", false),
             request::build,
             () -> last.get() != null && request.getAfterSequence() >= last.get().getTradeCount())) {
       for (DeliverDayReply reply = stream.next(); reply != null; reply = stream.next()) {
@@ -100,7 +105,9 @@ public final class TradeStreams {
           throw new InvalidResponseException(
               "DeliverDay: %d results that end at sequence %d cannot follow sequence %d"
                   .formatted(
-                      reply.getResultsCount(), reply.getThroughSequence(), request.getAfterSequence()));
+                      reply.getResultsCount(),
+                      reply.getThroughSequence(),
+                      request.getAfterSequence()));
         }
         request.setAfterSequence(reply.getThroughSequence());
         last.set(reply);
@@ -115,9 +122,11 @@ public final class TradeStreams {
    * Each trade succeeds or fails independently, so check every outcome. A retried trade can be
    * settled after a later trade of the list.
    *
-   * <p>A request with an empty id gets a random id. To survive a crash, set ids that you have stored.
+   * <p>A request with an empty id gets a random id. To survive a crash, set ids that you have
+   * stored.
    */
-  public List<Outcome<SettleTradeRequest, SettleTradeReply>> settle(List<SettleTradeRequest> trades) {
+  public List<Outcome<SettleTradeRequest, SettleTradeReply>> settle(
+      List<SettleTradeRequest> trades) {
     List<SettleTradeRequest> requests = trades.stream().map(Calls::identified).toList();
     requests.forEach(request -> calls.track(request.getRequestId()));
     try {

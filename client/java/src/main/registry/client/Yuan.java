@@ -15,8 +15,8 @@ public final class Yuan {
   /**
    * Parses an amount such as {@code "43.06"}. The result has two decimals.
    *
-   * @throws IllegalArgumentException if the text is not an amount. An empty field is not 0: the node
-   *     leaves a field empty when it withholds the amount or does not have it.
+   * @throws IllegalArgumentException if the text is not an amount. An empty field is not 0: the
+   *     node leaves a field empty when it withholds the amount or does not have it.
    */
   public static BigDecimal parse(String yuan) {
     if (!DECIMAL.matcher(yuan).matches()) {

@@ -44,7 +44,8 @@ public final class AmountsTest {
             .setTradedAtMs(1_639_620_000_000L);
     TradingDay day =
         new TradingDay(
-            LocalDate.of(2021, 12, 16), List.of(trade.setTradeNumber(1).build(), trade.setTradeNumber(2).build()));
+            LocalDate.of(2021, 12, 16),
+            List.of(trade.setTradeNumber(1).build(), trade.setTradeNumber(2).build()));
     SubmitManifestRequest manifest = day.manifest();
     assertEquals("8612.00", manifest.getAmountYuan());
     assertEquals(

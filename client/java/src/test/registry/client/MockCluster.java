@@ -37,7 +37,8 @@ final class MockCluster extends ExternalResource {
   /** Longer than any test, so that a busy machine causes no timeout. */
   static final Duration LONG_TIMEOUT = Duration.ofMinutes(5);
 
-  record Request(String node, Message message, Metadata headers, ServerCall<Message, Message> call) {}
+  record Request(
+      String node, Message message, Metadata headers, ServerCall<Message, Message> call) {}
 
   interface Step extends Consumer<Request> {
     default Step then(Step next) {
@@ -98,7 +99,9 @@ final class MockCluster extends ExternalResource {
               Request request = new Request(node, message, headers, call);
               requests.add(request);
               Step step = steps.poll();
-              (step == null ? refuse(Status.FAILED_PRECONDITION, "UNSCRIPTED", "log_index", "1") : step)
+              (step == null
+                      ? refuse(Status.FAILED_PRECONDITION, "UNSCRIPTED", "log_index", "1")
+                      : step)
                   .accept(request);
             }
           };
@@ -112,7 +115,8 @@ final class MockCluster extends ExternalResource {
   }
 
   static Identity identity(String user) {
-    return Identity.fromFiles(PKI.resolve("ca.pem"), PKI.resolve(user + ".pem"), PKI.resolve(user + ".key"));
+    return Identity.fromFiles(
+        PKI.resolve("ca.pem"), PKI.resolve(user + ".pem"), PKI.resolve(user + ".key"));
   }
 
   static RegistryClient.Builder settings(Identity identity, String... nodes) {
@@ -132,7 +136,9 @@ final class MockCluster extends ExternalResource {
   }
 
   RegistryClient client(RegistryClient.Builder settings) {
-    clients.add(settings.build(node -> InProcessChannelBuilder.forName(prefix + node).disableRetry().build()));
+    clients.add(
+        settings.build(
+            node -> InProcessChannelBuilder.forName(prefix + node).disableRetry().build()));
     return clients.get(clients.size() - 1);
   }
 
@@ -142,7 +148,8 @@ final class MockCluster extends ExternalResource {
 
   /** Returns one field of every request so far. */
   List<Object> field(String name) {
-    return seen(it -> it.message().getField(it.message().getDescriptorForType().findFieldByName(name)));
+    return seen(
+        it -> it.message().getField(it.message().getDescriptorForType().findFieldByName(name)));
   }
 
   static Step headers(String... pairs) {
@@ -194,14 +201,21 @@ final class MockCluster extends ExternalResource {
       info = info.concat(field(3, texts(metadata[at], metadata[at + 1])));
     }
     Any.Builder detail = Any.newBuilder().setTypeUrl("type.googleapis.com/google.rpc.ErrorInfo");
-    return com.google.rpc.Status.newBuilder().addDetails(detail.setValue(info)).build().toByteString();
+    return com.google.rpc.Status.newBuilder()
+        .addDetails(detail.setValue(info))
+        .build()
+        .toByteString();
   }
 
   private static ByteString texts(String first, String second) {
-    return field(1, ByteString.copyFromUtf8(first)).concat(field(2, ByteString.copyFromUtf8(second)));
+    return field(1, ByteString.copyFromUtf8(first))
+        .concat(field(2, ByteString.copyFromUtf8(second)));
   }
 
   private static ByteString field(int number, ByteString value) {
-    return UnknownFieldSet.newBuilder().mergeLengthDelimitedField(number, value).build().toByteString();
+    return UnknownFieldSet.newBuilder()
+        .mergeLengthDelimitedField(number, value)
+        .build()
+        .toByteString();
   }
 }

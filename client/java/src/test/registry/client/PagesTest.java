@@ -21,7 +21,10 @@ public final class PagesTest {
   @Rule public final MockCluster cluster = new MockCluster();
 
   private static Step claims(long nextAccount, int nextBank) {
-    return respond(GetReconciliationReply.newBuilder().setNextAfterAccountId(nextAccount).setNextAfterBankId(nextBank));
+    return respond(
+        GetReconciliationReply.newBuilder()
+            .setNextAfterAccountId(nextAccount)
+            .setNextAfterBankId(nextBank));
   }
 
   private long countPages() {
@@ -31,7 +34,8 @@ public final class PagesTest {
 
   @Test
   public void everyCursorFieldIsFollowedPastEmptyPages() {
-    cluster.script(CashServiceGrpc.getGetReconciliationMethod(), claims(5, 102), claims(5, 103), claims(0, 0));
+    cluster.script(
+        CashServiceGrpc.getGetReconciliationMethod(), claims(5, 102), claims(5, 103), claims(0, 0));
     assertEquals(3, countPages());
     assertEquals(List.of(0L, 5L, 5L), cluster.field("after_account_id"));
     assertEquals(List.of(0, 102, 103), cluster.field("after_bank_id"));
@@ -51,11 +55,13 @@ public final class PagesTest {
 
   @Test
   public void eventsThatAnOlderNodeOmitsAreRequestedAgain() {
-    cluster.script(EventServiceGrpc.getListEventsMethod(), events(0, 11, 12, 14), events(0, 13, 14));
+    cluster.script(
+        EventServiceGrpc.getListEventsMethod(), events(0, 11, 12, 14), events(0, 13, 14));
     ListEventsRequest request = ListEventsRequest.newBuilder().setAfterLogIndex(40).build();
     Pages<ListEventsReply> pages = cluster.client("a:1").event().listEventsPages(request);
     assertEquals(
-        List.of(11L, 12L, 13L, 14L), pages.items(ListEventsReply::getEventsList).map(Event::getEvent).toList());
+        List.of(11L, 12L, 13L, 14L),
+        pages.items(ListEventsReply::getEventsList).map(Event::getEvent).toList());
     assertEquals(List.of(40L, 0L), cluster.field("after_log_index"));
     assertEquals(List.of(0L, 12L), cluster.field("after_event"));
   }

@@ -31,7 +31,8 @@ import registry.v1.PledgeOuterClass.PledgeStatus;
 
 /** Compares the verifier with the verdicts that were recorded from {@code registryctl verify}. */
 public final class ProofTest {
-  private static final Path VECTORS = Path.of("client/registryctl/console/verifier/tests/vectors.json");
+  private static final Path VECTORS =
+      Path.of("client/registryctl/console/verifier/tests/vectors.json");
 
   /** Java refuses this vector's unreduced public key, which no key generator produces. */
   private static final String UNREDUCED_KEY = "keys of small order";
@@ -50,7 +51,9 @@ public final class ProofTest {
       POLICIES.put(text(policy, "name"), text(policy, "text"));
       assertEquals(text(policy, "sha256"), Policy.parse(text(policy, "text")).sha256());
     }
-    recorded.getAsJsonArray("vectors").forEach(it -> BY_NAME.put(text(it, "name"), it.getAsJsonObject()));
+    recorded
+        .getAsJsonArray("vectors")
+        .forEach(it -> BY_NAME.put(text(it, "name"), it.getAsJsonObject()));
   }
 
   private static String text(JsonElement object, String key) {
@@ -62,7 +65,8 @@ public final class ProofTest {
   }
 
   private static ProofCertificate verify(String name) throws ProofException {
-    return ProofCertificate.verify(file(name), Policy.parse(POLICIES.get(text(BY_NAME.get(name), "policy"))));
+    return ProofCertificate.verify(
+        file(name), Policy.parse(POLICIES.get(text(BY_NAME.get(name), "policy"))));
   }
 
   @Test
@@ -117,23 +121,49 @@ public final class ProofTest {
     Claim.Holder firm = new Claim.Holder(3768, "91310000MA1K00001X", "沪江电力有限公司");
     ProofCertificate pledge = verify("pledge");
     assertEquals(
-        new Claim.Pledge(17, 4, PledgeStatus.PLEDGE_STATUS_ACTIVE, tonnes(120_000), firm, 102, "工商银行", "0734216800", 1, 57),
+        new Claim.Pledge(
+            17,
+            4,
+            PledgeStatus.PLEDGE_STATUS_ACTIVE,
+            tonnes(120_000),
+            firm,
+            102,
+            "工商银行",
+            "0734216800",
+            1,
+            57),
         pledge.claim());
     assertEquals(Instant.parse("2021-12-16T08:01:00Z"), pledge.certifiedAt());
     assertEquals(List.of(6L, 61L), List.of(pledge.event(), pledge.logIndex()));
     assertEquals(
-        List.of("sh-1", "sh-2", "wh-1", "wh-3"), pledge.cosigners().stream().map(ProofCertificate.Cosigner::name).toList());
-    List<Claim.Allowances> surrendered = List.of(tonnes(820_000), new Claim.Allowances("CCER", 30_000));
-    assertEquals(new Claim.Compliance(firm, 2021, 850_000, surrendered, 850_000), verify("compliance").claim());
+        List.of("sh-1", "sh-2", "wh-1", "wh-3"),
+        pledge.cosigners().stream().map(ProofCertificate.Cosigner::name).toList());
+    List<Claim.Allowances> surrendered =
+        List.of(tonnes(820_000), new Claim.Allowances("CCER", 30_000));
+    assertEquals(
+        new Claim.Compliance(firm, 2021, 850_000, surrendered, 850_000),
+        verify("compliance").claim());
     Claim.Surrender surrender = (Claim.Surrender) verify("surrender").claim();
-    assertEquals(new Claim.Surrender(firm, 9, 2020, tonnes(820_000), surrender.decidedAt()), surrender);
+    assertEquals(
+        new Claim.Surrender(firm, 9, 2020, tonnes(820_000), surrender.decidedAt()), surrender);
     Claim.Cancellation cancellation = (Claim.Cancellation) verify("cancellation").claim();
     assertEquals(
-        new Claim.Cancellation(firm, 1204, tonnes(7_000), "武汉马拉松", cancellation.reason(), Instant.parse("2021-12-15T08:01:00Z")),
+        new Claim.Cancellation(
+            firm,
+            1204,
+            tonnes(7_000),
+            "武汉马拉松",
+            cancellation.reason(),
+            Instant.parse("2021-12-15T08:01:00Z")),
         cancellation);
     assertEquals(
         new Claim.Statement(
-            firm, LocalDate.of(2020, 2, 29), LocalDate.of(2021, 12, 16), 0, 5, 12_345,
+            firm,
+            LocalDate.of(2020, 2, 29),
+            LocalDate.of(2021, 12, 16),
+            0,
+            5,
+            12_345,
             List.of(new Claim.GoodsMovement("CEA-2021", -5, 123_456_789, 0, 123_456_784)),
             List.of(cash(102), cash(308))),
         verify("statement").claim());
@@ -144,7 +174,12 @@ public final class ProofTest {
   }
 
   private static Claim.CashMovement cash(int bank) {
-    return new Claim.CashMovement(bank, Yuan.parse("-0.05"), Yuan.parse("1234567.89"), Yuan.parse("0"), Yuan.parse("1234567.84"));
+    return new Claim.CashMovement(
+        bank,
+        Yuan.parse("-0.05"),
+        Yuan.parse("1234567.89"),
+        Yuan.parse("0"),
+        Yuan.parse("1234567.84"));
   }
 
   @Test
@@ -153,14 +188,17 @@ public final class ProofTest {
       String facts = BY_NAME.get(name).getAsJsonObject("en").get("facts").toString();
       Claim.Pledge pledge = (Claim.Pledge) verify(name).claim();
       assertTrue(name, facts.contains("[\"recognised\",\"" + (pledge.isInForce() ? "yes" : "no")));
-      assertTrue(name, facts.contains("[\"status\",\"" + pledge.status().name().replace("PLEDGE_STATUS_", "")));
+      assertTrue(
+          name,
+          facts.contains("[\"status\",\"" + pledge.status().name().replace("PLEDGE_STATUS_", "")));
     }
   }
 
   @Test
   public void policyThatWouldCountASignerTwiceOrNeedNoSignerIsRefused() {
     String valid = POLICIES.get("registry");
-    String witness = valid.lines().filter(line -> line.startsWith("witness")).findFirst().orElseThrow();
+    String witness =
+        valid.lines().filter(line -> line.startsWith("witness")).findFirst().orElseThrow();
     for (String invalid :
         List.of(
             valid.replace("quorum registry", "quorum none"),

@@ -105,7 +105,8 @@ public final class RequestIdsTest {
   public void damagedFileIsRefusedAndLeftAlone() throws IOException {
     for (String content : List.of("key id-1\ndamaged\n", "key id-1\n#version 2\n")) {
       Files.writeString(file, content);
-      SetupException error = assertThrows(SetupException.class, () -> new RequestIds(file).idOf("new"));
+      SetupException error =
+          assertThrows(SetupException.class, () -> new RequestIds(file).idOf("new"));
       assertTrue(error.getMessage(), error.getMessage().contains("line 2"));
       assertEquals(content, Files.readString(file));
     }
@@ -146,7 +147,10 @@ public final class RequestIdsTest {
   public void concurrentProcessesAgreeOnEveryId() throws IOException {
     List<Process> processes = new ArrayList<>();
     for (int count = 0; count < 2; count++) {
-      ProcessBuilder java = new ProcessBuilder("java", "-XX:TieredStopAtLevel=1", getClass().getName(), file.toString());
+      String program = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+      ProcessBuilder java =
+          new ProcessBuilder(
+              program, "-XX:TieredStopAtLevel=1", getClass().getName(), file.toString());
       processes.add(java.redirectError(ProcessBuilder.Redirect.INHERIT).start());
       assertEquals('>', processes.get(count).getInputStream().read());
     }

@@ -45,7 +45,8 @@ public final class RetryTest {
   }
 
   private static Step notLeader(String leader) {
-    return refuse(Status.UNAVAILABLE, "NOT_LEADER", "leader_address", leader, "outcome", "not_applied");
+    return refuse(
+        Status.UNAVAILABLE, "NOT_LEADER", "leader_address", leader, "outcome", "not_applied");
   }
 
   @Test
@@ -121,18 +122,21 @@ public final class RetryTest {
   public void refusalAfterAttemptsThatWereNotAppliedIsDefinite() {
     script(notLeader(""), refuse(Status.PERMISSION_DENIED, "NOT_AUTHORISED"));
     RegistryClient client = cluster.client("down:1", "a:1", "b:1");
-    assertEquals("NOT_AUTHORISED", assertThrows(DeniedException.class, () -> deposit(client)).reason());
+    assertEquals(
+        "NOT_AUTHORISED", assertThrows(DeniedException.class, () -> deposit(client)).reason());
   }
 
   @Test
   public void callThatAnOlderNodeLacksIsNotRetried() {
-    RejectedException rejected = assertThrows(RejectedException.class, () -> deposit(cluster.client("a:1")));
+    RejectedException rejected =
+        assertThrows(RejectedException.class, () -> deposit(cluster.client("a:1")));
     assertEquals("UNIMPLEMENTED", rejected.reason());
   }
 
   @Test
   public void writeThatReachedNoNodeIsNotUnknown() {
-    RegistryClient client = cluster.client("down:1", "down:2").withCallTimeout(Duration.ofMillis(300));
+    RegistryClient client =
+        cluster.client("down:1", "down:2").withCallTimeout(Duration.ofMillis(300));
     assertThrows(UnavailableException.class, () -> deposit(client));
   }
 
@@ -149,7 +153,9 @@ public final class RetryTest {
     script(BOOKED, SILENCE);
     RegistryClient client = cluster.client("a:1");
     deposit(client);
-    assertThrows(OutcomeUnknownException.class, () -> deposit(client.withCallTimeout(Duration.ofSeconds(3))));
+    assertThrows(
+        OutcomeUnknownException.class,
+        () -> deposit(client.withCallTimeout(Duration.ofSeconds(3))));
   }
 
   @Test
@@ -162,7 +168,8 @@ public final class RetryTest {
           inFlight.addAll(client.writesInFlight());
           caller.interrupt();
         });
-    OutcomeUnknownException unknown = assertThrows(OutcomeUnknownException.class, () -> deposit(client));
+    OutcomeUnknownException unknown =
+        assertThrows(OutcomeUnknownException.class, () -> deposit(client));
     assertTrue(Thread.interrupted());
     assertEquals(List.of(unknown.requestId()), inFlight);
     assertEquals(List.of(), client.writesInFlight());
@@ -181,19 +188,26 @@ public final class RetryTest {
     script(
         respond(DepositReply.newBuilder(), "cluster-id", "first", "recovery-epoch", "1"),
         refuse(metadata("recovery-epoch", "2"), Status.UNAVAILABLE, "EARLIER_EPOCH"),
-        refuse(metadata("cluster-id", "second", "recovery-epoch", "1"), Status.UNAVAILABLE, "SUPERSEDED"),
+        refuse(
+            metadata("cluster-id", "second", "recovery-epoch", "1"),
+            Status.UNAVAILABLE,
+            "SUPERSEDED"),
         BOOKED);
     RegistryClient client = cluster.client("a:1", "b:1");
     deposit(client);
     deposit(client);
     assertEquals(
-        Arrays.asList(null, "first", "first", "first"), cluster.seen(it -> it.headers().get(Nodes.CLUSTER_ID)));
-    assertEquals(Arrays.asList(null, "1", "2", "2"), cluster.seen(it -> it.headers().get(Nodes.RECOVERY_EPOCH)));
+        Arrays.asList(null, "first", "first", "first"),
+        cluster.seen(it -> it.headers().get(Nodes.CLUSTER_ID)));
+    assertEquals(
+        Arrays.asList(null, "1", "2", "2"),
+        cluster.seen(it -> it.headers().get(Nodes.RECOVERY_EPOCH)));
   }
 
   @Test
   public void slowReadIsAlsoSentToASecondNode() {
-    cluster.script(CashServiceGrpc.getListBanksMethod(), SILENCE, respond(ListBanksReply.newBuilder()));
+    cluster.script(
+        CashServiceGrpc.getListBanksMethod(), SILENCE, respond(ListBanksReply.newBuilder()));
     cluster.client("a:1", "b:1").cash().listBanks(ListBanksRequest.getDefaultInstance());
     assertEquals(Set.of("a:1", "b:1"), Set.copyOf(cluster.seen(Request::node)));
   }
@@ -201,10 +215,13 @@ public final class RetryTest {
   @Test
   public void staleReadEndsWhenNoReachableNodeHasTheRecord() {
     Step missing = refuse(Status.UNAVAILABLE, "NOT_KNOWN_HERE");
-    cluster.script(CashServiceGrpc.getListBanksMethod(), Collections.nCopies(9, missing).toArray(Step[]::new));
+    cluster.script(
+        CashServiceGrpc.getListBanksMethod(), Collections.nCopies(9, missing).toArray(Step[]::new));
     RegistryClient client = cluster.client("a:1", "down:1", "b:1");
     UnavailableException error =
-        assertThrows(UnavailableException.class, () -> client.cash().listBanks(ListBanksRequest.getDefaultInstance()));
+        assertThrows(
+            UnavailableException.class,
+            () -> client.cash().listBanks(ListBanksRequest.getDefaultInstance()));
     assertEquals("NOT_KNOWN_HERE", error.reason());
   }
 

@@ -44,7 +44,8 @@ import registry.v1.Settlement.TradeChunk;
 import registry.v1.SettlementServiceGrpc;
 
 public final class SigningTest {
-  private static final PledgeRequest ACCEPTANCE = PledgeRequest.newBuilder().setPledgeId(17).build();
+  private static final PledgeRequest ACCEPTANCE =
+      PledgeRequest.newBuilder().setPledgeId(17).build();
 
   @Rule public final MockCluster cluster = new MockCluster();
   @Rule public final TemporaryFolder folder = new TemporaryFolder();
@@ -61,11 +62,13 @@ public final class SigningTest {
   private static void assertSigned(int operation, byte[] request, byte[] signed)
       throws IOException, GeneralSecurityException {
     byte[] key = Files.readAllBytes(PKI.resolve("signing.public"));
-    assertArrayEquals(Arrays.copyOfRange(key, key.length - 32, key.length), Arrays.copyOf(signed, 32));
+    assertArrayEquals(
+        Arrays.copyOfRange(key, key.length - 32, key.length), Arrays.copyOf(signed, 32));
     MessageDigest digest = MessageDigest.getInstance("SHA-256");
     digest.update(ByteBuffer.allocate(4).putInt(operation).array());
     Signature verifier = Signature.getInstance("Ed25519");
-    verifier.initVerify(KeyFactory.getInstance("Ed25519").generatePublic(new X509EncodedKeySpec(key)));
+    verifier.initVerify(
+        KeyFactory.getInstance("Ed25519").generatePublic(new X509EncodedKeySpec(key)));
     verifier.update("twin-city-registry/request/v1\nc-1\n".getBytes(StandardCharsets.US_ASCII));
     verifier.update(digest.digest(request));
     assertTrue(verifier.verify(Arrays.copyOfRange(signed, 32, signed.length)));
@@ -73,11 +76,17 @@ public final class SigningTest {
 
   @Test
   public void bindingRequestIsSignedWithItsIdForTheNodesCluster() throws Exception {
-    cluster.script(ProofServiceGrpc.getListPoliciesMethod(), respond(ListPoliciesReply.newBuilder(), "cluster-id", "c-1"));
+    cluster.script(
+        ProofServiceGrpc.getListPoliciesMethod(),
+        respond(ListPoliciesReply.newBuilder(), "cluster-id", "c-1"));
     cluster.script(PledgeServiceGrpc.getAcceptPledgeMethod(), respond(PledgeReply.newBuilder()));
-    cluster.client(signingWith(RequestSigner.fromFile(PKI.resolve("signing.key")))).pledge().acceptPledge(ACCEPTANCE);
+    cluster
+        .client(signingWith(RequestSigner.fromFile(PKI.resolve("signing.key"))))
+        .pledge()
+        .acceptPledge(ACCEPTANCE);
     MockCluster.Request sent = cluster.requests.get(1);
-    byte[] signed = sent.headers().get(Metadata.Key.of("signature-bin", Metadata.BINARY_BYTE_MARSHALLER));
+    byte[] signed =
+        sent.headers().get(Metadata.Key.of("signature-bin", Metadata.BINARY_BYTE_MARSHALLER));
     assertSigned(51, sent.message().toByteArray(), signed);
   }
 
@@ -88,8 +97,11 @@ public final class SigningTest {
         respond(SubmitTradesReply.newBuilder().setTradesAccepted(4096)),
         respond(SubmitTradesReply.newBuilder().setTradesAccepted(4097)));
     RegistryClient client =
-        cluster.client(signingWith(RequestSigner.fromFile(PKI.resolve("signing.key"))).clusterId("c-1"));
-    TradingDay day = new TradingDay(LocalDate.of(2021, 12, 16), Collections.nCopies(4097, Trade.getDefaultInstance()));
+        cluster.client(
+            signingWith(RequestSigner.fromFile(PKI.resolve("signing.key"))).clusterId("c-1"));
+    TradingDay day =
+        new TradingDay(
+            LocalDate.of(2021, 12, 16), Collections.nCopies(4097, Trade.getDefaultInstance()));
     assertEquals(4097, client.trades().submit(day, ids()));
     SignedTrades last = (SignedTrades) cluster.requests.get(1).message();
     TradeChunk chunk = TradeChunk.parseFrom(last.getRequest().getChunk());
@@ -104,11 +116,14 @@ public final class SigningTest {
     KeyPair mismatched = new KeyPair(keys.getPublic(), generator.generateKeyPair().getPrivate());
     cluster.script(PledgeServiceGrpc.getAcceptPledgeMethod());
     // The provider SUN has no Ed25519, so the second signer fails only if it uses that provider.
-    for (RequestSigner signer : List.of(RequestSigner.of(mismatched), RequestSigner.of(keys, Security.getProvider("SUN")))) {
+    for (RequestSigner signer :
+        List.of(
+            RequestSigner.of(mismatched), RequestSigner.of(keys, Security.getProvider("SUN")))) {
       PledgeClient pledges = cluster.client(signingWith(signer).clusterId("c-1")).pledge();
       String key = "accept-" + signer.hashCode();
       assertThrows(SetupException.class, () -> pledges.acceptPledge(ACCEPTANCE, ids(), key));
-      assertThrows(OutcomeUnknownException.class, () -> pledges.acceptPledge(ACCEPTANCE, ids(), key));
+      assertThrows(
+          OutcomeUnknownException.class, () -> pledges.acceptPledge(ACCEPTANCE, ids(), key));
     }
     assertEquals(List.of(), cluster.requests);
   }
@@ -116,7 +131,8 @@ public final class SigningTest {
   @Test
   public void olderKeyIsNotUsedWhenTheNewestKeyIsInAModule() throws IOException {
     Path file = folder.newFile().toPath();
-    Files.writeString(file, "pkcs11-key-v1 00 pkcs11:object=a\n" + Files.readString(PKI.resolve("signing.key")));
+    Files.writeString(
+        file, "pkcs11-key-v1 00 pkcs11:object=a\n" + Files.readString(PKI.resolve("signing.key")));
     assertThrows(SetupException.class, () -> RequestSigner.fromFile(file));
   }
 

@@ -59,7 +59,8 @@ public final class StreamTest {
 
   private static Step events(long through, long... numbers) {
     WatchEventsReply.Builder message = WatchEventsReply.newBuilder().setThroughEvent(through);
-    LongStream.of(numbers).forEach(number -> message.addEvents(Event.newBuilder().setEvent(number)));
+    LongStream.of(numbers)
+        .forEach(number -> message.addEvents(Event.newBuilder().setEvent(number)));
     return send(message);
   }
 
@@ -71,7 +72,8 @@ public final class StreamTest {
         headers().then(events(3, 3)).then(END),
         headers().then(events(3)),
         headers().then(events(4, 4)));
-    RegistryClient client = cluster.client(settings("a:1", "b:1").streamStallTimeout(Duration.ofSeconds(3)));
+    RegistryClient client =
+        cluster.client(settings("a:1", "b:1").streamStallTimeout(Duration.ofSeconds(3)));
     List<Long> numbers = new ArrayList<>();
     try (Feed feed = client.watchEvents(ALL, FeedPosition.START)) {
       while (feed.position().event() < 4) {
@@ -114,13 +116,16 @@ public final class StreamTest {
   @Test
   public void closingAStreamWakesItsReader() {
     ResumableStream<WatchEventsReply> stream =
-        cluster.client("a:1").watch(EventServiceGrpc.getWatchEventsMethod(), WatchEventsRequest::getDefaultInstance);
+        cluster
+            .client("a:1")
+            .watch(EventServiceGrpc.getWatchEventsMethod(), WatchEventsRequest::getDefaultInstance);
     cluster.script(EventServiceGrpc.getWatchEventsMethod(), request -> stream.close());
     assertNull(stream.next());
   }
 
   private static Step results(long through, int count) {
-    DeliverDayReply.Builder reply = DeliverDayReply.newBuilder().setTradeCount(3).setThroughSequence(through);
+    DeliverDayReply.Builder reply =
+        DeliverDayReply.newBuilder().setTradeCount(3).setThroughSequence(through);
     Stream.generate(TradeResult::newBuilder).limit(count).forEach(reply::addResults);
     return headers().then(send(reply));
   }
@@ -133,7 +138,12 @@ public final class StreamTest {
         results(2, 1).then(END),
         results(3, 1).then(END));
     List<Long> sequences = new ArrayList<>();
-    assertEquals(3, cluster.client("a:1").trades().deliver(DATE, 0, it -> sequences.add(it.getThroughSequence())));
+    assertEquals(
+        3,
+        cluster
+            .client("a:1")
+            .trades()
+            .deliver(DATE, 0, it -> sequences.add(it.getThroughSequence())));
     assertEquals(List.of(1L, 2L, 3L), sequences);
     assertEquals(List.of(0L, 1L, 2L), cluster.field("after_sequence"));
   }
@@ -141,15 +151,20 @@ public final class StreamTest {
   @Test
   public void deliveryRefusesASkippedResult() {
     cluster.script(SettlementServiceGrpc.getDeliverDayMethod(), results(3, 2));
-    assertThrows(InvalidResponseException.class, () -> cluster.client("a:1").trades().deliver(DATE, 0, it -> {}));
+    assertThrows(
+        InvalidResponseException.class,
+        () -> cluster.client("a:1").trades().deliver(DATE, 0, it -> {}));
   }
 
   private static Step settled(String id) {
-    return send(SettleTradesReply.newBuilder().setRequestId(id).setSettled(SettleTradeReply.newBuilder()));
+    return send(
+        SettleTradesReply.newBuilder().setRequestId(id).setSettled(SettleTradeReply.newBuilder()));
   }
 
   private static Refusal.Builder refusal(Status status, String reason, String... metadata) {
-    return Refusal.newBuilder().setCode(status.getCode().value()).setStatus(MockCluster.details(reason, metadata));
+    return Refusal.newBuilder()
+        .setCode(status.getCode().value())
+        .setStatus(MockCluster.details(reason, metadata));
   }
 
   private static Step refused(String id, Refusal.Builder refusal) {
@@ -172,11 +187,14 @@ public final class StreamTest {
         SILENCE,
         SILENCE,
         BREAK,
-        headers().then(refused("2", refusal(Status.FAILED_PRECONDITION, "CASH_SHORT", "log_index", "7"))),
+        headers()
+            .then(
+                refused("2", refusal(Status.FAILED_PRECONDITION, "CASH_SHORT", "log_index", "7"))),
         refused("3", refusal(Status.PERMISSION_DENIED, "NOT_AUTHORISED")),
         settled("4"));
     assertEquals(
-        List.of("settled", "RejectedException", "OutcomeUnknownException", "settled"), settle("1", "2", "3", "4"));
+        List.of("settled", "RejectedException", "OutcomeUnknownException", "settled"),
+        settle("1", "2", "3", "4"));
     assertEquals(List.of("1", "2", "3", "4", "2", "3", "4"), cluster.field("request_id"));
   }
 
@@ -185,7 +203,8 @@ public final class StreamTest {
     Step denied = refuse(Status.PERMISSION_DENIED, "NOT_AUTHORISED");
     cluster.script(SettlementServiceGrpc.getSettleTradesMethod(), SILENCE, denied);
     assertEquals(List.of("DeniedException", "DeniedException"), settle("1", "2"));
-    cluster.script(SettlementServiceGrpc.getSettleTradesMethod(), headers().then(settled("1")), denied);
+    cluster.script(
+        SettlementServiceGrpc.getSettleTradesMethod(), headers().then(settled("1")), denied);
     assertEquals(List.of("settled", "OutcomeUnknownException"), settle("1", "2"));
     cluster.script(SettlementServiceGrpc.getSettleTradesMethod(), headers().then(settled("other")));
     assertEquals(List.of("OutcomeUnknownException"), settle("1"));
@@ -199,7 +218,8 @@ public final class StreamTest {
         headers().then(send(item.setRefused(refusal(Status.UNAVAILABLE, "NO_QUORUM")))),
         headers().then(send(item.setVerified(VerifyPledgeReply.newBuilder().setRecognised(true)))));
     VerifyPledgeRequest request = VerifyPledgeRequest.newBuilder().setPledgeId(7).build();
-    assertTrue(cluster.client("a:1", "b:1").verifyPledges(List.of(request)).get(0).get().getRecognised());
+    assertTrue(
+        cluster.client("a:1", "b:1").verifyPledges(List.of(request)).get(0).get().getRecognised());
   }
 
   /** Returns a part of the example in docs/formats.md, with the lines of these accounts. */

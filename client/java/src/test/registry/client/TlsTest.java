@@ -43,11 +43,13 @@ public final class TlsTest {
   /** Starts a node with the TLS certificate of this name, and returns its address. */
   private String start(String name) throws IOException {
     SslContext tls =
-        GrpcSslContexts.forServer(PKI.resolve(name + ".pem").toFile(), PKI.resolve(name + ".key").toFile())
+        GrpcSslContexts.forServer(
+                PKI.resolve(name + ".pem").toFile(), PKI.resolve(name + ".key").toFile())
             .trustManager(PKI.resolve("ca.pem").toFile())
             .clientAuth(ClientAuth.REQUIRE)
             .build();
-    NettyServerBuilder server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0));
+    NettyServerBuilder server =
+        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0));
     return "127.0.0.1:" + cluster.start(name, server.sslContext(tls)).getPort();
   }
 
@@ -86,16 +88,22 @@ public final class TlsTest {
 
   @Test
   public void revocationListOfAnotherCaIsRefused() {
-    assertThrows(SetupException.class, () -> identity("user").checkingRevocation(PKI.resolve("foreign-ca.crl")));
+    assertThrows(
+        SetupException.class,
+        () -> identity("user").checkingRevocation(PKI.resolve("foreign-ca.crl")));
   }
 
   @Test
   public void expiredCallerIsToldSoAndCanRenew() throws IOException {
     try (RegistryClient client = settings(identity("expired-user"), start("node")).build()) {
       RegistryException error =
-          assertThrows(RegistryException.class, () -> deposit(client.withCallTimeout(Duration.ofSeconds(2))));
+          assertThrows(
+              RegistryException.class,
+              () -> deposit(client.withCallTimeout(Duration.ofSeconds(2))));
       assertTrue(error.getMessage(), error.getMessage().contains("expired at 2020-01-02"));
-      assertTrue(error.getMessage(), error instanceof SetupException || error instanceof UnavailableException);
+      assertTrue(
+          error.getMessage(),
+          error instanceof SetupException || error instanceof UnavailableException);
       client.renew(identity("user"));
       deposit(client);
     }
@@ -107,7 +115,8 @@ public final class TlsTest {
     char[] password = "test".toCharArray();
     KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
     keys.init(KeyStore.getInstance(PKI.resolve("user.p12").toFile(), password), password);
-    assertBookedAtTheValidNode(Identity.fromKeyManagers(PKI.resolve("ca.pem"), keys.getKeyManagers()), start("node"));
+    assertBookedAtTheValidNode(
+        Identity.fromKeyManagers(PKI.resolve("ca.pem"), keys.getKeyManagers()), start("node"));
   }
 
   private Path savedByNotepad(String name) throws IOException {
@@ -118,7 +127,8 @@ public final class TlsTest {
   @Test
   public void filesMayBeInUtf16() throws IOException {
     assertBookedAtTheValidNode(
-        Identity.fromFiles(savedByNotepad("ca.pem"), savedByNotepad("user.pem"), savedByNotepad("user.key")),
+        Identity.fromFiles(
+            savedByNotepad("ca.pem"), savedByNotepad("user.pem"), savedByNotepad("user.key")),
         start("node"));
   }
 }

@@ -20,7 +20,8 @@ final class CertificateText {
   private static final Pattern BASE64_DIGITS = Pattern.compile("[A-Za-z0-9+/=]+");
 
   /** An encoding or a keyboard may have altered the dash that begins a signature. */
-  private static final Pattern ALTERED_DASH = Pattern.compile("^[—–―－?\uFFFD-]* \\p{IsWhite_Space}*");
+  private static final Pattern ALTERED_DASH =
+      Pattern.compile("^[—–―－?\uFFFD-]* \\p{IsWhite_Space}*");
 
   private CertificateText() {}
 
@@ -34,7 +35,8 @@ final class CertificateText {
       if (line.isEmpty()) {
         continue;
       }
-      String joint = words > 0 && BASE64_DIGITS.matcher(line).matches() ? joint(current, words, line) : null;
+      String joint =
+          words > 0 && BASE64_DIGITS.matcher(line).matches() ? joint(current, words, line) : null;
       if (joint != null) {
         current.append(joint).append(line);
         words += joint.length();
@@ -59,7 +61,8 @@ final class CertificateText {
     if ("extra".contentEquals(previous) || (isSignature && words == 2)) {
       return " ";
     }
-    if (words == 2 && "extra ".contentEquals(previous.subSequence(0, Math.min(6, previous.length())))) {
+    if (words == 2
+        && "extra ".contentEquals(previous.subSequence(0, Math.min(6, previous.length())))) {
       return "";
     }
     boolean isPadded = previous.charAt(previous.length() - 1) == '=';

@@ -10,7 +10,8 @@ import java.util.List;
  *
  * @param text the three lines that are signed
  */
-record Checkpoint(String text, String origin, long size, byte[] root, List<SignatureLine> signatures) {
+record Checkpoint(
+    String text, String origin, long size, byte[] root, List<SignatureLine> signatures) {
   private static final int SIGNATURES_LIMIT = 100;
 
   record SignatureLine(String name, int keyId, byte[] bytes) {
@@ -18,11 +19,14 @@ record Checkpoint(String text, String origin, long size, byte[] root, List<Signa
       String what = "a signature line of the log checkpoint";
       String[] words = line.split(" ", -1);
       Syntax.require(
-          words.length == 3 && words[0].equals("—") && Syntax.isKeyName(words[1]), what + " is damaged");
+          words.length == 3 && words[0].equals("—") && Syntax.isKeyName(words[1]),
+          what + " is damaged");
       byte[] bytes = Syntax.base64(words[2], what);
       Syntax.require(bytes.length > Integer.BYTES, what + " is damaged");
       return new SignatureLine(
-          words[1], ByteBuffer.wrap(bytes).getInt(), Arrays.copyOfRange(bytes, Integer.BYTES, bytes.length));
+          words[1],
+          ByteBuffer.wrap(bytes).getInt(),
+          Arrays.copyOfRange(bytes, Integer.BYTES, bytes.length));
     }
   }
 
@@ -30,7 +34,8 @@ record Checkpoint(String text, String origin, long size, byte[] root, List<Signa
     String origin = body.get(0);
     Syntax.require(origin.chars().noneMatch(Character::isISOControl), "the log's name is damaged");
     Syntax.require(
-        signatureLines.size() <= SIGNATURES_LIMIT, "the log checkpoint has more than 100 signatures");
+        signatureLines.size() <= SIGNATURES_LIMIT,
+        "the log checkpoint has more than 100 signatures");
     List<SignatureLine> signatures = new ArrayList<>();
     for (String line : signatureLines) {
       signatures.add(SignatureLine.parse(line));

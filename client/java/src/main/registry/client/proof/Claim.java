@@ -36,8 +36,11 @@ public sealed interface Claim {
     /** Returns whether the pledge was in force. A released pledge has a valid certificate too. */
     public boolean isInForce() {
       return switch (status) {
-        case PLEDGE_STATUS_ACTIVE, PLEDGE_STATUS_MARGIN_CALL, PLEDGE_STATUS_DEFAULTED,
-            PLEDGE_STATUS_ENFORCING -> true;
+        case PLEDGE_STATUS_ACTIVE,
+            PLEDGE_STATUS_MARGIN_CALL,
+            PLEDGE_STATUS_DEFAULTED,
+            PLEDGE_STATUS_ENFORCING ->
+            true;
         default -> false;
       };
     }
@@ -45,7 +48,11 @@ public sealed interface Claim {
 
   /** A firm fulfilled its obligation for a year. It was late if {@code inTimeTonnes} is too low. */
   record Compliance(
-      Holder holder, long year, long verifiedTonnes, List<Allowances> surrendered, long inTimeTonnes)
+      Holder holder,
+      long year,
+      long verifiedTonnes,
+      List<Allowances> surrendered,
+      long inTimeTonnes)
       implements Claim {}
 
   /** A voluntary cancellation. */
@@ -59,7 +66,8 @@ public sealed interface Claim {
       implements Claim {}
 
   /** An approved surrender. */
-  record Surrender(Holder holder, long surrenderId, long year, Allowances surrendered, Instant decidedAt)
+  record Surrender(
+      Holder holder, long surrenderId, long year, Allowances surrendered, Instant decidedAt)
       implements Claim {}
 
   /** An account's totals for a period. Both dates are inclusive. */
@@ -81,6 +89,8 @@ public sealed interface Claim {
   record CashMovement(
       long bankId, BigDecimal opening, BigDecimal added, BigDecimal removed, BigDecimal closing) {}
 
-  /** The keys of the trusted policy have signed this later policy. Review it before you adopt it. */
+  /**
+   * The keys of the trusted policy have signed this later policy. Review it before you adopt it.
+   */
   record NextPolicy(String text) implements Claim {}
 }

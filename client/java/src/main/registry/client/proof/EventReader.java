@@ -34,7 +34,11 @@ final class EventReader {
 
   /** The valid codes of a posting's position, for each of the posting's tags from 1. */
   private static final List<Set<Integer>> POSTING_CODES =
-      List.of(Set.of(1, 2, 3, 4, 5, 6), Set.of(1, 10, 11, 12, 13), Set.of(1, 2), Set.of(1, 2, 3, 4, 5, 6, 7));
+      List.of(
+          Set.of(1, 2, 3, 4, 5, 6),
+          Set.of(1, 10, 11, 12, 13),
+          Set.of(1, 2),
+          Set.of(1, 2, 3, 4, 5, 6, 7));
 
   record Event(long number, long logIndex, Instant time, Claim claim) {}
 
@@ -60,16 +64,28 @@ final class EventReader {
     return new Event(expectedNumber, logIndex, time, claim);
   }
 
-  /** Only the kind gives an event its meaning, because other events contain text that users wrote. */
+  /**
+   * Only the kind gives an event its meaning, because other events contain text that users wrote.
+   */
   private Claim claim() throws ProofException {
     return switch (u8()) {
       case 150 -> new Claim.NextPolicy(string());
       case 151 -> pledge();
-      case 153 -> new Claim.Compliance(holder(), unsigned(), signed(), list(this::allowances), signed());
-      case 154 -> new Claim.Cancellation(holder(), unsigned(), allowances(), string(), string(), time());
+      case 153 ->
+          new Claim.Compliance(holder(), unsigned(), signed(), list(this::allowances), signed());
+      case 154 ->
+          new Claim.Cancellation(holder(), unsigned(), allowances(), string(), string(), time());
       case 155 -> new Claim.Surrender(holder(), unsigned(), unsigned(), allowances(), time());
-      case 156 -> new Claim.Statement(
-          holder(), date(), date(), unsigned(), unsigned(), unsigned(), list(this::goods), list(this::cash));
+      case 156 ->
+          new Claim.Statement(
+              holder(),
+              date(),
+              date(),
+              unsigned(),
+              unsigned(),
+              unsigned(),
+              list(this::goods),
+              list(this::cash));
       default -> throw notACertificate();
     };
   }
@@ -87,7 +103,16 @@ final class EventReader {
     long activated = unsigned();
     Claim.Holder pledgor = new Claim.Holder(account, string(), string());
     return new Claim.Pledge(
-        id, version, PLEDGE_STATES.get(state - 1), collateral, pledgor, bank, string(), filing, stays, activated);
+        id,
+        version,
+        PLEDGE_STATES.get(state - 1),
+        collateral,
+        pledgor,
+        bank,
+        string(),
+        filing,
+        stays,
+        activated);
   }
 
   private Claim.Holder holder() throws ProofException {
@@ -104,7 +129,11 @@ final class EventReader {
 
   private Claim.CashMovement cash() throws ProofException {
     return new Claim.CashMovement(
-        unsigned(), Yuan.ofFen(signed()), Yuan.ofFen(signed()), Yuan.ofFen(signed()), Yuan.ofFen(signed()));
+        unsigned(),
+        Yuan.ofFen(signed()),
+        Yuan.ofFen(signed()),
+        Yuan.ofFen(signed()),
+        Yuan.ofFen(signed()));
   }
 
   /** Tags 1 and 3 name an account. Tags 1 and 2 name an instrument, and the other tags a bank. */

@@ -29,7 +29,8 @@ record NamedKey(String name, int id, byte kind, String publicKey) {
     String[] parts = text.split("\\+", 3);
     Syntax.require(parts.length == 3 && Syntax.isKeyName(parts[0]), "the key is damaged");
     byte[] bytes = Syntax.base64(parts[2], "the key");
-    Syntax.require(bytes.length == 1 + KEY_BYTES && bytes[0] == kind, "the key is of the wrong kind");
+    Syntax.require(
+        bytes.length == 1 + KEY_BYTES && bytes[0] == kind, "the key is of the wrong kind");
     int id = ByteBuffer.wrap(Syntax.sha256(Syntax.utf8(parts[0] + "\n"), bytes)).getInt();
     Syntax.require(HexFormat.of().toHexDigits(id).equals(parts[1]), "the key is damaged");
     return new NamedKey(parts[0], id, kind, HexFormat.of().formatHex(bytes, 1, bytes.length));
@@ -52,8 +53,10 @@ record NamedKey(String name, int id, byte kind, String publicKey) {
     int timeBytes = kind == LOG ? 0 : Long.BYTES;
     if (bytes.length == timeBytes + SIGNATURE_BYTES) {
       long seconds = kind == LOG ? 0 : ByteBuffer.wrap(bytes).getLong();
-      String prefix = kind == LOG ? "" : "cosignature/v1\ntime " + Long.toUnsignedString(seconds) + "\n";
-      if (verifies(Syntax.utf8(prefix + text), Arrays.copyOfRange(bytes, timeBytes, bytes.length))) {
+      String prefix =
+          kind == LOG ? "" : "cosignature/v1\ntime " + Long.toUnsignedString(seconds) + "\n";
+      if (verifies(
+          Syntax.utf8(prefix + text), Arrays.copyOfRange(bytes, timeBytes, bytes.length))) {
         return seconds;
       }
     }
@@ -64,7 +67,8 @@ record NamedKey(String name, int id, byte kind, String publicKey) {
 
   private boolean verifies(byte[] message, byte[] signature) {
     try {
-      X509EncodedKeySpec key = new X509EncodedKeySpec(HexFormat.of().parseHex(X509_PREFIX + publicKey));
+      X509EncodedKeySpec key =
+          new X509EncodedKeySpec(HexFormat.of().parseHex(X509_PREFIX + publicKey));
       Signature verifier = Signature.getInstance("Ed25519");
       verifier.initVerify(KeyFactory.getInstance("Ed25519").generatePublic(key));
       verifier.update(message);

@@ -19,7 +19,8 @@ import registry.client.proof.ProofException.Reason;
  */
 public final class Policy {
   private static final int BYTES_LIMIT = 16 << 10;
-  private static final Pattern FOLLOWS_EVENT = Pattern.compile("# follows-event \\s*\\+?([0-9]+)\\s*");
+  private static final Pattern FOLLOWS_EVENT =
+      Pattern.compile("# follows-event \\s*\\+?([0-9]+)\\s*");
 
   private record Group(int needs, List<String> members) {}
 
@@ -46,7 +47,8 @@ public final class Policy {
    */
   public static Policy parse(String text) throws ProofException {
     Policy policy = new Policy(text.replaceFirst("^\uFEFF", "").replace("\r\n", "\n"));
-    Syntax.require(Syntax.utf8(policy.text).length <= BYTES_LIMIT, "the policy is longer than 16 KiB");
+    Syntax.require(
+        Syntax.utf8(policy.text).length <= BYTES_LIMIT, "the policy is longer than 16 KiB");
     String[] lines = policy.text.split("\n");
     for (int index = 0; index < lines.length; index++) {
       try {
@@ -56,17 +58,20 @@ public final class Policy {
       }
     }
     Syntax.require(
-        !policy.logKeys.isEmpty() && policy.quorum != null, "the policy needs a log line and a quorum line");
+        !policy.logKeys.isEmpty() && policy.quorum != null,
+        "the policy needs a log line and a quorum line");
     return policy;
   }
 
   private void addLine(String line) throws ProofException {
     Matcher follows = FOLLOWS_EVENT.matcher(line);
     if (follows.matches()) {
-      long event = Syntax.number(follows.group(1).replaceFirst("^0+(?=.)", ""), "the event's number");
+      long event =
+          Syntax.number(follows.group(1).replaceFirst("^0+(?=.)", ""), "the event's number");
       followsEvent = Long.compareUnsigned(event, followsEvent) > 0 ? event : followsEvent;
     }
-    List<String> words = Pattern.compile("[ \t]").splitAsStream(line).filter(it -> !it.isEmpty()).toList();
+    List<String> words =
+        Pattern.compile("[ \t]").splitAsStream(line).filter(it -> !it.isEmpty()).toList();
     if (words.isEmpty() || words.get(0).startsWith("#")) {
       return;
     }
@@ -98,7 +103,8 @@ public final class Policy {
           default -> Syntax.number(threshold, "the group's threshold");
         };
     Syntax.require(
-        needs >= 1 && needs <= members.size(), "a group's threshold must be from 1 to its member count");
+        needs >= 1 && needs <= members.size(),
+        "a group's threshold must be from 1 to its member count");
     for (String member : members) {
       Syntax.require(isDefined(member), "a member of the group is not defined in an earlier line");
       Syntax.require(groupedNames.add(member), "a member of the group is already in a group");
@@ -149,14 +155,16 @@ public final class Policy {
     }
     if (!isSignedByLog) {
       throw new ProofException(
-          Reason.OTHER_KEYS, "the log checkpoint is not signed with any log key that the policy lists");
+          Reason.OTHER_KEYS,
+          "the log checkpoint is not signed with any log key that the policy lists");
     }
     List<ProofCertificate.Cosigner> cosigners = new ArrayList<>();
     for (Map.Entry<String, NamedKey> witness : witnesses.entrySet()) {
       witness
           .getValue()
           .signedAt(checkpoint)
-          .ifPresent(seconds -> cosigners.add(new ProofCertificate.Cosigner(witness.getKey(), seconds)));
+          .ifPresent(
+              seconds -> cosigners.add(new ProofCertificate.Cosigner(witness.getKey(), seconds)));
     }
     List<String> names = cosigners.stream().map(ProofCertificate.Cosigner::name).toList();
     Set<String> satisfied = new HashSet<>(names);

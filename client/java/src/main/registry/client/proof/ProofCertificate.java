@@ -42,7 +42,8 @@ public final class ProofCertificate {
    * @throws ProofException if the file proves nothing under this policy
    */
   public static ProofCertificate verify(byte[] file, Policy policy) throws ProofException {
-    Syntax.require(file.length <= FILE_BYTES_LIMIT, "the file is too large for a proof certificate");
+    Syntax.require(
+        file.length <= FILE_BYTES_LIMIT, "the file is too large for a proof certificate");
     List<String> lines = CertificateText.lines(file);
     int signatures = firstSignature(lines);
     int pathEnd = signatures - CHECKPOINT_LINES;
@@ -53,7 +54,8 @@ public final class ProofCertificate {
       path.add(Syntax.hash(line, "a hash line of the proof certificate"));
     }
     Checkpoint checkpoint =
-        Checkpoint.parse(lines.subList(pathEnd, signatures), lines.subList(signatures, lines.size()));
+        Checkpoint.parse(
+            lines.subList(pathEnd, signatures), lines.subList(signatures, lines.size()));
     if (!checkpoint.includes(encoded, index, path)) {
       throw new ProofException(
           Reason.NOT_IN_TREE, "the event is not in the tree that was signed: the text was changed");
@@ -62,15 +64,19 @@ public final class ProofCertificate {
     EventReader.Event event = EventReader.read(encoded, index + 1);
     if (event.claim() instanceof Claim.NextPolicy && !policy.precedes(event.number())) {
       throw new ProofException(
-          Reason.OLDER_POLICY, "the certified policy is older than your policy, so keep your policy");
+          Reason.OLDER_POLICY,
+          "the certified policy is older than your policy, so keep your policy");
     }
     return new ProofCertificate(event, cosigners);
   }
 
-  /** Returns the index of the first signature line. Refuses text before or after the certificate. */
+  /**
+   * Returns the index of the first signature line. Refuses text before or after the certificate.
+   */
   private static int firstSignature(List<String> lines) throws ProofException {
     int start = lines.indexOf(FIRST_LINE);
-    Syntax.require(start >= 0, "the text is not a proof certificate, which begins with " + FIRST_LINE);
+    Syntax.require(
+        start >= 0, "the text is not a proof certificate, which begins with " + FIRST_LINE);
     int first = 0;
     while (first < lines.size() && !isSignature(lines.get(first))) {
       first++;
@@ -80,7 +86,8 @@ public final class ProofCertificate {
           Reason.UNSIGNED_TEXT, "the file has text that nobody signed: ask for the original file");
     }
     Syntax.require(
-        first >= HEAD_LINES + CHECKPOINT_LINES && first < lines.size(), "the proof certificate is incomplete");
+        first >= HEAD_LINES + CHECKPOINT_LINES && first < lines.size(),
+        "the proof certificate is incomplete");
     return first;
   }
 
