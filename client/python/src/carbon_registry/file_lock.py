@@ -43,7 +43,8 @@ def locked(path: Path) -> Iterator[None]:
                 _try_lock(file.fileno())
                 break
             except OSError as error:
-                if error.errno not in (errno.EACCES, errno.EAGAIN):
+                # Wine reports a lock that another process holds without an error number.
+                if error.errno not in (errno.EACCES, errno.EAGAIN, 0):
                     raise
                 if time.monotonic() > deadline:
                     held = f"another process has held {path} for {LOCK_TIMEOUT:g} s"
