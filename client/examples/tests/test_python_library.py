@@ -1,0 +1,144 @@
+"""The parts of the Python library that neither the examples nor the conformance suite
+use, against real nodes."""
+
+import json
+import os
+from collections.abc import Iterator
+from contextlib import closing
+from datetime import datetime
+from decimal import Decimal
+from pathlib import Path
+
+import pytest
+from carbon_registry import Identity, Registry, RejectedError, RequestIds, parse_yuan
+from carbon_registry.amounts import from_fen
+from carbon_registry.hashes import amount_fen, clearing_sha256, trades_sha256
+from carbon_registry.proof import PledgeClaim, Policy, verify
+from carbon_registry.v1 import settlement_pb2 as wire
+from carbon_registry.v1.pledge_pb2 import VerifyPledgeRequest
+from suite.cluster import OFFICER, Cluster
+from suite.lossy import Fault, LossyNodes
+from suite.market import BANK, INSTRUMENT, OTHER_BANK, beijing_now
+from trading import TradingMarket
+
+EXCHANGE = "exchange-sh"
+
+
+@pytest.fixture(scope="module")
+def market(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TradingMarket]:
+    programs = Path(os.environ["REGISTRY_PROGRAMS"])
+    with Cluster(programs, tmp_path_factory.mktemp("library"), {11: "sh-1"}) as cluster:
+        cluster.bootstrap()
+        market = TradingMarket(cluster)
+        market.populate()
+        yield market
+
+
+def connect(market: TradingMarket, user: str) -> Registry:
+    identity = Identity.from_pki(market.cluster.pki, user)
+    return Registry(market.cluster.addresses, identity).with_timeout(120)
+
+
+def sale(market: TradingMarket, date: str, number: int) -> wire.Trade:
+    """Returns the first firm's sale of one tonne to the second firm."""
+    traded_at = datetime.fromisoformat(f"{date}T10:00+08:00")
+    return wire.Trade(
+        trade_number=number,
+        kind=wire.TRADE_KIND_LISTED,
+        instrument=INSTRUMENT,
+        seller_account=market.firm,
+        seller_bank=BANK,
+        buyer_account=market.firm + 1,
+        buyer_bank=OTHER_BANK,
+        quantity_tco2e=1,
+        price_yuan="43.01",
+        traded_at_ms=int(traded_at.timestamp()) * 1000,
+    )
+
+
+def settle_immediately(
+    market: TradingMarket, date: str, trades: list[wire.Trade], ids: RequestIds
+) -> None:
+    """Streams the trades, and one invalid trade, while some responses are lost."""
+    invalid = sale(market, date, 9_999)
+    invalid.price_yuan = "430.10"
+    sent = [invalid, *trades]
+    request_ids = ids.get_many(f"{date}/{trade.trade_number}" for trade in sent)
+    faults = {"SettleTrades": [Fault.PASS, Fault.PASS, Fault.BREAK, Fault.BREAK]}
+    nodes = LossyNodes(market.cluster.addresses, market.cluster.pki, faults)
+    identity = Identity.from_pki(market.cluster.pki, EXCHANGE)
+    with closing(nodes), Registry(nodes.addresses, identity) as exchange:
+        rejection, *results = exchange.settlement.settle_trades(
+            wire.SettleTradeRequest(request_id=request_id, date=date, trade=trade)
+            for request_id, trade in zip(request_ids, sent, strict=True)
+        )
+    assert not faults["SettleTrades"], "a fault that nobody met tests nothing"
+    assert isinstance(rejection, RejectedError) and rejection.is_stored
+    assert [
+        result.result.trade_number
+        for result in results
+        if isinstance(result, wire.SettleTradeReply)
+    ] == [trade.trade_number for trade in trades]
+
+
+def require_exchange_signatures(market: TradingMarket) -> None:
+    key = market.cluster.pki / "users" / f"{EXCHANGE}.signing.key"
+    created = json.loads(market.cluster.offline("signing", "new-key", "--out", key))
+    holder = ["--holder", "exchange/sh", "--public-key", created["public_key"]]
+    demand = ["--role", "exchange", "--from-date", f"{beijing_now():%Y-%m-%d}"]
+    for command in (["register", *holder], ["demand", *demand]):
+        market.approve(market.ctl(OFFICER, "signing", *command, "--document", "1"))
+
+
+def test_streamed_and_signed_trades_reach_the_payment_instructions_once(
+    market: TradingMarket, tmp_path: Path
+) -> None:
+    date = market.next_day()
+    trades = [sale(market, date, number) for number in range(1, 401)]
+    streamed, chunk = trades[:300], trades[300:]
+    with connect(market, OFFICER) as officer, connect(market, EXCHANGE) as unsigned:
+        officer.settlement.open_day(date=date)
+        settle_immediately(market, date, streamed, RequestIds(tmp_path / "ids"))
+        require_exchange_signatures(market)
+        with pytest.raises(RejectedError, match="SIGNATURE_NEEDED"):
+            unsigned.settlement.submit_trades(date=date, chunk_number=1, trades=chunk)
+        with connect(market, EXCHANGE) as exchange:
+            settlement = exchange.settlement
+            settlement.submit_trades(date=date, chunk_number=1, trades=chunk)
+            settlement.submit_manifest(
+                date=date,
+                trade_count=len(chunk),
+                quantity_tco2e=len(chunk),
+                amount_yuan=from_fen(sum(map(amount_fen, chunk))),
+                trades_sha256=trades_sha256(date, chunk),
+            )
+            officer.settlement.clear_day(date=date)
+            clearing = clearing_sha256(date, trades)
+            settlement.confirm_clearing(date=date, clearing_sha256=clearing)
+            assert list(settlement.deliver_day(date=date))[-1].trade_count == 400
+        pages = officer.settlement.list_trades_pages(date=date, page_size=150)
+        assert [len(page.trades) for page in pages] == [150, 150, 100]
+    with connect(market, f"bank-{BANK}") as bank:
+        [line] = bank.cash.get_payment_instructions(date=date, bank_id=BANK).lines
+    assert parse_yuan(line.net_yuan) == 400 * Decimal("43.01")
+
+
+def test_a_bank_verifies_a_pledge_online_and_its_certificate_offline(
+    market: TradingMarket, tmp_path: Path
+) -> None:
+    pledge, policy = market.pledge(), tmp_path / "policy.txt"
+    draft = ["--origin", "ets.example/test", "--out", policy]
+    market.cluster.ctl_text(OFFICER, "journal", "policy", "draft", *draft)
+    market.approve(market.ctl(OFFICER, "journal", "policy", "set", policy))
+    with connect(market, f"bank-{BANK}") as bank:
+        requests = [VerifyPledgeRequest(pledge_id=it) for it in (999, pledge)]
+        unknown, known = bank.pledge.verify_pledges(requests)
+        certified = bank.proof.certify_pledge(pledge_id=pledge)
+        issued = bank.proof.get_proof(
+            event=certified.event, canonical=certified.canonical
+        )
+    assert isinstance(unknown, RejectedError) and unknown.reason == "UNKNOWN_PLEDGE"
+    assert not isinstance(known, RejectedError) and known.recognised
+    claim = verify(issued.certificate, Policy.from_file(policy)).claim
+    assert isinstance(claim, PledgeClaim) and claim.recognised
+    assert (claim.pledge_id, claim.pledgor_name) == (pledge, known.pledgor_name)
