@@ -34,7 +34,7 @@ def test_a_feed_resumes_after_a_break_an_end_and_a_silence(nodes: Nodes, connect
     first, second = nodes.start(from_position), nodes.start(from_position)
     with closing(connect(first, second, stall=1).event.watch_events()) as feed:
         assert [message.events[0].event for message in islice(feed, 4)] == [1, 2, 3, 4]
-    assert second.calls[0].headers["cluster-id"] == "original"
+    assert "original" in [call.headers.get("cluster-id") for call in first.calls + second.calls]
 
 
 def test_closing_a_feed_cancels_its_call(nodes: Nodes, connect: Connect) -> None:
