@@ -215,8 +215,10 @@ class Client:
         headers = []
         if self.settings["signing_key"]:
             headers.append(("signature-bin", self.sign(request.SerializeToString())))
-        call = ("PledgeService/AcceptPledge", request, pledge_pb2.PledgeReply, *headers)
-        self.retry(lambda: self.attempt(*call), is_write=True)
+        method, reply = "PledgeService/AcceptPledge", pledge_pb2.PledgeReply
+        self.retry(
+            lambda: self.attempt(method, request, reply, *headers), is_write=True
+        )
         return {}
 
     def sign(self, request: bytes) -> bytes:
@@ -244,7 +246,7 @@ def error_info(trailers: Any) -> ErrorInfo:
 
 
 def main() -> None:
-    client = None
+    client: Client | None = None
     for line in sys.stdin:
         order, result = json.loads(line), {"outcome": "ok"}
         if FLAW == "logs-to-stdout":

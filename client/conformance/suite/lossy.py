@@ -199,7 +199,8 @@ class Relay(grpc.GenericRpcHandler):
         suffix = nodes.request_suffix.get(method, b"")
         redirect = nodes.redirect
         channel = nodes.channel(redirect or self._node, caller(context))
-        call: Any = channel.stream_stream(path, None, None)(
+        forward: Any = channel.stream_stream(path, None, None)
+        call = forward(
             (request + suffix for request in requests),
             metadata=nodes.translate(context.invocation_metadata(), to_caller=False),
         )

@@ -62,7 +62,7 @@ def test_a_day_is_settled_once_though_answers_are_lost_and_the_exchange_dies(
         first = subprocess.Popen(command, stdout=subprocess.PIPE)
         assert nodes.silent.wait(PATIENCE_S)
         first.kill()  # The manifest is taken, and it will never know.
-        assert first.communicate() == (b"", None)
+        assert first.communicate()[0] == b""
         assert run(*command) == f"{date}: {TRADES} of {TRADES} trades delivered\n"
     assert not any(faults.values()), "a fault that nobody met tests nothing"
 
