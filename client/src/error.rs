@@ -149,10 +149,16 @@ fn source<E: StdError + 'static>(status: &Status) -> Option<&E> {
     None
 }
 
-/// Returns whether the error is a rejection recorded in the Raft log. Every attempt with the same
+/// Returns whether the error is a rejection that the ledger has stored. Every attempt with the same
 /// request id gets the same rejection.
+///
+/// The ledger does not store the rejection of a request's signature, or a rejection before the
+/// cluster is bootstrapped. A delayed attempt can then still succeed, for example once the caller's
+/// key has been registered.
 pub(crate) fn is_decided_by_log(error: &ClientError) -> bool {
-    matches!(error, ClientError::Rejected(rejected) if rejected.metadata.contains_key("log_index"))
+    matches!(error, ClientError::Rejected(rejected) if rejected.metadata.contains_key("log_index")
+        && rejected.field != "signature"
+        && rejected.reason != "NOT_BOOTSTRAPPED")
 }
 
 /// Returns whether this rejection proves that earlier attempts of the same request were rejected
@@ -216,6 +222,18 @@ mod tests {
         let mut status = Status::new(code, "h2 protocol error: stream error received");
         status.set_source(std::sync::Arc::new(std::io::Error::other("reset")));
         status
+    }
+
+    #[test]
+    fn a_rejection_that_the_ledger_does_not_store_says_nothing_about_earlier_attempts() {
+        let holds = |reason, field| {
+            let metadata = [("field", field), ("log_index", "7")];
+            let rejected = classify(&status(Code::FailedPrecondition, reason, &metadata));
+            matches!(rejected, Failure::Final(error) if holds_for_earlier_attempts(&error))
+        };
+        assert!(holds("UNKNOWN_KEY", "key"), "a command that names an unknown key");
+        assert!(!holds("UNKNOWN_KEY", "signature") && !holds("SIGNATURE_NEEDED", "signature"));
+        assert!(!holds("NOT_BOOTSTRAPPED", ""));
     }
 
     #[test]
