@@ -32,7 +32,11 @@ impl Model {
 pub(super) fn compare_consents(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     let expected: Vec<_> =
         model.consents.iter().map(|((id, bank), until)| (*id, *bank, *until)).collect();
-    same(|| "consents".to_owned(), &expected, &ledger.consents_after(AccountId(0)).collect())?;
+    same(
+        || "consents".to_owned(),
+        &expected,
+        &ledger.consents_after(None, AccountId(0)).collect(),
+    )?;
     let Some(today) = date_of(beijing_day(model.now)) else { return Ok(()) };
     let lines = model.obligations();
     for account in (1..=model.last_account().0 + 1).map(AccountId) {

@@ -83,7 +83,7 @@ pub(super) fn compare_encumbered(model: &Model, ledger: &Ledger) -> Result<(), D
     for contract in contracts {
         let (id, expected) = (contract.id, model.pledge_view(contract));
         let name = || format!("pledge {}", id.0);
-        same(name, &Some(&expected.pledge), &ledger.pledge(id))?;
+        same(name, &Some(&expected.pledge), &ledger.pledge(id).as_deref())?;
         same(name, &Some(expected), &ledger.pledge_view(id))?;
     }
     let beyond = PledgeId(contracts.len() as u64 + 1);
@@ -104,7 +104,7 @@ pub(super) fn compare_encumbered(model: &Model, ledger: &Ledger) -> Result<(), D
         };
         for (after, limit) in [(PledgeId(0), usize::MAX), (middle, 2)] {
             let behind = all.iter().filter(|pledge| pledge.id > after);
-            let expected: Vec<&Pledge> = behind.filter(wanted).take(limit).collect();
+            let expected: Vec<Pledge> = behind.filter(wanted).take(limit).cloned().collect();
             let found = ledger.pledges_after(filter, after, limit);
             same(|| format!("{limit} pledges after {} of {filter:?}", after.0), &expected, &found)?;
         }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::{Arc, Mutex};
 
 use registry_ledger::{Answer, CorruptRecord, DayStore, Entry, Ledger, Loader};
 
@@ -174,14 +175,17 @@ impl Run {
             same(|| "digest after refusals only".to_owned(), &before, &sealed.state_digest)?;
         }
         self.put_away_days();
+        if let Some(ended) = self.ledger.take_ended() {
+            self.ledger.evict_ended(ended.write());
+        }
         self.accepted = false;
         self.unsealed = None;
         let told = (self.ledger.state_digest(), self.ledger.answers_digest());
         same(|| "sealed digests".to_owned(), &(sealed.state_digest, sealed.answers_digest), &told)
     }
 
-    /// Under every second seed the ledger lets go of finished days, as a node's does: neither
-    /// its answers nor its state may tell.
+    /// Under every second seed the ledger evicts finished days and ended entries, as a node's
+    /// ledger does. That must change neither its responses nor its state.
     fn puts_away(&self) -> bool {
         !self.seed.is_multiple_of(2)
     }
@@ -202,7 +206,8 @@ impl Run {
             return Ledger::load(records);
         }
         records.sort_unstable();
-        let mut loader = Loader::with_eviction(DayStore::new(self.store.clone()));
+        let mut loader = Loader::with_eviction(DayStore::new(self.store.clone()))
+            .with_spill_file(Arc::new(Mutex::new(Vec::new())));
         records.iter().try_for_each(|(key, value)| loader.add(key, value))?;
         loader.finish()
     }

@@ -163,5 +163,12 @@ async fn persons_are_credited_in_bulk_and_burn_into_vouchers() -> anyhow::Result
         audit_node(officers.maker().reads(), Consistency::Linearizable, None, |_, _| {}).await?;
     assert_eq!((report.platforms, report.persons, report.vouchers), (1, PERSONS, 3));
     assert!(report.persons_summed);
+
+    // After a restart, the ended vouchers are read from the spill file.
+    let before = vouchers(officers.maker().reads(), 0).await?;
+    assert!(before.iter().any(|voucher| voucher.status() == VoucherStatus::Redeemed));
+    cluster.restart_at(None).await?;
+    cluster.leader().await?;
+    assert_eq!(vouchers(officers.maker().reads(), 0).await?, before);
     Ok(())
 }

@@ -97,7 +97,7 @@ impl Parties {
 #[tokio::test(flavor = "multi_thread")]
 async fn repos_open_and_return_both_legs_or_neither() -> anyhow::Result<()> {
     let plan = scratch::plan("repo", Layout::DualCity, |_| {})?;
-    let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
+    let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     let officers = cluster.officers()?;
     Market::set_up(&officers, 3, 1_000, 1_000_000).await?;
     for firm in ["1", "2"] {
@@ -178,5 +178,11 @@ async fn repos_open_and_return_both_legs_or_neither() -> anyhow::Result<()> {
     cluster.agreed_state(DUE_TIMEOUT).await?;
     let report = audit_node(reads, Consistency::Linearizable, None, |_, _| {}).await?;
     assert_eq!((report.repos, report.accounts), (5, 3));
+
+    // After a restart, the ended repos are read from the spill file.
+    let before = reads.list_repos(ListReposRequest::default()).await?.repos;
+    cluster.restart_at(None).await?;
+    cluster.leader().await?;
+    assert_eq!(reads.list_repos(ListReposRequest::default()).await?.repos, before);
     Ok(())
 }

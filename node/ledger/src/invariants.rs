@@ -276,7 +276,7 @@ impl Ledger {
                 *count = count.saturating_add(1);
             }
         }
-        for pledge in self.pledges.iter() {
+        for pledge in self.pledges.entries.iter() {
             count(&mut report.pledges);
             let id = pledge.id.0;
             ensure(pledge.state.is_open() == (pledge.quantity.0 > 0), || {

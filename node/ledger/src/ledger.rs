@@ -7,6 +7,7 @@ use crate::balances::Balances;
 use crate::cash::bank::Banks;
 use crate::cash::{LockedProceeds, OpenWithdrawals, Payments, Security};
 use crate::cluster::{Restoration, Topology};
+use crate::collections::by_account_and_bank::ByAccountAndBank;
 use crate::collections::segmented::Segmented;
 use crate::compliance::{Book, CarryOverLimit, Compliance, Sector};
 use crate::controls::maker_checker::Counters;
@@ -34,6 +35,7 @@ use crate::repo::{RepoPayment, Repos};
 use crate::requests::Answers;
 use crate::requests::index::RequestKey;
 use crate::settlement::auction::AuctionNotice;
+use crate::spill::SpillFile;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, Price, Quantity,
 };
@@ -77,7 +79,7 @@ pub struct Ledger {
     /// Payments that were booked with a bank reference.
     pub(crate) payments: Recorded<Payments>,
     /// Each account's cash debt to the reserve at a bank. Zero debts have no entry.
-    pub(crate) claims: Recorded<BTreeMap<(AccountId, BankId), Fen>>,
+    pub(crate) claims: Recorded<ByAccountAndBank<Fen>>,
     pub(crate) compliance: Recorded<Compliance>,
     pub(crate) pledges: Recorded<Pledges>,
     pub(crate) freezes: Recorded<Freezes>,
@@ -92,7 +94,7 @@ pub struct Ledger {
     pub(crate) carry_over_limits: Recorded<BTreeMap<(AccountId, InstrumentCode), CarryOverLimit>>,
     pub(crate) locks: Recorded<Book<Lock>>,
     /// The last day of each consent that a firm gave a bank.
-    pub(crate) consents: Recorded<BTreeMap<(AccountId, BankId), Date>>,
+    pub(crate) consents: Recorded<ByAccountAndBank<Date>>,
     /// The allowances that sellers owe the reserve. Zero debts have no entry.
     pub(crate) tonnes_owed: Recorded<BTreeMap<(AccountId, InstrumentCode), Quantity>>,
     /// The last day whose trades an account has paid fees for.
@@ -135,6 +137,8 @@ pub struct Ledger {
     /// Index of the total holdings of all accounts, by instrument and position.
     pub(crate) totals: PositionTotals,
 
+    /// The file to which ended entries are evicted. If `None`, they stay in memory.
+    pub(crate) spill_file: Option<Arc<dyn SpillFile>>,
     pub(crate) digests: Digests,
     pub(crate) faults: Faults,
 }

@@ -61,6 +61,7 @@ mod repo;
 mod requests;
 mod rules;
 mod settlement;
+mod spill;
 mod types;
 pub mod uscc;
 mod validation;
@@ -79,8 +80,8 @@ pub use command::Command;
 pub use compliance::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceCommand, ComplianceReceipt,
     ComplianceYear, Emissions, EntryFilter, Giver, HELP_ASKED_LIMIT, Obligation, ProvinceCode,
-    ProvinceView, Retired, Surrender, SurrenderQuantities, SurrenderState, TransferCause,
-    YearStanding,
+    ProvinceView, PublicFigures, Retired, Surrender, SurrenderQuantities, SurrenderState,
+    TransferCause, YearStanding,
 };
 pub use compliance::{
     CARRY_OVERS_PER_ORDER, CarryOverApplication, CarryOverCommand, CarryOverFigures,
@@ -121,7 +122,7 @@ pub use parameters::{
 };
 pub use pledge::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter, PledgeOffer,
-    PledgeRef, PledgeState, PledgeTerms, PledgeView, Substitution, SubstitutionOffer,
+    PledgePage, PledgeRef, PledgeState, PledgeTerms, PledgeView, Substitution, SubstitutionOffer,
 };
 pub use proof::{
     CertificateSubject, Movement, ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole,
@@ -158,6 +159,7 @@ pub use settlement::limits::{
 };
 pub use settlement::shorten::TOPUP_NOTICE_MS;
 pub use settlement::trade_requests::{TradeRequest, TradeRequests};
+pub use spill::{EndedEntries, EntryPage, SpillFile, SpilledEntries};
 pub use types::{
     AccountId, AccountKind, BankId, Date, DayState, Fen, FreePosition, FreezeId, HeldReason,
     InstrumentCode, LedgerTime, PledgeId, Price, ProposalId, Quantity, Trade, TradeKind,

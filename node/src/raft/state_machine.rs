@@ -238,6 +238,7 @@ impl StateMachine {
         let mut view = self.applied.view.write().await;
         let ledger = &mut view.ledger;
         self.store.evict_finished_days(ledger);
+        self.store.evict_ended(ledger);
         let finished = ledger.finished_days();
         let changes = match LedgerStore::is_many(ledger.changed_records(), bytes) {
             true => in_place(|| ledger.take_changes()),

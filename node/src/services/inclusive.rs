@@ -104,14 +104,14 @@ impl InclusiveService for Inclusive {
         let _caller = Caller::of_platform_at_bank(request.extensions(), platform, bank)?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
-        let (stamp, mut vouchers) = self
+        let (stamp, page) = self
             .0
             .read(message.consistency, |ledger| {
                 let filter = filter(&message, ledger)?;
-                let found = ledger.vouchers_after(filter, message.after_voucher_id, limit + 1);
-                Ok(found.iter().map(voucher).collect::<Vec<_>>())
+                Ok(ledger.voucher_page(filter, message.after_voucher_id, limit + 1))
             })
             .await?;
+        let mut vouchers: Vec<_> = self.0.read_entries(page).await?.iter().map(voucher).collect();
         let more = vouchers.len() > limit;
         vouchers.truncate(limit);
         let last = vouchers.last().map_or(0, |voucher| voucher.voucher_id);

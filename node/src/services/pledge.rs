@@ -5,8 +5,8 @@ use std::pin::Pin;
 
 use futures::{Stream, StreamExt as _};
 use registry_ledger::{
-    FreezeId, Ledger, PledgeFilter, PledgeId, PledgeState, PledgeView, Reason, Rejection,
-    SearchText,
+    FreezeId, Ledger, PledgeFilter, PledgeId, PledgePage, PledgeState, PledgeView, Reason,
+    Rejection, SearchText,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::pledge_service_server::PledgeService;
@@ -96,8 +96,13 @@ impl PledgeService for Pledges {
         let _caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
-        let (stamp, (pledges, more)) =
+        let (stamp, (page, more)) =
             self.0.read(message.consistency, |ledger| list(ledger, &message, limit)).await?;
+        let shown = |view: &PledgeView| proto::PledgeWithValue {
+            pledge: Some(pledges::pledge(&view.pledge)),
+            value: Some(pledges::value(view)),
+        };
+        let pledges: Vec<_> = self.0.read_pledges(page).await?.iter().map(shown).collect();
         let last = pledges.last().and_then(|last| last.pledge.as_ref());
         let last = last.map_or(0, |last| last.pledge_id);
         #[cfg(feature = "planted")]
@@ -122,11 +127,15 @@ impl PledgeService for Pledges {
             let typed = fields::line(&message.filing_reference, FIELD)?;
             let Some(reference) = SearchText::of(&typed) else { return fields::missing(FIELD) };
             let filed = ledger.pledges_filed_as(&reference, PledgeId(message.after_pledge_id));
-            let shown = filed.filter(|it| caller.require_account(it.pledgor.0.into()).is_ok());
-            let steps = shown.map(|it| pledges::step(it.id, it.state, it.version, it.quantity));
-            Ok(steps.take(limit + 1).collect::<Vec<_>>())
+            let shown =
+                filed.filter(|(_, pledgor)| caller.require_account(pledgor.0.into()).is_ok());
+            let ids: Vec<_> = shown.map(|(id, _)| id).take(limit + 1).collect();
+            Ok(ledger.pledge_page(&ids))
         };
-        let (stamp, mut pledges) = self.0.read(message.consistency, found).await?;
+        let (stamp, page) = self.0.read(message.consistency, found).await?;
+        let found = self.0.read_pledges(page).await?.into_iter().map(|view| view.pledge);
+        let mut pledges: Vec<_> =
+            found.map(|it| pledges::step(it.id, it.state, it.version, it.quantity)).collect();
         let more = pledges.len() > limit;
         pledges.truncate(limit);
         let last = pledges.last().filter(|_| more);
@@ -192,18 +201,21 @@ async fn verify(
     caller: &Caller,
     message: &VerifyPledgeRequest,
 ) -> Result<VerifyPledgeReply, Status> {
-    let found = |ledger: &Ledger| {
-        let id = PledgeId(message.pledge_id);
-        let view = ledger.pledge_view(id).ok_or_else(|| {
-            let message = format!("pledge {} does not exist", id.0);
-            Rejection::new(Reason::UnknownPledge, "pledge_id", message)
-        })?;
-        let pledgor = ledger.account(view.pledge.pledgor);
-        let pledgee = ledger.bank_name(view.pledge.pledgee).unwrap_or_default().to_owned();
-        Ok((view, pledgor, pledgee))
+    let id = PledgeId(message.pledge_id);
+    let unknown = || {
+        let message = format!("pledge {} does not exist", id.0);
+        Rejection::new(Reason::UnknownPledge, "pledge_id", message)
     };
-    let (stamp, (view, pledgor, pledgee_name)) = gateway.read(message.consistency, found).await?;
-    caller.require_account(view.pledge.pledgor.0.into())?;
+    let found = |ledger: &Ledger| {
+        let parties = ledger.pledge_parties(id).ok_or_else(unknown)?;
+        let pledgee = ledger.bank_name(parties.pledgee).unwrap_or_default().to_owned();
+        Ok((parties, ledger.pledge_page(&[id]), ledger.account(parties.pledgor), pledgee))
+    };
+    let (stamp, (parties, page, pledgor, pledgee_name)) =
+        gateway.read(message.consistency, found).await?;
+    caller.require_account(parties.pledgor.0.into())?;
+    let view = gateway.read_pledges(page).await?.pop();
+    let view = view.ok_or_else(|| status::rejected(&unknown()))?;
     let (pledgor_uscc, pledgor_name) =
         pledgor.map(|account| (account.uscc, account.name)).unwrap_or_default();
     let PledgeView { pledge, .. } = &view;
@@ -238,7 +250,7 @@ fn list(
     ledger: &Ledger,
     message: &proto::ListPledgesRequest,
     limit: usize,
-) -> Result<(Vec<proto::PledgeWithValue>, bool), Rejection> {
+) -> Result<(PledgePage, bool), Rejection> {
     let mut filter = PledgeFilter { open_only: message.open_only, ..PledgeFilter::default() };
     if message.pledgor_account != 0 {
         filter.pledgor = Some(fields::account(message.pledgor_account, "pledgor_account")?);
@@ -247,15 +259,8 @@ fn list(
         filter.pledgee = Some(fields::bank(message.pledgee_bank, "pledgee_bank")?);
     }
     let after = PledgeId(message.after_pledge_id);
-    let mut found = ledger.pledges_after(filter, after, limit + 1);
+    let mut found = ledger.pledge_ids_after(filter, after, limit + 1);
     let more = found.len() > limit;
     found.truncate(limit);
-    let shown = |pledge| {
-        let view = ledger.view_pledge(pledge)?;
-        Some(proto::PledgeWithValue {
-            pledge: Some(pledges::pledge(pledge)),
-            value: Some(pledges::value(&view)),
-        })
-    };
-    Ok((found.into_iter().filter_map(shown).collect(), more))
+    Ok((ledger.pledge_page(&found), more))
 }

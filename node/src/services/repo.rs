@@ -31,7 +31,7 @@ impl RepoService for Repos {
         let _caller = Caller::of_account(request.extensions(), request.get_ref().account_id)?;
         let message = request.into_inner();
         let limit = page_size(message.page_size)?;
-        let (stamp, mut repos) = self
+        let (stamp, page) = self
             .0
             .read(message.consistency, |ledger| {
                 let account = match message.account_id {
@@ -39,10 +39,10 @@ impl RepoService for Repos {
                     id => Some(fields::account(id, "account_id")?),
                 };
                 let state = state_in(message.state)?;
-                let found = ledger.repos_after(account, state, message.after_repo_id, limit + 1);
-                Ok(found.iter().map(repo).collect::<Vec<_>>())
+                Ok(ledger.repo_page(account, state, message.after_repo_id, limit + 1))
             })
             .await?;
+        let mut repos: Vec<_> = self.0.read_entries(page).await?.iter().map(repo).collect();
         let more = repos.len() > limit;
         repos.truncate(limit);
         let last = repos.last().map_or(0, |repo| repo.repo_id);

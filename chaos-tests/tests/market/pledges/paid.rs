@@ -5,8 +5,8 @@ use registry_chaos_tests::pledging::{Close, offer, pledge, settle_close};
 use registry_client::journal::audit_node;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    Consistency, DeclareDefaultRequest, FindPledgesRequest, PayClaimRequest, PledgeEnforcement,
-    PledgeNotice, PledgeStatus, ReleasePledgeRequest, TakeProceedsRequest,
+    Consistency, DeclareDefaultRequest, FindPledgesRequest, ListPledgesRequest, PayClaimRequest,
+    PledgeEnforcement, PledgeNotice, PledgeStatus, ReleasePledgeRequest, TakeProceedsRequest,
 };
 
 use super::{Bed, reason, seen, status, verification};
@@ -65,7 +65,7 @@ async fn found_by_filing(bed: &Bed) -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_enforcement_ends_by_payment_or_by_release() -> anyhow::Result<()> {
-    let bed = Bed::start("pledge-paid", 4, 10_000).await?;
+    let mut bed = Bed::start("pledge-paid", 4, 10_000).await?;
     let version = enforced(&bed).await?;
     found_by_filing(&bed).await?;
 
@@ -86,6 +86,14 @@ async fn an_enforcement_ends_by_payment_or_by_release() -> anyhow::Result<()> {
     let all = ReleasePledgeRequest { pledge_id: 2, version, ..Default::default() };
     bank.release_pledge(all).await?;
 
+    // After a restart, both ended pledges are read from the spill file.
+    let own = ListPledgesRequest { pledgee_bank: bank_of(3), ..Default::default() };
+    let before = bank.reads().list_pledges(own).await?.pledges;
+    assert_eq!(before.len(), 2);
+    bed.cluster.restart_at(None).await?;
+    bed.cluster.leader().await?;
+    assert_eq!(bank.reads().list_pledges(own).await?.pledges, before);
+    found_by_filing(&bed).await?;
     for pledge_id in [1, 2] {
         let found = bank.reads().verify_pledge(verification(pledge_id)).await?;
         assert_eq!((status(&found), found.recognised), (PledgeStatus::Released, false));

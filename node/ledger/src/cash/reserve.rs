@@ -3,8 +3,6 @@
 //! If a trade is held because its buyer is short of money, the reserve can pay the missing amount,
 //! so that the seller need not wait. The buyer then owes that amount to the reserve.
 
-use std::ops::Bound;
-
 use super::{
     AMOUNT, ControlAccounts, Credit, cash_credit_posting, cash_debit_posting, into_control_account,
     minus, out_of_control_account, plus,
@@ -29,19 +27,20 @@ impl Ledger {
         self.claims.iter().map(|((account, bank), claim)| (*account, *bank, *claim))
     }
 
-    /// Like `claims`, but starts after the given account and bank.
+    /// Like `claims`, but starts after the given account and bank. If `only` is set, only the debts
+    /// at that bank are visited.
     pub fn claims_after(
         &self,
+        only: Option<BankId>,
         account: AccountId,
         bank: BankId,
     ) -> impl Iterator<Item = (AccountId, BankId, Fen)> {
-        let behind = (Bound::Excluded((account, bank)), Bound::Unbounded);
-        self.claims.range(behind).map(|((account, bank), claim)| (*account, *bank, *claim))
+        self.claims.after(only, (account, bank))
     }
 
     /// Returns whether an account owes the reserve money or allowances.
     pub(crate) fn owes_reserve(&self, account: AccountId) -> bool {
-        self.claims_after(account, BankId(0)).next().is_some_and(|(of, ..)| of == account)
+        self.claims.range((account, BankId(0))..=(account, BankId(u16::MAX))).next().is_some()
             || self.tonnes_owed_by(account).next().is_some()
     }
 

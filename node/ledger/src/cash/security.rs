@@ -104,7 +104,8 @@ impl Ledger {
     /// Returns an account's total debt to the reserve, in fen: the money that it owes at all banks,
     /// plus the allowances that it owes, valued at their last closing price.
     fn debt_to_reserve(&self, account: AccountId) -> i128 {
-        let claims = self.claims_after(account, BankId(0)).take_while(|(of, ..)| *of == account);
+        let claims =
+            self.claims_after(None, account, BankId(0)).take_while(|(of, ..)| *of == account);
         let lent =
             self.tonnes_owed_by(account).map(|(code, owed)| value_of(owed, self.close_of(code)));
         claims.map(|(.., claim)| claim.0.into()).chain(lent).fold(0, i128::saturating_add)

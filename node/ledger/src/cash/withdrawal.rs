@@ -7,6 +7,7 @@ use super::{
     ControlAccounts, OpenWithdrawal, cash_credit_posting, cash_debit_posting, into_control_account,
     minus, plus,
 };
+use crate::collections::number_index::NumberIndex;
 use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
@@ -26,6 +27,8 @@ pub(crate) struct OpenWithdrawals {
     by_number: BTreeMap<u64, OpenWithdrawal>,
     /// Index of withdrawal numbers by account.
     by_account: BTreeMap<AccountId, BTreeSet<u64>>,
+    /// Index of withdrawal numbers by bank.
+    by_bank: NumberIndex<BankId>,
 }
 
 /// A filter for listing open withdrawals.
@@ -52,16 +55,20 @@ impl OpenWithdrawals {
         let Some(first) = after.checked_add(1) else { return Vec::new() };
         let wanted =
             |withdrawal: &&OpenWithdrawal| filter.bank.is_none_or(|bank| withdrawal.bank == bank);
-        match filter.account {
-            Some(account) => {
+        match (filter.account, filter.bank) {
+            (Some(account), _) => {
                 let numbers = self.by_account.get(&account).into_iter();
                 let numbers = numbers.flat_map(|numbers| numbers.range(first..));
                 let found = numbers.filter_map(|number| self.by_number.get(number));
                 found.filter(wanted).take(limit).copied().collect()
             }
-            None => {
+            (None, Some(bank)) => {
+                let numbers = self.by_bank.starting_at(bank, first).take(limit);
+                numbers.filter_map(|number| self.by_number.get(&number)).copied().collect()
+            }
+            (None, None) => {
                 let found = self.by_number.range(first..).map(|(_, withdrawal)| withdrawal);
-                found.filter(wanted).take(limit).copied().collect()
+                found.take(limit).copied().collect()
             }
         }
     }
@@ -76,6 +83,7 @@ impl Table<record::Withdrawal> for OpenWithdrawals {
 
     fn put(&mut self, _: record::Withdrawal, withdrawal: OpenWithdrawal) {
         self.by_account.entry(withdrawal.account).or_default().insert(withdrawal.number);
+        self.by_bank.insert(withdrawal.bank, withdrawal.number);
         self.by_number.insert(withdrawal.number, withdrawal);
     }
 
@@ -87,6 +95,7 @@ impl Table<record::Withdrawal> for OpenWithdrawals {
 impl Removable<record::Withdrawal> for OpenWithdrawals {
     fn remove(&mut self, record::Withdrawal(number): record::Withdrawal) {
         let Some(withdrawal) = self.by_number.remove(&number) else { return };
+        self.by_bank.remove(withdrawal.bank, number);
         if let Some(numbers) = self.by_account.get_mut(&withdrawal.account) {
             numbers.remove(&number);
             if numbers.is_empty() {

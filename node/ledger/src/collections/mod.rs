@@ -1,5 +1,8 @@
 //! Data structures whose cost stays bounded as the ledger grows.
 
+pub(crate) mod by_account_and_bank;
 pub(crate) mod dense_set;
 pub(crate) mod digest;
+pub(crate) mod number_index;
 pub(crate) mod segmented;
+pub(crate) mod shared_log;

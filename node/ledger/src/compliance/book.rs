@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::types::{
     Allocation, Cancellation, CarryOver, Emissions, EntryFilter, ProvinceCode, Surrender,
 };
+use crate::collections::number_index::NumberIndex;
 use crate::types::AccountId;
 
 /// An entry of a `Book`. The methods return the account and the province under which the entry is
@@ -64,11 +65,18 @@ pub(crate) struct Book<T> {
     by_account: BTreeMap<AccountId, Vec<u64>>,
     /// Index of entry numbers by province.
     by_province: BTreeMap<ProvinceCode, Vec<u64>>,
+    /// Index of entry numbers by account and province together.
+    by_both: NumberIndex<(AccountId, ProvinceCode)>,
 }
 
 impl<T> Default for Book<T> {
     fn default() -> Self {
-        Self { entries: Vec::new(), by_account: BTreeMap::new(), by_province: BTreeMap::new() }
+        Self {
+            entries: Vec::new(),
+            by_account: BTreeMap::new(),
+            by_province: BTreeMap::new(),
+            by_both: NumberIndex::default(),
+        }
     }
 }
 
@@ -100,6 +108,9 @@ impl<T: Entry> Book<T> {
         }
         for account in entry.other_account().into_iter().chain([entry.account()]) {
             self.by_account.entry(account).or_default().push(number);
+            if let Some(province) = entry.province() {
+                self.by_both.insert((account, province), number);
+            }
         }
         if let Some(province) = entry.province() {
             self.by_province.entry(province).or_default().push(number);
@@ -112,18 +123,20 @@ impl<T: Entry> Book<T> {
         let own = |account| self.by_account.get(account).map_or(&[][..], Vec::as_slice);
         let of = |province| self.by_province.get(province).map_or(&[][..], Vec::as_slice);
         let numbers = match (&filter.account, &filter.province) {
-            (Some(account), _) => own(account),
+            (Some(account), Some(province)) => {
+                let numbers = self.by_both.after([(*account, *province)], after).take(limit);
+                return numbers.filter_map(|number| self.get(number)).collect();
+            }
+            (Some(account), None) => own(account),
             (None, Some(province)) => of(province),
             (None, None) => {
                 let first = usize::try_from(after).unwrap_or(usize::MAX);
                 return self.entries.iter().skip(first).take(limit).collect();
             }
         };
-        let wanted =
-            |entry: &&T| filter.province.is_none_or(|wanted| entry.province() == Some(wanted));
         let first = numbers.partition_point(|number| *number <= after);
         let numbers = numbers.iter().skip(first);
-        numbers.filter_map(|number| self.get(*number)).filter(wanted).take(limit).collect()
+        numbers.filter_map(|number| self.get(*number)).take(limit).collect()
     }
 }
 

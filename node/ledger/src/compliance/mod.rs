@@ -20,11 +20,13 @@ mod help;
 mod invariants;
 mod late_delivery;
 mod net_sales;
+mod obligation_index;
 mod offset;
 mod offset_instruction;
 mod offset_types;
 mod pending_recall;
 mod province;
+mod public_index;
 mod public_totals;
 mod punctuality;
 mod queries;
@@ -55,10 +57,12 @@ pub use carry_over_types::{
 pub use command::ComplianceCommand;
 pub use help::HELP_ASKED_LIMIT;
 pub(crate) use net_sales::NetSales;
+pub(crate) use obligation_index::ObligationTotals;
 pub use offset_types::{
     InstructionKind, InstructionState, Offset, OffsetCommand, OffsetInstruction, OffsetItem,
     OffsetRefusal,
 };
+pub use public_totals::PublicFigures;
 pub use receipt::ComplianceReceipt;
 pub use standing::{ObligationStatus, YearStanding};
 pub use types::{
@@ -90,6 +94,8 @@ pub(crate) struct Compliance {
     /// Index of obligations by year and firm. An obligation exists once the firm's emissions are
     /// recorded.
     years: BTreeMap<(ComplianceYear, AccountId), YearLine>,
+    pub(crate) obligations: obligation_index::ObligationIndex,
+    public: public_index::PublicIndex,
     /// Index of undecided surrender applications by account. If another holder provides the
     /// allowances, the application is listed under both accounts.
     waiting: BTreeSet<(AccountId, u64)>,

@@ -128,7 +128,10 @@ impl Compliance {
         province: ProvinceCode,
         kind: AccountKind,
     ) {
-        let before = self.provinces.insert(account, province);
+        let before = self.provinces.get(&account).copied();
+        self.change_obligations(account, &self.obligation_years(), |all| {
+            all.provinces.insert(account, province);
+        });
         if kind == AccountKind::Province {
             if let Some(before) = before {
                 self.own_accounts.remove(&before);

@@ -8,58 +8,38 @@
 //! The cut-offs are derived from the times of the stored entries, so every node publishes the same
 //! totals.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use super::{ComplianceYear, Emissions, ProvinceCode, Surrender, SurrenderState};
-use crate::calendar::{beijing_date, beijing_day_end};
+use super::public_index::{DailyFigures, Figure, YearFigures};
+use super::{ComplianceYear, ProvinceCode};
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
 use crate::query::publication::{ComplianceGroup, ComplianceSummary};
 use crate::query::totals::InstrumentTotals;
 use crate::receipt::Holding;
-use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
+use crate::types::{Date, InstrumentCode, Quantity};
+
+/// The figures from which a year's published totals are computed, as they were at one moment. The
+/// computation needs no access to the ledger.
+#[derive(Clone, Debug)]
+pub struct PublicFigures {
+    figures: YearFigures,
+    today: Date,
+    /// The parameter `minimum-group` on `today`.
+    minimum_group: usize,
+    /// The parameter `minimum-group` on each day that has a figure.
+    minimums: BTreeMap<Date, usize>,
+}
 
 impl Ledger {
-    /// Returns the publication cut-off: only compliance entries before this time are published.
-    ///
-    /// The cut-off advances to the end of a day once at least `minimum-group` different firms have
-    /// had entries since the previous cut-off. Only days before `today` count.
-    fn public_cut_off(
-        &self,
-        changes: impl Iterator<Item = (LedgerTime, AccountId)>,
-        today: Date,
-    ) -> LedgerTime {
-        let mut by_day: BTreeMap<Date, Vec<AccountId>> = BTreeMap::new();
-        for (time, firm) in changes {
-            by_day.entry(beijing_date(time).unwrap_or(today)).or_default().push(firm);
-        }
-        let (mut cut_off, mut changed) = (LedgerTime(i64::MIN), BTreeSet::new());
-        for (date, firms) in by_day.range(..today) {
-            changed.extend(firms);
-            if changed.len() >= self.minimum_group(*date) {
-                cut_off = beijing_day_end(*date);
-                changed = BTreeSet::<&AccountId>::new();
-            }
-        }
-        cut_off
-    }
-
-    /// Returns the approved surrenders among `surrenders` that may be published.
-    fn published<'a>(&self, surrenders: &[&'a Surrender], today: Date) -> Vec<&'a Surrender> {
-        let approved = surrenders.iter().filter(|it| it.state == SurrenderState::Approved);
-        let approved = approved.filter_map(|it| Some((it.decided_at?, *it)));
-        let cut_off = self.public_cut_off(approved.clone().map(|(at, it)| (at, it.account)), today);
-        approved.filter(|(at, _)| *at < cut_off).map(|(_, it)| it).collect()
-    }
-
     /// Returns the surrendered tonnes of an instrument that are not yet included in the published
     /// totals.
     #[must_use]
     pub fn unpublished_surrenders(&self, instrument: InstrumentCode, today: Date) -> Quantity {
-        let all = self.compliance.surrenders.iter();
-        let own: Vec<_> =
-            all.filter(|it| it.instrument == instrument && it.offset().is_none()).collect();
-        let published = sum(self.published(&own, today).iter().map(|it| it.quantity.0));
+        let published = self.compliance.public.by_instrument.get(&instrument).map_or(0, |days| {
+            days.tonnes_before(days.cut_off(today, |date| self.minimum_group(date)))
+        });
+        let published = i64::try_from(published).unwrap_or(i64::MAX);
         Quantity(self.compliance.retired(instrument).surrendered.0.saturating_sub(published))
     }
 
@@ -83,47 +63,68 @@ impl Ledger {
         totals
     }
 
-    /// Returns a year's totals for publication, by province. Each province's totals are as of its
+    /// Takes the figures for a year's published totals. The cost does not depend on the number of
+    /// firms, because the figures are shared and not copied.
+    #[must_use]
+    pub fn public_figures(&self, year: ComplianceYear, today: Date) -> PublicFigures {
+        let figures = self.compliance.public.by_year.get(&year).cloned().unwrap_or_default();
+        let minimums =
+            figures.dates.iter().map(|date| (*date, self.minimum_group(*date))).collect();
+        PublicFigures { figures, today, minimum_group: self.minimum_group(today), minimums }
+    }
+}
+
+impl PublicFigures {
+    /// Returns the year's totals for publication, by province. Each province's totals are as of its
     /// own publication cut-off.
     ///
     /// Provinces with too few firms are omitted, not combined into one group. If a province later
     /// left such a group, the change in the group's total would reveal the figures of a few firms.
     #[must_use]
-    pub fn published_summary(&self, year: ComplianceYear, today: Date) -> ComplianceSummary {
-        let mut by_province: BTreeMap<ProvinceCode, (Vec<&Emissions>, Vec<&Surrender>)> =
-            BTreeMap::new();
+    pub fn summary(&self) -> ComplianceSummary {
+        let mut by_province: BTreeMap<ProvinceCode, (Vec<&Figure>, Vec<&Figure>)> = BTreeMap::new();
         let mut provinces = BTreeMap::new();
-        for entry in self.compliance.emissions.iter().filter(|it| it.year == year) {
+        for entry in self.figures.emissions.iter() {
             provinces.insert(entry.account, entry.province);
             by_province.entry(entry.province).or_default().0.push(entry);
         }
-        for surrender in self.compliance.surrenders.iter().filter(|it| it.year == year) {
+        let mut approvals = BTreeMap::new();
+        for (number, figure) in self.figures.approvals.iter() {
+            approvals.insert(number, figure);
+        }
+        for surrender in approvals.into_values().flatten() {
             let province = provinces.get(&surrender.account).unwrap_or(&surrender.province);
             by_province.entry(*province).or_default().1.push(surrender);
         }
         let groups = by_province.iter().filter_map(|(province, (entries, surrenders))| {
-            self.published_group(*province, entries, surrenders, today)
+            self.group(*province, entries, surrenders)
         });
         let groups: Vec<_> = groups.collect();
         let firms = u64::try_from(provinces.len()).unwrap_or(u64::MAX);
         let left_out = groups.iter().fold(firms, |left, group| left.saturating_sub(group.firms));
-        ComplianceSummary { minimum_group: self.minimum_group(today), groups, left_out }
+        ComplianceSummary { minimum_group: self.minimum_group, groups, left_out }
     }
 
-    fn published_group(
+    /// Returns the figures that are before their publication cut-off.
+    fn published<'a>(&self, figures: &[&'a Figure]) -> Vec<&'a Figure> {
+        let mut days = DailyFigures::default();
+        figures.iter().for_each(|figure| days.add(figure));
+        let minimum = |date| self.minimums.get(&date).copied().unwrap_or(usize::MAX);
+        let cut_off = days.cut_off(self.today, minimum);
+        figures.iter().copied().filter(|figure| figure.at < cut_off).collect()
+    }
+
+    fn group(
         &self,
         province: ProvinceCode,
-        entries: &[&Emissions],
-        surrenders: &[&Surrender],
-        today: Date,
+        entries: &[&Figure],
+        surrenders: &[&Figure],
     ) -> Option<ComplianceGroup> {
-        let cut_off =
-            self.public_cut_off(entries.iter().map(|it| (it.recorded_at, it.account)), today);
         // If a firm has several entries of emissions, the latest one wins.
-        let published = entries.iter().filter(|it| it.recorded_at < cut_off);
-        let mut owed: BTreeMap<_, _> = published.map(|it| (it.account, it.verified.0)).collect();
-        let (minimum, verified) = (self.minimum_group(today), sum(owed.values().copied()));
-        for surrender in self.published(surrenders, today) {
+        let published = self.published(entries).into_iter();
+        let mut owed: BTreeMap<_, _> = published.map(|it| (it.account, it.quantity.0)).collect();
+        let (minimum, verified) = (self.minimum_group, sum(owed.values().copied()));
+        for surrender in self.published(surrenders) {
             let paid = |left: &mut i64| *left = left.saturating_sub(surrender.quantity.0).max(0);
             owed.entry(surrender.account).and_modify(paid);
         }

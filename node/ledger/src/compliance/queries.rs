@@ -1,16 +1,16 @@
 //! Queries of allocations, emissions, surrenders, offsets and obligations.
 
-use std::ops::Bound::{Excluded, Included, Unbounded};
+use std::ops::Bound::{Excluded, Unbounded};
 
 use super::province::same_province;
 use super::{
-    Allocation, Cancellation, CarryOver, CarryOverApplication, ComplianceYear, Emissions,
-    EntryFilter, Obligation, Offset, OffsetInstruction, ProvinceCode, ProvinceView, Surrender,
-    YearLine,
+    Allocation, Cancellation, CarryOver, CarryOverApplication, Compliance, ComplianceYear,
+    Emissions, EntryFilter, Obligation, Offset, OffsetInstruction, ProvinceCode, ProvinceView,
+    Surrender, YearLine,
 };
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, Quantity};
+use crate::types::AccountId;
 
 macro_rules! pages {
     ($($(#[$doc:meta])+ $name:ident: $book:ident -> $entry:ident;)+) => {$(
@@ -140,21 +140,10 @@ impl Ledger {
         after: AccountId,
         limit: usize,
     ) -> Vec<Obligation> {
-        let years = &self.compliance.years;
-        let wanted = |found: &Obligation| !only_short || found.shortfall() > Quantity(0);
-        let Some(province) = province else {
-            let last = (year, AccountId(u32::MAX));
-            let lines = years.range((Excluded((year, after)), Included(last)));
-            let found =
-                lines.filter_map(|((_, account), line)| self.obligation_of(year, *account, line));
-            return found.filter(wanted).take(limit).collect();
-        };
-        let firms = self.compliance.firms.get(&province).into_iter();
-        let firms = firms.flat_map(|firms| firms.range((Excluded(after), Unbounded)));
-        let found = firms.filter_map(|account| {
-            self.obligation_of(year, *account, years.get(&(year, *account))?)
-        });
-        found.filter(wanted).take(limit).collect()
+        let Compliance { years, obligations, .. } = &*self.compliance;
+        let accounts = obligations.accounts_after(year, province, only_short, after);
+        let line = |account| self.obligation_of(year, account, years.get(&(year, account))?);
+        accounts.filter_map(line).take(limit).collect()
     }
 
     fn obligation_of(

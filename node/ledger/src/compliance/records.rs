@@ -140,12 +140,18 @@ books! {
         }
     };
     Emissions: emissions, |all, _, entry| {
-        let line = all.years.entry((entry.year, entry.account)).or_default();
-        (line.emissions, line.verified) = (entry.number, entry.verified);
+        all.change_obligations(entry.account, &[entry.year], |all| {
+            let line = all.years.entry((entry.year, entry.account)).or_default();
+            (line.emissions, line.verified) = (entry.number, entry.verified);
+        });
+        all.public.add_emissions(entry);
     };
     Surrender: surrenders, |all, before, entry| {
-        before.into_iter().for_each(|before| all.uncount_surrender(before));
-        all.count_surrender(entry);
+        all.change_obligations(entry.account, &[entry.year], |all| {
+            before.into_iter().for_each(|before| all.uncount_surrender(before));
+            all.count_surrender(entry);
+        });
+        all.public.put_surrender(before, entry);
     };
     Cancellation: cancellations, |all, _, entry| {
         all.note_retired(entry.instrument, GoodsControl::Cancelled, entry.quantity);

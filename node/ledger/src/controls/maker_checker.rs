@@ -4,6 +4,8 @@
 //! The content is a command in its wire encoding. The ledger stores and compares the bytes. The
 //! decoded command arrives with the approval.
 
+use std::sync::Arc;
+
 use sha2::{Digest as _, Sha256};
 
 use crate::collections::digest::Digest;
@@ -275,6 +277,13 @@ impl Ledger {
     /// Iterates over the open proposals with ids above `after`, in order.
     pub fn proposals_after(&self, after: ProposalId) -> impl Iterator<Item = &Proposal> {
         self.proposals.after(after)
+    }
+
+    /// Returns the open proposals with ids above `after`, in order, except for those that a firm
+    /// other than `actor`'s firm made. No content is copied.
+    #[must_use]
+    pub fn proposals_for(&self, actor: &str, after: ProposalId) -> Vec<Arc<Proposal>> {
+        self.proposals.except_of_other_firms(actor, after)
     }
 
     /// Returns whether this id was ever assigned to a proposal.

@@ -4,15 +4,20 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
+use std::sync::Arc;
 
+use crate::collections::number_index::NumberIndex;
 use crate::controls::maker_checker::Proposal;
+use crate::holder::firm_of;
 use crate::records::{Removable, Table, record};
 use crate::types::{LedgerTime, ProposalId};
 
 /// Commands that are waiting for a checker.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Proposals {
-    by_id: BTreeMap<ProposalId, Proposal>,
+    by_id: BTreeMap<ProposalId, Arc<Proposal>>,
+    /// Index by the account of the firm that made the proposal, or `None` if no firm made it.
+    by_firm: NumberIndex<Option<u64>>,
     /// Index by expiry time.
     by_end: BTreeSet<(LedgerTime, ProposalId)>,
     /// Total size of all proposals' content, in bytes.
@@ -29,10 +34,26 @@ pub(crate) struct Share {
     pub(crate) bytes: usize,
 }
 
+fn firm_number(actor: &str) -> Option<u64> {
+    firm_of(actor)?.parse().ok()
+}
+
 impl Proposals {
     /// Iterates over the proposals with ids above `after`, in order.
     pub(crate) fn after(&self, after: ProposalId) -> impl Iterator<Item = &Proposal> {
-        self.by_id.range((Excluded(after), Unbounded)).map(|(_, proposal)| proposal)
+        self.by_id.range((Excluded(after), Unbounded)).map(|(_, proposal)| &**proposal)
+    }
+
+    /// Returns the proposals with ids above `after` that no firm made, together with the proposals
+    /// of the firm `actor`, if `actor` belongs to a firm.
+    pub(crate) fn except_of_other_firms(
+        &self,
+        actor: &str,
+        after: ProposalId,
+    ) -> Vec<Arc<Proposal>> {
+        let makers = [None].into_iter().chain(firm_number(actor).map(Some));
+        let ids = self.by_firm.after(makers, after.0);
+        ids.filter_map(|id| self.by_id.get(&ProposalId(id))).cloned().collect()
     }
 
     /// Returns the total size of all proposals' content, in bytes.
@@ -64,7 +85,7 @@ impl Table<record::Proposal> for Proposals {
     type Value = Proposal;
 
     fn get(&self, record::Proposal(id): record::Proposal) -> Option<&Proposal> {
-        self.by_id.get(&id)
+        self.by_id.get(&id).map(|proposal| &**proposal)
     }
 
     fn put(&mut self, key: record::Proposal, proposal: Proposal) {
@@ -74,7 +95,8 @@ impl Table<record::Proposal> for Proposals {
         share.bytes = share.bytes.saturating_add(proposal.content.len());
         self.bytes = self.bytes.saturating_add(proposal.content.len());
         self.by_end.insert((proposal.expires_at, proposal.id));
-        self.by_id.insert(proposal.id, proposal);
+        self.by_firm.insert(firm_number(&proposal.maker), proposal.id.0);
+        self.by_id.insert(proposal.id, Arc::new(proposal));
     }
 
     fn keys(&self) -> impl Iterator<Item = record::Proposal> {
@@ -86,8 +108,9 @@ impl Removable<record::Proposal> for Proposals {
     fn remove(&mut self, record::Proposal(id): record::Proposal) {
         if let Some(proposal) = self.by_id.remove(&id) {
             self.bytes = self.bytes.saturating_sub(proposal.content.len());
+            self.by_firm.remove(firm_number(&proposal.maker), id.0);
             self.by_end.remove(&(proposal.expires_at, id));
-            if let Entry::Occupied(mut of_maker) = self.by_maker.entry(proposal.maker) {
+            if let Entry::Occupied(mut of_maker) = self.by_maker.entry(proposal.maker.clone()) {
                 let share = of_maker.get_mut();
                 share.proposals = share.proposals.saturating_sub(1);
                 share.bytes = share.bytes.saturating_sub(proposal.content.len());

@@ -5,7 +5,7 @@ use crate::cash::{release_money, reserve_money};
 use crate::holder::account::{insufficient_holding, overflow, positive_quantity};
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
-use crate::pledge::{Pledge, PledgeRef, PledgeState};
+use crate::pledge::{PledgeRef, PledgeState};
 use crate::receipt::{Holding, Receipt};
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -203,7 +203,7 @@ impl Ledger {
         let free = held.registered.checked_add(held.trading).unwrap_or_default();
         let mut within_reach = free;
         let more = |reach: Quantity, tonnes| reach.checked_add(tonnes).unwrap_or(quantity);
-        let own = || self.pledges.of_pledgor(account, true, PledgeId(0));
+        let own = || self.pledges.open_pledges(Some(account));
         for pledge in own() {
             if within_reach >= quantity {
                 break;
@@ -317,7 +317,7 @@ impl Ledger {
     }
 
     pub(super) fn named(&self, pledges: &[PledgeId]) -> Vec<PledgeRef> {
-        pledges.iter().filter_map(|id| self.pledge(*id)).map(Pledge::to_ref).collect()
+        pledges.iter().filter_map(|id| self.pledge_parties(*id)).collect()
     }
 
     /// Adds the given quantities to the positions of a holding, and returns the matching postings.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::collections::number_index::NumberIndex;
 use crate::encoding::codec::Problem;
 use crate::encoding::stored::stored_enum;
 use crate::journal::Position;
@@ -85,6 +86,8 @@ pub(crate) struct Freezes {
     pub(crate) by_id: BTreeMap<FreezeId, Freeze>,
     /// For each account that is frozen as a whole, the number of such freezes.
     accounts: BTreeMap<AccountId, u32>,
+    /// Index of all freezes by account.
+    by_account: NumberIndex<AccountId>,
 }
 
 impl Table<record::Freeze> for Freezes {
@@ -99,6 +102,7 @@ impl Table<record::Freeze> for Freezes {
             let count = self.accounts.entry(account).or_default();
             *count = count.saturating_add(1);
         }
+        self.by_account.insert(freeze.account, id.0);
         self.by_id.insert(id, freeze);
     }
 
@@ -126,6 +130,7 @@ impl Table<record::Freeze> for Freezes {
 impl Removable<record::Freeze> for Freezes {
     fn remove(&mut self, record::Freeze(id): record::Freeze) {
         let Some(freeze) = self.by_id.remove(&id) else { return };
+        self.by_account.remove(freeze.account, id.0);
         if let FreezeTarget::Account { account } = freeze.target {
             let left = self.accounts.get(&account).map_or(0, |count| count.saturating_sub(1));
             if left == 0 {
@@ -178,9 +183,12 @@ impl Ledger {
         &self,
         account: Option<AccountId>,
         after: FreezeId,
-    ) -> impl Iterator<Item = &Freeze> {
+    ) -> Box<dyn Iterator<Item = &Freeze> + '_> {
         use std::ops::Bound::{Excluded, Unbounded};
-        let all = self.freezes.by_id.range((Excluded(after), Unbounded)).map(|(_, freeze)| freeze);
-        all.filter(move |freeze| account.is_none_or(|account| freeze.account == account))
+        let Freezes { by_id, by_account, .. } = &*self.freezes;
+        let Some(account) = account else {
+            return Box::new(by_id.range((Excluded(after), Unbounded)).map(|(_, freeze)| freeze));
+        };
+        Box::new(by_account.after([account], after.0).filter_map(|id| by_id.get(&FreezeId(id))))
     }
 }

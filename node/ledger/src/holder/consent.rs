@@ -1,7 +1,5 @@
 //! A firm's time-limited consent for a bank to see its verified emissions and its shortfall.
 
-use std::ops::Bound::{Excluded, Unbounded};
-
 use crate::calendar::day_number;
 use crate::compliance::Obligation;
 use crate::journal::EventKind;
@@ -43,13 +41,14 @@ impl Ledger {
     }
 
     /// Iterates over the consents that firms have given to banks and not withdrawn, in order of
-    /// account and bank. It starts after the account `after`.
+    /// account and bank. It starts after the account `after`. If `bank` is set, only the
+    /// consents for that bank are visited.
     pub fn consents_after(
         &self,
+        bank: Option<BankId>,
         after: AccountId,
     ) -> impl Iterator<Item = (AccountId, BankId, Date)> {
-        let behind = self.consents.range((Excluded((after, BankId(u16::MAX))), Unbounded));
-        behind.map(|((account, bank), until)| (*account, *bank, *until))
+        self.consents.after(bank, (after, BankId(u16::MAX)))
     }
 
     /// Returns the last day of the consent that a firm gave to a bank, and the firm's obligations

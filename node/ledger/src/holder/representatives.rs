@@ -255,7 +255,7 @@ impl Ledger {
             Some(LimitedOperation { account, commits })
         };
         let own = |account| Some(account).filter(|account| is_of_firm(actor, *account));
-        let pledgor = |id: &PledgeId| own(self.pledge(*id)?.pledgor);
+        let pledgor = |id: &PledgeId| own(self.pledge_parties(*id)?.pledgor);
         match command {
             Command::RequestWithdrawal { account, amount, .. } => money(*account, *amount),
             Command::Compliance(ComplianceCommand::ApplySurrender {

@@ -40,6 +40,10 @@ impl SearchText {
         (!compared.is_empty()).then_some(Self(compared))
     }
 
+    pub(crate) fn as_bytes(&self) -> &[u8] {
+        self.0.as_bytes()
+    }
+
     /// Returns the text as a credit code, if it is a complete and valid code.
     fn code(&self) -> Option<[u8; uscc::LENGTH]> {
         uscc::check(&self.0.to_ascii_uppercase()).ok()

@@ -2,10 +2,11 @@
 
 use super::{
     InclusiveAccountId, InclusiveAccountView, OwnerId, PlatformId, PlatformView, Voucher,
-    VoucherId, VoucherStatus,
+    VoucherStatus,
 };
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
+use crate::spill::EntryPage;
 use crate::types::BankId;
 
 /// A filter for listing vouchers.
@@ -17,13 +18,6 @@ pub struct VoucherFilter {
     pub platform: Option<PlatformId>,
     /// If set, only vouchers with this status match.
     pub status: Option<VoucherStatus>,
-}
-
-impl VoucherFilter {
-    fn accepts(&self, voucher: &Voucher) -> bool {
-        self.platform.is_none_or(|platform| voucher.platform == platform)
-            && self.status.is_none_or(|status| voucher.status == status)
-    }
 }
 
 impl Ledger {
@@ -73,24 +67,24 @@ impl Ledger {
         all.filter_map(|id| self.inclusive.view(id)).collect()
     }
 
-    /// Returns a page of matching vouchers with numbers greater than `after`.
+    /// Makes a page of up to `limit` matching vouchers with numbers greater than `after`. It does
+    /// not read the disk.
+    #[must_use]
+    pub fn voucher_page(
+        &self,
+        filter: VoucherFilter,
+        after: u32,
+        limit: usize,
+    ) -> EntryPage<Voucher> {
+        self.inclusive.vouchers.page(self.inclusive.matching(filter, after).take(limit))
+    }
+
+    /// Makes a page like [`Ledger::voucher_page`], and reads it.
+    ///
+    /// # Panics
+    /// Panics if an evicted voucher cannot be read back intact.
     #[must_use]
     pub fn vouchers_after(&self, filter: VoucherFilter, after: u32, limit: usize) -> Vec<Voucher> {
-        let wanted = |id: VoucherId| {
-            self.inclusive.voucher(id).filter(|voucher| filter.accepts(voucher)).copied()
-        };
-        match filter.bank {
-            Some(bank) => {
-                let ids = self.inclusive.of_bank(bank);
-                let from = ids.partition_point(|id| id.0 <= after);
-                let rest = ids.get(from..).unwrap_or_default();
-                rest.iter().filter_map(|id| wanted(*id)).take(limit).collect()
-            }
-            None => {
-                let Some(first) = after.checked_add(1) else { return Vec::new() };
-                let ids = (first..=self.inclusive.voucher_count()).map(VoucherId);
-                ids.filter_map(wanted).take(limit).collect()
-            }
-        }
+        self.voucher_page(filter, after, limit).read_or_panic()
     }
 }

@@ -78,7 +78,7 @@ impl Ledger {
                 && voucher.grams.0 > 0
                 && voucher.grams.0.checked_rem(Grams::PER_FEN) == Some(0)
                 && self.banks.get(voucher.bank).is_some()
-                && inclusive.of_bank(voucher.bank).binary_search(&voucher.id).is_ok()
+                && inclusive.is_indexed(&voucher)
                 && is_open == listed
                 && is_open == voucher.closed_at.is_none();
             if !sound {

@@ -1,16 +1,20 @@
 //! The ledger's state of personal carbon credits. It takes about 40 bytes of memory per account.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hasher as _};
 
 use hashbrown::HashTable;
 
+use super::queries::VoucherFilter;
 use super::types::{
     Grams, InclusiveAccountId, OwnerId, PlatformId, PlatformView, Voucher, VoucherId, VoucherStatus,
 };
+use crate::collections::number_index::NumberIndex;
 use crate::collections::segmented::Segmented;
 use crate::encoding::codec::Problem;
-use crate::records::{TYPICAL_RECORD_BYTES, Table, record};
+use crate::records::{RecordKey, TYPICAL_RECORD_BYTES, Table, record};
+use crate::spill::{Entries, Evictable};
 use crate::types::{BankId, LedgerTime};
 
 /// A person's account.
@@ -40,14 +44,37 @@ pub(crate) struct Inclusive {
     /// The accounts. Account `n` is at index `n - 1`.
     pub(crate) accounts: Segmented<PersonAccount>,
     pub(crate) platforms: Vec<Platform>,
-    /// The vouchers. Voucher `n` is at index `n - 1`.
-    pub(crate) vouchers: Segmented<Voucher>,
+    pub(crate) vouchers: Entries<Voucher>,
     /// Index of account numbers by platform and user's pseudonym.
     by_owner: HashTable<u32>,
     /// Index of open vouchers by expiry time.
     due: BTreeSet<(LedgerTime, VoucherId)>,
-    /// Index of each bank's vouchers, in ascending order.
-    of_bank: BTreeMap<BankId, Vec<VoucherId>>,
+    /// Index of all vouchers by bank, platform and status.
+    by_class: NumberIndex<VoucherClass>,
+}
+
+/// The fields by which vouchers can be filtered.
+type VoucherClass = (BankId, PlatformId, VoucherStatus);
+
+impl Voucher {
+    fn class(&self) -> VoucherClass {
+        (self.bank, self.platform, self.status)
+    }
+}
+
+impl Evictable for Voucher {
+    fn key(number: u64) -> Vec<u8> {
+        let id = VoucherId(u32::try_from(number).unwrap_or(u32::MAX));
+        RecordKey::from(record::Voucher(id)).to_bytes()
+    }
+
+    fn number(&self) -> u64 {
+        self.id.0.into()
+    }
+
+    fn has_ended(&self) -> bool {
+        self.status != VoucherStatus::Issued
+    }
 }
 
 /// Converts a number that counts from 1 to a list index.
@@ -67,7 +94,7 @@ impl Inclusive {
     }
 
     pub(crate) fn voucher_count(&self) -> u32 {
-        count_of(self.vouchers.len())
+        u32::try_from(self.vouchers.count()).unwrap_or(u32::MAX)
     }
 
     pub(crate) fn platform_count(&self) -> u16 {
@@ -78,8 +105,9 @@ impl Inclusive {
         self.accounts.get(place_of(id.0)?)
     }
 
-    pub(crate) fn voucher(&self, id: VoucherId) -> Option<&Voucher> {
-        self.vouchers.get(place_of(id.0)?)
+    /// Returns a voucher with any status. An ended voucher may have to be read from the disk.
+    pub(crate) fn voucher(&self, id: VoucherId) -> Option<Voucher> {
+        self.vouchers.get(id.0.into()).map(Cow::into_owned)
     }
 
     pub(crate) fn platform(&self, id: PlatformId) -> Option<&Platform> {
@@ -120,9 +148,21 @@ impl Inclusive {
         &self.due
     }
 
-    /// Returns a bank's vouchers, in ascending order.
-    pub(crate) fn of_bank(&self, bank: BankId) -> &[VoucherId] {
-        self.of_bank.get(&bank).map(Vec::as_slice).unwrap_or_default()
+    /// Returns whether the index lists a voucher under its bank, platform and status.
+    pub(super) fn is_indexed(&self, voucher: &Voucher) -> bool {
+        self.by_class.contains(voucher.class(), voucher.number())
+    }
+
+    /// Iterates over the numbers of the matching vouchers after `after`, in order.
+    pub(super) fn matching(&self, filter: VoucherFilter, after: u32) -> impl Iterator<Item = u64> {
+        let (first, last) = filter.bank.map_or((BankId(0), BankId(u16::MAX)), |bank| (bank, bank));
+        let first = (first, PlatformId(0), VoucherStatus::Issued);
+        let last = (last, PlatformId(u16::MAX), VoucherStatus::Expired);
+        let classes = self.by_class.keys(first..=last).filter(move |(_, platform, status)| {
+            filter.platform.is_none_or(|wanted| wanted == *platform)
+                && filter.status.is_none_or(|wanted| wanted == *status)
+        });
+        self.by_class.after(classes, after.into())
     }
 }
 
@@ -179,21 +219,20 @@ impl Table<record::Voucher> for Inclusive {
     type Value = Voucher;
 
     fn get(&self, record::Voucher(id): record::Voucher) -> Option<&Voucher> {
-        self.voucher(id)
+        self.vouchers.get_open(id.0.into())
+    }
+
+    fn fetch(&self, record::Voucher(id): record::Voucher) -> Option<Cow<'_, Voucher>> {
+        self.vouchers.get(id.0.into())
     }
 
     /// Adds the voucher with the next number, or updates an existing voucher.
     fn put(&mut self, record::Voucher(id): record::Voucher, voucher: Voucher) {
-        match place_of(id.0).and_then(|at| self.vouchers.get_mut(at)) {
-            Some(before) => {
-                self.due.remove(&(before.expires_at, id));
-                *before = voucher;
-            }
-            None => {
-                self.of_bank.entry(voucher.bank).or_default().push(id);
-                self.vouchers.push(voucher);
-            }
+        if let Some(before) = self.vouchers.put(voucher) {
+            self.due.remove(&(before.expires_at, id));
+            self.by_class.remove(before.class(), before.number());
         }
+        self.by_class.insert(voucher.class(), voucher.number());
         if voucher.status == VoucherStatus::Issued {
             self.due.insert((voucher.expires_at, id));
         }

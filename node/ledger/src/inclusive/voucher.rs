@@ -101,7 +101,7 @@ impl Ledger {
         }
 
         let (status, closed_at) = (VoucherStatus::Redeemed, Some(self.now()));
-        let voucher = Voucher { status, closed_at, ..*voucher };
+        let voucher = Voucher { status, closed_at, ..voucher };
         self.put(record::Voucher(id), voucher);
         self.record(EventKind::VoucherRedeemed { voucher: id, bank }, Vec::new());
         Ok(InclusiveReceipt::Voucher(voucher))

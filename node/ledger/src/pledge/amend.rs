@@ -30,8 +30,8 @@ impl Ledger {
         version: u32,
         offer: &SubstitutionOffer,
     ) -> Result<Receipt, Rejection> {
-        self.require_pledgor(actor, self.known_pledge(id)?)?;
-        let pledge = self.pledge_in(id, version, &AMENDABLE)?;
+        self.require_pledgor(actor, &*self.known_pledge(id)?)?;
+        let pledge = &*self.pledge_in(id, version, &AMENDABLE)?;
         if pledge.substitution.is_some() {
             let message = format!("pledge {} has other tonnes on offer already", id.0);
             return Err(Rejection::new(Reason::SubstitutionOpen, FIELD, message));
@@ -98,8 +98,8 @@ impl Ledger {
         id: PledgeId,
         version: u32,
     ) -> Result<Receipt, Rejection> {
-        require_pledgee(actor, self.known_pledge(id)?)?;
-        let pledge = self.pledge_in(id, version, &AMENDABLE)?;
+        require_pledgee(actor, &*self.known_pledge(id)?)?;
+        let pledge = &*self.pledge_in(id, version, &AMENDABLE)?;
         let offer = open_substitution(pledge)?;
         require_no_stay(pledge)?;
         self.check_outflow(Outflow::new(pledge.pledgor, Purpose::PledgeAcceptance), FIELD)?;
@@ -152,8 +152,8 @@ impl Ledger {
         id: PledgeId,
         version: u32,
     ) -> Result<Receipt, Rejection> {
-        self.require_decliner(actor, self.known_pledge(id)?)?;
-        open_substitution(self.pledge_in(id, version, &AMENDABLE)?)?;
+        self.require_decliner(actor, &*self.known_pledge(id)?)?;
+        open_substitution(&*self.pledge_in(id, version, &AMENDABLE)?)?;
 
         self.end_substitution(id);
         self.pledge_receipt(id)

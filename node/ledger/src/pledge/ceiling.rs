@@ -72,7 +72,7 @@ impl Ledger {
         ceiling: Fen,
         document: &str,
     ) -> Result<Receipt, Rejection> {
-        let pledge = self.known_pledge(id)?;
+        let pledge = &*self.known_pledge(id)?;
         require_state(pledge, &[PledgeState::Active, PledgeState::MarginCall])?;
         if self.pledge_ceiling(id).is_some() {
             let message = format!("pledge {} already has a maximum secured amount", id.0);

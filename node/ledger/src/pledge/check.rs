@@ -1,5 +1,7 @@
 //! Checks shared by the commands about pledges.
 
+use std::borrow::Cow;
+
 use crate::holder::{is_of_firm, is_officer};
 use crate::journal::Position;
 use crate::ledger::Ledger;
@@ -60,7 +62,7 @@ impl Ledger {
     }
 
     /// Returns the pledge, or rejects with `UNKNOWN_PLEDGE`.
-    pub(crate) fn known_pledge(&self, id: PledgeId) -> Result<&Pledge, Rejection> {
+    pub(crate) fn known_pledge(&self, id: PledgeId) -> Result<Cow<'_, Pledge>, Rejection> {
         self.pledge(id).ok_or_else(|| {
             Rejection::new(Reason::UnknownPledge, FIELD, format!("no pledge {}", id.0))
         })
@@ -73,7 +75,7 @@ impl Ledger {
         id: PledgeId,
         version: u32,
         states: &[PledgeState],
-    ) -> Result<&Pledge, Rejection> {
+    ) -> Result<Cow<'_, Pledge>, Rejection> {
         let now = self.known_pledge(id)?.version;
         self.pledge_in(id, if version < now { now } else { version }, states)
     }
@@ -85,7 +87,7 @@ impl Ledger {
         id: PledgeId,
         version: u32,
         states: &[PledgeState],
-    ) -> Result<&Pledge, Rejection> {
+    ) -> Result<Cow<'_, Pledge>, Rejection> {
         let pledge = self.known_pledge(id)?;
         if pledge.version != version {
             let message = format!(
@@ -94,7 +96,7 @@ impl Ledger {
             );
             return Err(Rejection::new(Reason::StaleVersion, "version", message));
         }
-        require_state(pledge, states)?;
+        require_state(&pledge, states)?;
         if pledge.state.is_open() {
             let (claim, of) =
                 (format_args!("pledge {}", id.0), (pledge.pledgor, pledge.instrument));

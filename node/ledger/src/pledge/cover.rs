@@ -35,27 +35,33 @@ impl Ledger {
     /// Returns a pledge valued at the last settled price.
     #[must_use]
     pub fn pledge_view(&self, id: PledgeId) -> Option<PledgeView> {
-        self.pledge(id).and_then(|pledge| self.view_pledge(pledge))
+        self.pledge(id).and_then(|pledge| self.view_pledge(&pledge))
     }
 
     /// Values a pledge that has already been looked up, at the last settled price.
     #[must_use]
     pub fn view_pledge(&self, pledge: &Pledge) -> Option<PledgeView> {
         let instrument = self.instruments.get(&pledge.instrument)?;
-        let value = value(pledge.quantity, instrument.last_close);
+        let close = (instrument.last_close, instrument.last_close_date);
+        Some(PledgeView::new(pledge.clone(), close, self.pledge_ceiling(pledge.id)))
+    }
+}
+
+impl PledgeView {
+    /// Values a pledge at a closing price, which is given with its date.
+    pub(super) fn new(
+        pledge: Pledge,
+        (price, price_date): (Price, Option<Date>),
+        ceiling: Option<Fen>,
+    ) -> Self {
+        let value = value(pledge.quantity, price);
         let loan_to_value_bp = i128::from(pledge.terms.principal.0)
             .checked_mul(WHOLE_BP)
             .and_then(|scaled| scaled.checked_add(value.checked_sub(1)?)?.checked_div(value))
             .and_then(|bp| u32::try_from(bp).ok());
-        Some(PledgeView {
-            pledge: pledge.clone(),
-            price: instrument.last_close,
-            price_date: instrument.last_close_date,
-            // A value that does not fit is shown as `i64::MAX`.
-            value: Fen(i64::try_from(value).unwrap_or(i64::MAX)),
-            loan_to_value_bp,
-            ceiling: self.pledge_ceiling(pledge.id),
-        })
+        // A value that does not fit is shown as `i64::MAX`.
+        let value = Fen(i64::try_from(value).unwrap_or(i64::MAX));
+        Self { pledge, price, price_date, value, loan_to_value_bp, ceiling }
     }
 }
 

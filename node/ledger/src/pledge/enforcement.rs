@@ -30,11 +30,11 @@ impl Ledger {
         claim: Fen,
         evidence_sha256: [u8; 32],
     ) -> Result<Receipt, Rejection> {
-        require_pledgee(actor, self.known_pledge(id)?)?;
+        require_pledgee(actor, &*self.known_pledge(id)?)?;
         let needed = [PledgeState::Active, PledgeState::MarginCall];
         // Accept the command even if the pledge has changed since `version`. Otherwise the pledgor
         // could delay a default indefinitely by changing the pledge.
-        let pledge = self.pledge_at_or_after_version(id, version, &needed)?;
+        let pledge = &*self.pledge_at_or_after_version(id, version, &needed)?;
         if claim.0 <= 0 {
             let message = format!("claim_yuan is {}, it must be at least 0.01", format_yuan(claim));
             return Err(Rejection::new(Reason::NotPositive, "claim_yuan", message));
@@ -88,7 +88,7 @@ impl Ledger {
         } else {
             self.pledge_in(id, version, &needed)?
         };
-        require_no_stay(pledge)?;
+        require_no_stay(&pledge)?;
         text::check_line(document, "document")?;
         let (pledge, document) = (pledge.to_ref(), document.to_owned());
 
@@ -106,7 +106,7 @@ impl Ledger {
         trade: &Trade,
         log_index: u64,
     ) -> Result<Receipt, Rejection> {
-        let pledge = self.known_pledge(id)?;
+        let pledge = &*self.known_pledge(id)?;
         require_state(pledge, &[PledgeState::Enforcing])?;
         require_no_stay(pledge)?;
         check_sale(pledge, trade)?;

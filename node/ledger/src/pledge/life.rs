@@ -23,7 +23,7 @@ impl Ledger {
         filing_reference: &str,
         log_index: u64,
     ) -> Result<Receipt, Rejection> {
-        let pledge = self.pledge_in(id, version, &[PledgeState::Accepted])?;
+        let pledge = &*self.pledge_in(id, version, &[PledgeState::Accepted])?;
         if filing_reference.trim().is_empty() {
             return Err(Rejection::new(
                 Reason::FilingReferenceMissing,
@@ -56,9 +56,9 @@ impl Ledger {
         from: FreePosition,
         quantity: Quantity,
     ) -> Result<Receipt, Rejection> {
-        self.require_pledgor(actor, self.known_pledge(id)?)?;
+        self.require_pledgor(actor, &*self.known_pledge(id)?)?;
         let needed = [PledgeState::Active, PledgeState::MarginCall];
-        let pledge = self.pledge_in(id, version, &needed)?;
+        let pledge = &*self.pledge_in(id, version, &needed)?;
         positive_quantity(quantity, "quantity_tco2e")?;
         self.check_outflow(
             Outflow::of_collateral(pledge.pledgor, pledge.instrument, from, quantity),
@@ -85,8 +85,8 @@ impl Ledger {
         version: u32,
         part: Option<Quantity>,
     ) -> Result<Receipt, Rejection> {
-        require_pledgee(actor, self.known_pledge(id)?)?;
-        let pledge = self.pledge_in(id, version, self.releasable())?;
+        require_pledgee(actor, &*self.known_pledge(id)?)?;
+        let pledge = &*self.pledge_in(id, version, self.releasable())?;
         require_no_stay(pledge)?;
         let quantity = part.unwrap_or(pledge.quantity);
         positive_quantity(quantity, "quantity_tco2e")?;
@@ -115,7 +115,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         // Accept the command even if the pledge has changed since `version`, because changes by the
         // parties do not undo the court's order.
-        let pledge = self.pledge_at_or_after_version(id, version, self.releasable())?;
+        let pledge = &*self.pledge_at_or_after_version(id, version, self.releasable())?;
         require_no_stay(pledge)?;
         text::check_line(document, "document")?;
         let quantity = pledge.quantity;

@@ -15,6 +15,7 @@ mod life;
 mod margin_price;
 mod offer;
 mod payment;
+mod queries;
 mod records;
 mod state;
 mod watch;
@@ -22,6 +23,7 @@ mod watch;
 pub use command::{PledgeCommand, PledgeOffer, SubstitutionOffer};
 pub use cover::PledgeView;
 pub use offer::{CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS};
+pub use queries::PledgePage;
 pub use state::{Pledge, PledgeFilter, PledgeRef, PledgeState, PledgeTerms, Substitution};
 
 pub(crate) use state::{PledgeNumbers, Pledges};

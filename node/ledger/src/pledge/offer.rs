@@ -254,8 +254,8 @@ impl Ledger {
         id: PledgeId,
         version: u32,
     ) -> Result<Receipt, Rejection> {
-        require_pledgee(actor, self.known_pledge(id)?)?;
-        let pledge = self.pledge_in(id, version, &[PledgeState::Proposed])?;
+        require_pledgee(actor, &*self.known_pledge(id)?)?;
+        let pledge = &*self.pledge_in(id, version, &[PledgeState::Proposed])?;
         if pledge.expires_at <= self.now() {
             let message =
                 format!("the offer of pledge {} ended at {} ms", id.0, pledge.expires_at.0);
@@ -277,7 +277,7 @@ impl Ledger {
         id: PledgeId,
         version: u32,
     ) -> Result<Receipt, Rejection> {
-        self.require_decliner(actor, self.known_pledge(id)?)?;
+        self.require_decliner(actor, &*self.known_pledge(id)?)?;
         self.pledge_in(id, version, &[PledgeState::Proposed, PledgeState::Accepted])?;
 
         self.end_offer(id, PledgeState::Declined);
@@ -314,7 +314,7 @@ impl Ledger {
     }
 
     pub(super) fn pledge_receipt(&self, id: PledgeId) -> Result<Receipt, Rejection> {
-        let pledge = self.known_pledge(id)?;
+        let pledge = &*self.known_pledge(id)?;
         let (state, version) = (pledge.state, pledge.version);
         Ok(Receipt::Pledge { pledge: id, state, version, quantity: pledge.quantity })
     }

@@ -23,11 +23,11 @@ impl Ledger {
         amount: Fen,
     ) -> Result<Receipt, Rejection> {
         self.require_rules(ENFORCEMENT_CAN_END)?;
-        self.require_pledgor(actor, self.known_pledge(id)?)?;
+        self.require_pledgor(actor, &*self.known_pledge(id)?)?;
         // Accept the command even if the pledge has changed since `version`. A sale of collateral
         // in the meantime must not prevent the pledgor from paying.
         let needed = [PledgeState::Defaulted, PledgeState::Enforcing];
-        let pledge = self.pledge_at_or_after_version(id, version, &needed)?;
+        let pledge = &*self.pledge_at_or_after_version(id, version, &needed)?;
         require_no_stay(pledge)?;
         let (of, quantity) = (pledge.to_ref(), pledge.quantity);
         let before =

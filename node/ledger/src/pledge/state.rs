@@ -1,13 +1,18 @@
 //! The ledger's state of pledges.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound::{Excluded, Unbounded};
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::ops::Bound::{Excluded, Included};
 
+use crate::collections::digest::hash_of;
+use crate::collections::number_index::NumberIndex;
+use crate::collections::segmented::Segmented;
 use crate::encoding::codec::Problem;
 use crate::encoding::stored::stored_numbers;
 use crate::holder::search::SearchText;
 use crate::ledger::Ledger;
-use crate::records::{Table, record};
+use crate::records::{RecordKey, Table, record};
+use crate::spill::{Entries, Evictable};
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
     Quantity,
@@ -192,18 +197,25 @@ pub(crate) struct PledgeNumbers {
 /// All pledges.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pledges {
-    by_id: BTreeMap<PledgeId, Pledge>,
+    pub(crate) entries: Entries<Pledge>,
+    /// The pledgor and the pledgee of pledge `n`, at index `n - 1`. Access checks use them, so that
+    /// they never read the disk.
+    parties: Segmented<(AccountId, BankId)>,
     /// Index of open offers by expiry time, including offers of substitute collateral.
     offered: BTreeSet<(LedgerTime, PledgeId)>,
-    /// Index of all pledges by pledgor.
-    by_pledgor: BTreeSet<(AccountId, PledgeId)>,
-    /// Index of the pledges that still hold allowances, by pledgor.
-    open_by_pledgor: BTreeSet<(AccountId, PledgeId)>,
-    /// Index of all pledges by pledgee.
-    by_pledgee: BTreeSet<(BankId, PledgeId)>,
-    /// Index of pledges by filing reference. A pledge's filing reference never changes once it is
-    /// set.
-    by_filing: BTreeMap<SearchText, BTreeSet<PledgeId>>,
+    /// Index by pledgor, whether the pledge is open, and pledgee.
+    by_pledgor: NumberIndex<(AccountId, bool, BankId)>,
+    /// Index by whether the pledge is open, and by pledgee.
+    by_pledgee: NumberIndex<(bool, BankId)>,
+    /// Index of pledges by the hash of their filing reference. A pledge's filing reference never
+    /// changes once it is set.
+    by_filing: BTreeSet<([u8; 16], PledgeId)>,
+}
+
+/// Returns the first half of the SHA-256 of a filing reference, which takes less memory than the
+/// text.
+fn filing_hash(reference: &SearchText) -> [u8; 16] {
+    hash_of(reference.as_bytes()).first_chunk().copied().unwrap_or_default()
 }
 
 impl Pledge {
@@ -237,19 +249,21 @@ impl Pledge {
     }
 }
 
-impl PledgeFilter {
-    fn accepts(&self, pledge: &Pledge) -> bool {
-        self.pledgor.is_none_or(|pledgor| pledge.pledgor == pledgor)
-            && self.pledgee.is_none_or(|pledgee| pledge.pledgee == pledgee)
-            && (!self.open_only || pledge.state.is_open())
+impl Evictable for Pledge {
+    fn key(number: u64) -> Vec<u8> {
+        RecordKey::from(record::Pledge(PledgeId(number))).to_bytes()
+    }
+
+    fn number(&self) -> u64 {
+        self.id.0
+    }
+
+    fn has_ended(&self) -> bool {
+        !self.state.is_open()
     }
 }
 
 impl Pledges {
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Pledge> {
-        self.by_id.values()
-    }
-
     /// Returns the time at which the next offer expires.
     pub(crate) fn next_end(&self) -> Option<LedgerTime> {
         self.offered.first().map(|(ends, _)| *ends)
@@ -260,18 +274,45 @@ impl Pledges {
         ended.map(|(_, id)| *id).take(most).collect()
     }
 
-    /// Returns a pledgor's pledges after `after`, in order. With `open_only`, a separate index
-    /// avoids scanning ended pledges.
-    pub(crate) fn of_pledgor(
+    /// Iterates over the open pledges in order, optionally of one pledgor only.
+    pub(crate) fn open_pledges(&self, pledgor: Option<AccountId>) -> impl Iterator<Item = &Pledge> {
+        let filter = PledgeFilter { pledgor, pledgee: None, open_only: true };
+        self.matching(filter, PledgeId(0)).filter_map(|id| self.entries.get_open(id))
+    }
+
+    /// Iterates over the numbers of the matching pledges after `after`, in order.
+    pub(super) fn matching(
         &self,
-        pledgor: AccountId,
-        open_only: bool,
+        PledgeFilter { pledgor, pledgee, open_only }: PledgeFilter,
         after: PledgeId,
-    ) -> impl Iterator<Item = &Pledge> {
-        let range = (Excluded((pledgor, after)), Unbounded);
-        let index = if open_only { &self.open_by_pledgor } else { &self.by_pledgor };
-        let own = index.range(range).take_while(move |(of, _)| *of == pledgor);
-        own.filter_map(|(_, id)| self.by_id.get(id))
+    ) -> Box<dyn Iterator<Item = u64> + '_> {
+        let (first, last) = pledgee.map_or((BankId(0), BankId(u16::MAX)), |bank| (bank, bank));
+        let states = [true].into_iter().chain((!open_only).then_some(false));
+        let Some(pledgor) = pledgor else {
+            let index = &self.by_pledgee;
+            let keys = states.flat_map(move |open| index.keys((open, first)..=(open, last)));
+            return Box::new(index.after(keys, after.0));
+        };
+        let index = &self.by_pledgor;
+        let keys =
+            states.flat_map(move |open| index.keys((pledgor, open, first)..=(pledgor, open, last)));
+        Box::new(index.after(keys, after.0))
+    }
+
+    pub(super) fn parties(&self, id: PledgeId) -> Option<PledgeRef> {
+        let (pledgor, pledgee) = *self.parties.get(usize::try_from(id.0.checked_sub(1)?).ok()?)?;
+        Some(PledgeRef { id, pledgor, pledgee })
+    }
+
+    /// Iterates over the pledges after `after` that have this filing reference, in order.
+    pub(super) fn filed_as(
+        &self,
+        reference: &SearchText,
+        after: PledgeId,
+    ) -> impl Iterator<Item = PledgeId> {
+        let hash = filing_hash(reference);
+        let later = (Excluded((hash, after)), Included((hash, PledgeId(u64::MAX))));
+        self.by_filing.range(later).map(|(_, id)| *id)
     }
 }
 
@@ -279,36 +320,47 @@ impl Table<record::Pledge> for Pledges {
     type Value = Pledge;
 
     fn get(&self, record::Pledge(id): record::Pledge) -> Option<&Pledge> {
-        self.by_id.get(&id)
+        self.entries.get_open(id.0)
     }
 
+    fn fetch(&self, record::Pledge(id): record::Pledge) -> Option<Cow<'_, Pledge>> {
+        self.entries.get(id.0)
+    }
+
+    /// Adds the pledge with the next number, or updates an existing pledge. The parties of a pledge
+    /// never change.
     fn put(&mut self, record::Pledge(id): record::Pledge, pledge: Pledge) {
-        if let Some(before) = self.by_id.get(&id).and_then(Pledge::offer_ends) {
-            self.offered.remove(&(before, id));
-        }
-        if let Some(ends) = pledge.offer_ends() {
-            self.offered.insert((ends, id));
-        }
-        self.by_pledgor.insert((pledge.pledgor, id));
-        if pledge.state.is_open() {
-            self.open_by_pledgor.insert((pledge.pledgor, id));
-        } else {
-            self.open_by_pledgor.remove(&(pledge.pledgor, id));
-        }
-        self.by_pledgee.insert((pledge.pledgee, id));
+        let Pledge { pledgor, pledgee, .. } = pledge;
+        let (is_open, offer_ends) = (pledge.state.is_open(), pledge.offer_ends());
         if let Some(reference) = SearchText::of(&pledge.filing_reference) {
-            self.by_filing.entry(reference).or_default().insert(id);
+            self.by_filing.insert((filing_hash(&reference), id));
         }
-        self.by_id.insert(id, pledge);
+        match self.entries.put(pledge) {
+            None => self.parties.push((pledgor, pledgee)),
+            Some(before) => {
+                if let Some(ends) = before.offer_ends() {
+                    self.offered.remove(&(ends, id));
+                }
+                self.by_pledgor.remove((pledgor, before.state.is_open(), pledgee), id.0);
+                self.by_pledgee.remove((before.state.is_open(), pledgee), id.0);
+            }
+        }
+        self.offered.extend(offer_ends.map(|ends| (ends, id)));
+        self.by_pledgor.insert((pledgor, is_open, pledgee), id.0);
+        self.by_pledgee.insert((is_open, pledgee), id.0);
     }
 
     fn keys(&self) -> impl Iterator<Item = record::Pledge> {
-        self.by_id.keys().copied().map(record::Pledge)
+        self.entries.numbers_after(0).map(|number| record::Pledge(PledgeId(number)))
     }
 
     fn load(&mut self, key: record::Pledge, pledge: Pledge) -> Result<(), Problem> {
+        let last = self.entries.count();
         if pledge.id != key.0 {
             return Err(format!("is pledge {}", pledge.id.0));
+        }
+        if last.checked_add(1) != Some(pledge.id.0) {
+            return Err(format!("entry {} follows entry {last}", pledge.id.0));
         }
         self.put(key, pledge);
         Ok(())
@@ -316,50 +368,13 @@ impl Table<record::Pledge> for Pledges {
 }
 
 impl Ledger {
-    /// Returns a pledge in any state.
+    /// Returns a pledge in any state. An ended pledge may have to be read from the disk.
+    ///
+    /// # Panics
+    /// Panics if an evicted pledge cannot be read back intact.
     #[must_use]
-    pub fn pledge(&self, id: PledgeId) -> Option<&Pledge> {
-        self.pledges.get(record::Pledge(id))
-    }
-
-    /// Returns a page of matching pledges with numbers greater than `after`. A filter by party uses
-    /// an index.
-    #[must_use]
-    pub fn pledges_after(
-        &self,
-        filter: PledgeFilter,
-        after: PledgeId,
-        limit: usize,
-    ) -> Vec<&Pledge> {
-        let Pledges { by_id, by_pledgee, .. } = &*self.pledges;
-        let wanted = |pledge: &&Pledge| filter.accepts(pledge);
-        match (filter.pledgor, filter.pledgee) {
-            (Some(pledgor), _) => {
-                let own = self.pledges.of_pledgor(pledgor, filter.open_only, after);
-                own.filter(wanted).take(limit).collect()
-            }
-            (None, Some(pledgee)) => {
-                let range = by_pledgee.range((Excluded((pledgee, after)), Unbounded));
-                let own = range.take_while(|(of, _)| *of == pledgee);
-                own.filter_map(|(_, id)| by_id.get(id)).filter(wanted).take(limit).collect()
-            }
-            (None, None) => {
-                let all = by_id.range((Excluded(after), Unbounded));
-                all.map(|(_, pledge)| pledge).filter(wanted).take(limit).collect()
-            }
-        }
-    }
-
-    /// Returns the pledges with this filing reference, in order of number. Full-width and
-    /// half-width characters match each other.
-    pub fn pledges_filed_as(
-        &self,
-        reference: &SearchText,
-        after: PledgeId,
-    ) -> impl Iterator<Item = &Pledge> {
-        let filed = self.pledges.by_filing.get(reference).into_iter();
-        let behind = filed.flat_map(move |ids| ids.range((Excluded(after), Unbounded)));
-        behind.filter_map(|id| self.pledge(*id))
+    pub fn pledge(&self, id: PledgeId) -> Option<Cow<'_, Pledge>> {
+        self.pledges.entries.get(id.0)
     }
 
     /// Changes an existing pledge and increments its version.

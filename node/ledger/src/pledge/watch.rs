@@ -1,4 +1,5 @@
-//! Margin calls. Each new closing price is compared with the warning price of every pledge.
+//! Margin calls. Each new closing price is compared with the warning price of every open
+//! pledge.
 
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -7,7 +8,7 @@ use crate::pledge::state::PledgeState;
 use crate::types::{Date, InstrumentCode, LedgerTime, PledgeId, Price};
 
 impl Ledger {
-    /// Values all pledges at a day's prices, and makes or ends margin calls accordingly.
+    /// Values all open pledges at a day's prices, and makes or ends margin calls accordingly.
     pub(crate) fn watch_pledges(&mut self, date: Date, closes: &[(InstrumentCode, Price)]) {
         let moved = |pledge: &&crate::pledge::Pledge| {
             let close = closes.iter().find(|(code, _)| *code == pledge.instrument);
@@ -25,7 +26,7 @@ impl Ledger {
             })
         };
         let found: Vec<_> =
-            self.pledges.iter().filter(moved).map(|p| (p.id, p.instrument)).collect();
+            self.pledges.open_pledges(None).filter(moved).map(|p| (p.id, p.instrument)).collect();
         for (id, instrument) in found {
             if let Some((_, close)) = closes.iter().find(|(code, _)| *code == instrument) {
                 self.watch_pledge(id, *close, date);
@@ -37,7 +38,7 @@ impl Ledger {
     /// accordingly.
     pub(super) fn watch_pledge_now(&mut self, id: PledgeId) {
         let Some(pledge) = self.pledge(id) else { return self.report_missing(id) };
-        if let Some((date, price)) = self.watched_price(pledge) {
+        if let Some((date, price)) = self.watched_price(&pledge) {
             self.watch_pledge(id, price, date);
         }
     }
@@ -45,7 +46,7 @@ impl Ledger {
     fn watch_pledge(&mut self, id: PledgeId, price: Price, date: Date) {
         let Some(watched) = self.pledge(id) else { return self.report_missing(id) };
         let pledge = watched.to_ref();
-        match (watched.state, is_below_warning_line(watched, price)) {
+        match (watched.state, is_below_warning_line(&watched, price)) {
             (PledgeState::Active, true) => {
                 let cure_ms = watched.terms.cure_period_ms;
                 let cure_deadline = LedgerTime(self.now().0.saturating_add(cure_ms));

@@ -5,6 +5,7 @@
 //! describes the components that do.
 
 mod certificate;
+mod keys;
 mod policy;
 mod signing;
 
@@ -12,6 +13,7 @@ use std::collections::BTreeMap;
 
 pub(crate) use certificate::LastCertificate;
 pub use certificate::{CertificateSubject, Movement, StatementFigures};
+pub(crate) use keys::SigningKeys;
 pub use policy::SigningPolicy;
 pub use signing::{Signed, SigningKey, SigningRole};
 
@@ -26,7 +28,6 @@ use crate::types::Date;
 pub(crate) type Policies = BTreeMap<u64, SigningPolicy>;
 /// The most recent proof certificate of each subject.
 pub(crate) type Certificates = BTreeMap<(u32, u64), LastCertificate>;
-pub(crate) type SigningKeys = BTreeMap<[u8; 32], SigningKey>;
 
 /// A command about signing policies, proof certificates or participants' keys.
 #[derive(Clone, Debug, PartialEq, Eq)]

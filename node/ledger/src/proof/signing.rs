@@ -3,8 +3,6 @@
 //! TLS authenticates a caller but leaves no evidence. Without a signature, the log holds only the
 //! caller's name as one node reported it.
 
-use std::ops::Bound::{Excluded, Unbounded};
-
 use super::ProofCommand;
 use crate::command::Command;
 use crate::encoding::stored::{stored_numbers, stored_struct};
@@ -110,14 +108,6 @@ fn needs_signature(command: &Command) -> bool {
 }
 
 impl Ledger {
-    /// Iterates over the signing keys in order, starting after `after`.
-    pub fn signing_keys_after(
-        &self,
-        after: Option<[u8; 32]>,
-    ) -> impl Iterator<Item = (&[u8; 32], &SigningKey)> {
-        self.signing_keys.range((after.map_or(Unbounded, Excluded), Unbounded))
-    }
-
     /// Returns the day from which a role must sign, if any.
     #[must_use]
     pub fn signatures_demanded(&self, role: SigningRole) -> Option<Date> {

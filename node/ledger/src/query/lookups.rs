@@ -127,13 +127,11 @@ impl Ledger {
     ) -> Option<Vec<TradeRecord>> {
         let day = self.days.get(&date)?.whole();
         let first = u32::try_from(after_sequence.min(day.last_sequence())).ok()?;
-        let places = (first..).map_while(|place| day.record_at(place));
-        Some(
-            places
-                .filter(|record| status.is_none_or(|status| status.accepts(record.status)))
-                .take(limit)
-                .collect(),
-        )
+        let Some(status) = status else {
+            return Some((first..).map_while(|place| day.record_at(place)).take(limit).collect());
+        };
+        let places = day.trades.by_status.places(status, first);
+        Some(places.filter_map(|place| day.record_at(place)).take(limit).collect())
     }
 
     /// Returns the trade with the exchange's trade number.

@@ -5,7 +5,7 @@ use crate::cash::{OpenWithdrawal, WithdrawalFilter};
 use crate::ledger::Ledger;
 use crate::query::views::{AccountView, TradeRecord};
 use crate::settlement::day::Day;
-use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, TradeStatus};
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price};
 
 /// Maximum number of held trades that an overview lists.
 const HELD_TRADES: usize = 100;
@@ -63,31 +63,27 @@ impl Ledger {
         // Only the latest day can have held trades or open objections, because both prevent the
         // next day from opening.
         let day = self.days.last_key_value().map(|(_, day)| day);
-        let held = day.map(|day| self.held_trades(day, account)).unwrap_or_default();
+        let held_count = day.map_or(0, |day| day.trades.by_status.count_held(account));
         let filter = WithdrawalFilter { account: Some(account), bank: None };
         let banks = (account, BankId(0))..=(account, BankId(u16::MAX));
         Some(AccountOverview {
             values,
             claims: self.claims.range(banks).map(|((_, bank), claim)| (*bank, *claim)).collect(),
-            held_count: u64::try_from(held.len()).unwrap_or(u64::MAX),
-            held_trades: held.into_iter().take(HELD_TRADES).collect(),
+            held_count: u64::try_from(held_count).unwrap_or(u64::MAX),
+            held_trades: day.map(|day| day.held_trades_of(account)).unwrap_or_default(),
             withdrawals: self.withdrawals_after(filter, 0, usize::MAX),
             objections: day.map(|day| day.objections_of(account)).unwrap_or_default(),
             account: view,
         })
     }
-
-    fn held_trades(&self, day: &Day, account: AccountId) -> Vec<(Date, TradeRecord)> {
-        if day.held == 0 {
-            return Vec::new();
-        }
-        let trades = self.own_trades(day.date, account).into_iter();
-        let held = trades.filter(|record| matches!(record.status, TradeStatus::Held(_)));
-        held.map(|record| (day.date, record)).collect()
-    }
 }
 
 impl Day {
+    fn held_trades_of(&self, account: AccountId) -> Vec<(Date, TradeRecord)> {
+        let places = self.trades.by_status.held_of(account).take(HELD_TRADES);
+        places.filter_map(|place| Some((self.date, self.record_at(place)?))).collect()
+    }
+
     fn objections_of(&self, account: AccountId) -> Vec<(Date, String)> {
         let of_account = self.objections.range((account, 0)..=(account, u32::MAX));
         let open = of_account.filter(|(_, objection)| objection.resolution.is_none());

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use crate::compliance::{ComplianceYear, Obligation, ProvinceCode};
+use crate::compliance::{ComplianceYear, ObligationTotals, ProvinceCode};
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -16,7 +16,7 @@ use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
 use crate::settlement::price::divide_half_up;
-use crate::types::{AccountId, Date, DayState, Fen, InstrumentCode, Price, Quantity};
+use crate::types::{Date, DayState, Fen, InstrumentCode, Price, Quantity};
 use crate::validation::text;
 
 /// The total quantity and amount of a set of trades.
@@ -238,19 +238,15 @@ impl Ledger {
     #[must_use]
     pub fn compliance_summary(&self, year: ComplianceYear, today: Date) -> ComplianceSummary {
         let minimum_group = self.minimum_group(today);
-        let mut by_province: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for line in self.obligations_after(year, None, false, AccountId(0), usize::MAX) {
-            by_province.entry(line.province).or_default().push(line);
-        }
-        let (mut groups, mut others) = (Vec::new(), Vec::new());
-        for (province, firms) in by_province {
-            match group(Some(province), &firms, minimum_group) {
+        let (mut groups, mut others) = (Vec::new(), ObligationTotals::default());
+        for (province, totals) in self.compliance.obligations.totals(year) {
+            match group(Some(province), totals, minimum_group) {
                 Some(group) => groups.push(group),
-                None => others.extend(firms),
+                None => others.add(totals),
             }
         }
-        let pooled = group(None, &others, minimum_group);
-        let left_out = if pooled.is_some() { 0 } else { count(&others) };
+        let pooled = group(None, others, minimum_group);
+        let left_out = if pooled.is_some() { 0 } else { count(others.firms) };
         groups.extend(pooled);
         ComplianceSummary { minimum_group, groups, left_out }
     }
@@ -258,23 +254,21 @@ impl Ledger {
 
 fn group(
     province: Option<ProvinceCode>,
-    firms: &[Obligation],
+    totals: ObligationTotals,
     minimum: usize,
 ) -> Option<ComplianceGroup> {
-    let sum = |of: fn(&Obligation) -> Quantity| {
-        Quantity(firms.iter().fold(0, |sum, line| sum.saturating_add(of(line).0)))
-    };
+    let tonnes = |sum: i128| Quantity(i64::try_from(sum).unwrap_or(i64::MAX));
     // The names of firms with a shortfall are public. Their total shortfall is therefore published
     // only if there are at least `minimum` such firms.
-    let short = firms.iter().filter(|line| line.shortfall().0 > 0).count();
-    (firms.len() >= minimum).then(|| ComplianceGroup {
+    let short = totals.short_firms;
+    (totals.firms >= minimum).then(|| ComplianceGroup {
         province,
-        firms: count(firms),
-        verified: sum(|line| line.verified),
-        shortfall: (short == 0 || short >= minimum).then(|| sum(Obligation::shortfall)),
+        firms: count(totals.firms),
+        verified: tonnes(totals.verified),
+        shortfall: (short == 0 || short >= minimum).then(|| tonnes(totals.shortfall)),
     })
 }
 
-fn count(firms: &[Obligation]) -> u64 {
-    u64::try_from(firms.len()).unwrap_or(u64::MAX)
+fn count(firms: usize) -> u64 {
+    u64::try_from(firms).unwrap_or(u64::MAX)
 }

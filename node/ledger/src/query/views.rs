@@ -107,19 +107,6 @@ pub enum StatusFilter {
     Covered,
 }
 
-impl StatusFilter {
-    pub(crate) fn accepts(self, status: TradeStatus) -> bool {
-        self == match status {
-            TradeStatus::Accepted => Self::Accepted,
-            TradeStatus::Delivered => Self::Delivered,
-            TradeStatus::Held(_) => Self::Held,
-            TradeStatus::Failed(_) => Self::Failed,
-            TradeStatus::Voided => Self::Voided,
-            TradeStatus::Covered => Self::Covered,
-        }
-    }
-}
-
 /// One trade of a day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TradeRecord {

@@ -26,6 +26,7 @@ use crate::balances;
 use crate::cash::bank::Banks;
 use crate::cash::{self, OpenWithdrawals, PaymentKey, Payments};
 use crate::cluster::{self, Restoration};
+use crate::collections::by_account_and_bank::ByAccountAndBank;
 use crate::collections::segmented::Segmented;
 use crate::compliance::{self, Book, Compliance};
 use crate::controls::maker_checker::Counters;
@@ -102,7 +103,7 @@ records! {
     /// An open withdrawal, by its number.
     26 Withdrawal(number: u64) in withdrawals: OpenWithdrawals, by hand;
     /// An account's cash debt to the reserve at a bank. A zero debt has no record.
-    27 Claim(account: AccountId, bank: BankId) in claims: BTreeMap<(AccountId, BankId), Fen>;
+    27 Claim(account: AccountId, bank: BankId) in claims: ByAccountAndBank<Fen>;
     /// A payment that was booked with a bank reference.
     28 Payment(payment: PaymentKey) in payments: Payments;
     /// An instrument's trading totals from before the registry's first settlement day.
@@ -130,7 +131,7 @@ records! {
     46 Lock(number: u64) in locks: Book<lock::Lock>;
     /// The last day on which a firm lets a bank see its emissions. The record is removed when the
     /// firm withdraws that consent.
-    47 Consent(account: AccountId, bank: BankId) in consents: BTreeMap<(AccountId, BankId), Date>;
+    47 Consent(account: AccountId, bank: BankId) in consents: ByAccountAndBank<Date>;
     /// The allowances that a seller owes the reserve. A zero debt has no record.
     48 TonnesOwed(account: AccountId, instrument: InstrumentCode)
         in tonnes_owed: BTreeMap<(AccountId, InstrumentCode), Quantity>;

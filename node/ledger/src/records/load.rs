@@ -1,6 +1,7 @@
 //! Loads a ledger from its records.
 
 use std::cmp::Ordering;
+use std::sync::Arc;
 
 use super::kinds::{RecordKey, record};
 use super::seal::Sums;
@@ -11,7 +12,11 @@ use crate::formats::TradesHasher;
 use crate::ledger::Ledger;
 use crate::requests::index::RequestIndex;
 use crate::settlement::day_store::DayStore;
+use crate::spill::SpillFile;
 use crate::types::{AccountId, Date};
+
+/// Number of ended entries that a loader collects before it evicts them in one write.
+const ENDED_PER_WRITE: usize = 4_096;
 
 /// Rebuilds a ledger from its records, which must be added in key order.
 #[derive(Debug, Default)]
@@ -34,6 +39,14 @@ impl Loader {
     #[must_use]
     pub fn with_eviction(store: DayStore) -> Self {
         Self { store: Some(store), ..Self::default() }
+    }
+
+    /// Evicts ended pledges, repos and vouchers to `file` while they are loaded. The loaded ledger
+    /// continues to use that file. Call this before adding the first record.
+    #[must_use]
+    pub fn with_spill_file(mut self, file: Arc<dyn SpillFile>) -> Self {
+        self.ledger.spill_to(file);
+        self
     }
 
     /// Seeds the index of request ids with a secret, so that clients cannot choose ids that collide
@@ -98,6 +111,9 @@ impl Loader {
         if let RecordKey::Clock(_) = record {
             self.next_ordinal = ledger.answers.next_ordinal;
         }
+        if ledger.newly_ended() >= ENDED_PER_WRITE {
+            ledger.evict_loaded();
+        }
         Ok(())
     }
 
@@ -118,6 +134,7 @@ impl Loader {
         }
         answers.next_ordinal = next_ordinal;
         answers.pack();
+        ledger.evict_loaded();
         ledger.rebuild_indexes();
         ledger.set_sealed(sums);
         Ok(ledger)
@@ -140,6 +157,12 @@ impl Ledger {
             loader.add(key, value)?;
         }
         loader.finish()
+    }
+
+    fn evict_loaded(&mut self) {
+        if let Some(ended) = self.take_ended() {
+            self.evict_ended(ended.write());
+        }
     }
 
     fn rebuild_indexes(&mut self) {

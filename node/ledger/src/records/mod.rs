@@ -27,7 +27,7 @@ pub(crate) use rows::KeyPart;
 pub(crate) use seal::Digests;
 pub use seal::Sealed;
 pub(crate) use table::{
-    Marked, Opens, Record, Recorded, Removable, TYPICAL_RECORD_BYTES, Table, TableRecord,
+    Key, Marked, Opens, Record, Recorded, Removable, TYPICAL_RECORD_BYTES, Table, TableRecord,
 };
 pub(crate) use trades::{
     read_trade, read_trades, status_from_number, status_number, trade_prefixes,

@@ -200,7 +200,7 @@ macro_rules! records {
     (@record $name:ident $(, format $format:literal)? $(, unless $default:ident)?) => {
         impl Record for record::$name {
             fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-                let value = Table::get(Self::table(ledger), self)?;
+                let value = &*Table::fetch(Self::table(ledger), self)?;
                 $(if *value == Default::$default() {
                     return None;
                 })?

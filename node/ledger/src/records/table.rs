@@ -9,6 +9,7 @@
 //! not compile. The compiler cannot check that the token is for the right key. The tests check that
 //! by recomputing the digests.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::marker::PhantomData;
@@ -111,7 +112,13 @@ pub(crate) trait Table<K: Copy> {
     /// Typical size of a record's key and value, in bytes.
     const EXPECTED_BYTES: usize = TYPICAL_RECORD_BYTES;
 
+    /// Returns a value from memory. A table that evicts values panics if this value is evicted.
     fn get(&self, key: K) -> Option<&Self::Value>;
+
+    /// Returns a value, reading it from the spill file if it is evicted.
+    fn fetch(&self, key: K) -> Option<Cow<'_, Self::Value>> {
+        self.get(key).map(Cow::Borrowed)
+    }
 
     /// Adds or replaces a value.
     fn put(&mut self, key: K, value: Self::Value);
@@ -122,7 +129,7 @@ pub(crate) trait Table<K: Copy> {
     /// Changes a value if it exists. A table can override this to change the value in place, if no
     /// index depends on the fields that may change.
     fn change(&mut self, key: K, change: impl FnOnce(&mut Self::Value)) {
-        if let Some(mut value) = self.get(key).cloned() {
+        if let Some(mut value) = self.fetch(key).map(Cow::into_owned) {
             change(&mut value);
             self.put(key, value);
         }

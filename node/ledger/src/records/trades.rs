@@ -216,6 +216,8 @@ fn load_batch(day: &mut Day, first: u32, value: &[u8]) -> Result<(), Problem> {
             return Err(format!("chunk {number} is out of order"));
         }
     }
+    let first = kept.slots.len();
+    kept.by_status.append(first..first.saturating_add(batch.trades.len()), TradeStatus::Accepted);
     for trade in batch.trades {
         if kept.numbers.place(trade.number, &kept.slots).is_some() {
             return Err(format!("trade {} comes twice", trade.number.0));
@@ -251,11 +253,7 @@ fn load_statuses(day: &mut Day, page: u32, value: &[u8]) -> Result<(), Problem> 
     }
     if let DayTrades::Here(kept) = &mut day.trades {
         let first = usize::try_from(first).map_err(|e| e.to_string())?;
-        for (place, status) in (first..).zip(statuses) {
-            if let Some(slot) = kept.slots.get_mut(place) {
-                slot.status = status;
-            }
-        }
+        kept.load_statuses(first, &statuses);
     }
     Ok(())
 }

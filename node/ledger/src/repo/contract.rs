@@ -210,7 +210,7 @@ impl Ledger {
     pub(super) fn repo_of(&self, id: RepoId, account: AccountId) -> Result<Repo, Rejection> {
         let repo = self.known_repo(id)?;
         if repo.terms.is_party(account) {
-            return Ok(*repo);
+            return Ok(repo);
         }
         let message = format!("account {} is no party of repo {}", account.0, id.0);
         Err(Rejection::new(Reason::NotRepoParty, "account_id", message))
@@ -297,7 +297,7 @@ impl Ledger {
     ///
     /// # Errors
     /// Rejects with `UNKNOWN_REPO` if it does not exist.
-    pub fn known_repo(&self, id: RepoId) -> Result<&Repo, Rejection> {
+    pub fn known_repo(&self, id: RepoId) -> Result<Repo, Rejection> {
         self.repos.get(id).ok_or_else(|| {
             Rejection::new(Reason::UnknownRepo, "repo_id", format!("no repo {}", id.0))
         })

@@ -79,16 +79,11 @@ impl Ledger {
             return 0;
         }
         let (begin, end) = (beijing_midnight(from), beijing_day_end(to));
-        let own = self.repos.of_account(account).iter().filter_map(|id| self.repos.get(*id));
-        let bought = own.filter(|repo| {
-            let opened_at = repo.opened_at.filter(|at| *at < end);
-            let is_kept = repo.state == RepoState::Failed && opened_at >= Some(begin);
-            repo.terms.buyer == account
-                && repo.terms.instrument.vintage().is_some_and(|of| of < vintage)
-                && opened_at.is_some()
-                && (is_kept || repo.closed_at.is_none_or(|at| at >= end))
+        let bought = self.repos.purchases(account).filter(|it| {
+            let is_kept = it.has_failed && it.opened_at >= begin;
+            it.vintage < vintage && it.opened_at < end && (is_kept || it.closed_at >= end)
         });
-        bought.fold(0, |sum, repo| sum.saturating_add(repo.terms.quantity.0.into()))
+        bought.fold(0, |sum, it| sum.saturating_add(it.quantity.0.into()))
     }
 
     pub(crate) fn execute_repo_command(

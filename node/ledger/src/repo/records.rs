@@ -5,6 +5,7 @@ use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
+use crate::spill::EntryPage;
 use crate::types::AccountId;
 
 stored_struct!(
@@ -29,14 +30,11 @@ impl Ledger {
     /// Checks that the timestamps and indexes of every repo match its state.
     pub(crate) fn check_repos(&self) -> Result<(), BrokenInvariant> {
         let mut due: usize = 0;
-        for repo in self.repos.iter() {
+        for repo in self.repos.entries.iter() {
             let ended = !matches!(repo.state, RepoState::Proposed | RepoState::Open);
             let opened =
                 matches!(repo.state, RepoState::Open | RepoState::Returned | RepoState::Failed);
             let parties = [repo.terms.seller, repo.terms.buyer];
-            let listed = |account: &AccountId| {
-                self.repos.of_account(*account).binary_search(&repo.id).is_ok()
-            };
             let waits = |account: &AccountId| self.repos.waiting(*account).any(|id| id == repo.id);
             let sound = repo.closed_at.is_some() == ended
                 && parties.iter().all(|account| waits(account) == repo.due().is_some())
@@ -46,7 +44,7 @@ impl Ledger {
                 && repo.terms.opening_amount().is_some_and(|amount| amount.0 > 0)
                 && repo.terms.return_amount().is_some_and(|amount| amount.0 > 0)
                 && parties.iter().all(|account| self.balances_at(*account).is_some())
-                && parties.iter().all(listed)
+                && self.repos.is_indexed(&repo)
                 && repo.due().is_none_or(|at| self.repos.due().contains(&(at, repo.id)));
             if !sound {
                 return Err(BrokenInvariant(format!("repo {} is {repo:?}", repo.id.0)));
@@ -64,11 +62,26 @@ impl Ledger {
     #[must_use]
     pub fn repos_waiting(&self, account: AccountId, limit: usize) -> Vec<Repo> {
         let found = self.repos.waiting(account).filter_map(|id| self.repos.get(id));
-        found.take(limit).copied().collect()
+        found.take(limit).collect()
     }
 
-    /// Returns a page of repos with numbers greater than `after`, optionally filtered by account
-    /// and state.
+    /// Makes a page of up to `limit` repos with numbers greater than `after`, optionally filtered
+    /// by account and state. It does not read the disk.
+    #[must_use]
+    pub fn repo_page(
+        &self,
+        account: Option<AccountId>,
+        state: Option<RepoState>,
+        after: u64,
+        limit: usize,
+    ) -> EntryPage<Repo> {
+        self.repos.entries.page(self.repos.matching(account, state, after).take(limit))
+    }
+
+    /// Makes a page like [`Ledger::repo_page`], and reads it.
+    ///
+    /// # Panics
+    /// Panics if an evicted repo cannot be read back intact.
     #[must_use]
     pub fn repos_after(
         &self,
@@ -77,20 +90,6 @@ impl Ledger {
         after: u64,
         limit: usize,
     ) -> Vec<Repo> {
-        let wanted = |repo: &&Repo| state.is_none_or(|state| repo.state == state);
-        match account {
-            Some(account) => {
-                let ids = self.repos.of_account(account);
-                let from = ids.partition_point(|id| id.0 <= after);
-                let rest = ids.get(from..).unwrap_or_default().iter();
-                let found = rest.filter_map(|id| self.repos.get(*id));
-                found.filter(wanted).take(limit).copied().collect()
-            }
-            None => {
-                let Some(first) = after.checked_add(1) else { return Vec::new() };
-                let found = (first..=self.repos.count()).filter_map(|n| self.repos.get(RepoId(n)));
-                found.filter(wanted).take(limit).copied().collect()
-            }
-        }
+        self.repo_page(account, state, after, limit).read_or_panic()
     }
 }

@@ -25,7 +25,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let repo = match account {
             Some(account) => self.repo_of(id, account)?,
-            None => *self.known_repo(id)?,
+            None => self.known_repo(id)?,
         };
         if repo.state != RepoState::Open {
             return Err(wrong_state(&repo, "OPEN"));
@@ -58,7 +58,7 @@ impl Ledger {
         let due = self.repos.due().iter().take_while(|(at, _)| *at <= now);
         let due: Vec<_> = due.map(|(_, id)| *id).take(DUE_REPOS_PER_ENTRY).collect();
         for id in due {
-            let Some(repo) = self.repos.get(id).copied() else { return self.report_missing(id) };
+            let Some(repo) = self.repos.get(id) else { return self.report_missing(id) };
             let RepoTerms { seller, buyer, .. } = repo.terms;
             if repo.state == RepoState::Proposed {
                 self.close_repo(repo, RepoState::Expired);

@@ -1,58 +1,118 @@
 //! All repos, including ended ones, and the schedule of their deadlines.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Repo, RepoId, RepoState};
-use crate::collections::segmented::Segmented;
+use crate::collections::number_index::NumberIndex;
 use crate::encoding::codec::Problem;
-use crate::records::{Table, record};
-use crate::types::{AccountId, LedgerTime};
+use crate::records::{RecordKey, Table, record};
+use crate::spill::{Entries, Evictable};
+use crate::types::{AccountId, LedgerTime, Quantity};
 
-/// All repos. Repo `n` is at index `n - 1`.
+/// All repos.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Repos {
-    all: Segmented<Repo>,
+    pub(crate) entries: Entries<Repo>,
     /// Index of repos by their next deadline: the expiry of the offer, the return date, or the end
     /// of the grace period.
     due: BTreeSet<(LedgerTime, RepoId)>,
-    /// Index of offered and open repos, by party.
-    waiting: BTreeSet<(AccountId, RepoId)>,
-    /// Index of each account's repos, in ascending order.
-    of_account: BTreeMap<AccountId, Vec<RepoId>>,
+    /// Index by party and state.
+    by_party: NumberIndex<(AccountId, RepoState)>,
+    by_state: NumberIndex<RepoState>,
+    /// Each buyer's purchases through repos that have ended. A carry-over limit depends on them,
+    /// and must not read every evicted repo of a firm.
+    ended_purchases: BTreeMap<AccountId, Vec<Purchase>>,
     /// For each seller, the number of its repo offers that buyers have not answered yet.
     proposed: BTreeMap<AccountId, usize>,
 }
 
-fn place_of(id: RepoId) -> Option<usize> {
-    usize::try_from(id.0.checked_sub(1)?).ok()
+/// The allowances that a buyer received in the opening leg of a repo.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Purchase {
+    pub(super) vintage: u16,
+    pub(super) quantity: Quantity,
+    pub(super) opened_at: LedgerTime,
+    /// The time at which the repo ended, or the greatest time if it is still open.
+    pub(super) closed_at: LedgerTime,
+    pub(super) has_failed: bool,
+}
+
+impl Purchase {
+    /// Returns `None` if the repo never opened, or if its instrument has no vintage.
+    fn of(repo: &Repo) -> Option<Self> {
+        Some(Self {
+            vintage: repo.terms.instrument.vintage()?,
+            quantity: repo.terms.quantity,
+            opened_at: repo.opened_at?,
+            closed_at: repo.closed_at.unwrap_or(LedgerTime(i64::MAX)),
+            has_failed: repo.state == RepoState::Failed,
+        })
+    }
+}
+
+impl Evictable for Repo {
+    fn key(number: u64) -> Vec<u8> {
+        RecordKey::from(record::Repo(RepoId(number))).to_bytes()
+    }
+
+    fn number(&self) -> u64 {
+        self.id.0
+    }
+
+    fn has_ended(&self) -> bool {
+        self.due().is_none()
+    }
 }
 
 impl Repos {
     /// Returns the number of repos, which is also the last number assigned.
     pub(crate) fn count(&self) -> u64 {
-        u64::try_from(self.all.len()).unwrap_or(u64::MAX)
+        self.entries.count()
     }
 
-    pub(crate) fn get(&self, id: RepoId) -> Option<&Repo> {
-        self.all.get(place_of(id)?)
-    }
-
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Repo> {
-        self.all.iter()
+    /// Returns a repo in any state. An ended repo may have to be read from the disk.
+    pub(crate) fn get(&self, id: RepoId) -> Option<Repo> {
+        self.entries.get(id.0).map(Cow::into_owned)
     }
 
     pub(crate) fn due(&self) -> &BTreeSet<(LedgerTime, RepoId)> {
         &self.due
     }
 
-    pub(crate) fn of_account(&self, account: AccountId) -> &[RepoId] {
-        self.of_account.get(&account).map(Vec::as_slice).unwrap_or_default()
+    /// Returns whether the indexes list a repo under its state and both parties.
+    pub(super) fn is_indexed(&self, repo: &Repo) -> bool {
+        let lists = |party| self.by_party.contains((party, repo.state), repo.id.0);
+        let parties = [repo.terms.seller, repo.terms.buyer];
+        self.by_state.contains(repo.state, repo.id.0) && parties.into_iter().all(lists)
+    }
+
+    /// Iterates over the numbers of the matching repos after `after`, in order.
+    pub(super) fn matching(
+        &self,
+        account: Option<AccountId>,
+        state: Option<RepoState>,
+        after: u64,
+    ) -> Box<dyn Iterator<Item = u64> + '_> {
+        let states = RepoState::ALL.into_iter().filter(move |it| state.is_none_or(|of| of == *it));
+        match account {
+            Some(party) => Box::new(self.by_party.after(states.map(move |it| (party, it)), after)),
+            None => Box::new(self.by_state.after(states, after)),
+        }
     }
 
     /// Returns an account's offered and open repos, in ascending order.
     pub(crate) fn waiting(&self, account: AccountId) -> impl Iterator<Item = RepoId> + '_ {
-        let all = (account, RepoId(0))..=(account, RepoId(u64::MAX));
-        self.waiting.range(all).map(|(_, id)| *id)
+        let keys = [(account, RepoState::Proposed), (account, RepoState::Open)];
+        self.by_party.after(keys, 0).map(RepoId)
+    }
+
+    /// Iterates over a buyer's purchases through open and ended repos, without reading the disk.
+    pub(super) fn purchases(&self, buyer: AccountId) -> impl Iterator<Item = Purchase> {
+        let open = self.by_party.starting_at((buyer, RepoState::Open), 0);
+        let open = open.filter_map(|number| self.entries.get_open(number));
+        let bought = open.filter(move |repo| repo.terms.buyer == buyer).filter_map(Purchase::of);
+        bought.chain(self.ended_purchases.get(&buyer).into_iter().flatten().copied())
     }
 
     pub(crate) fn proposed_by(&self, seller: AccountId) -> usize {
@@ -62,9 +122,10 @@ impl Repos {
     fn unindex(&mut self, before: &Repo) {
         if let Some(due) = before.due() {
             self.due.remove(&(due, before.id));
-            for party in [before.terms.seller, before.terms.buyer] {
-                self.waiting.remove(&(party, before.id));
-            }
+        }
+        self.by_state.remove(before.state, before.id.0);
+        for party in [before.terms.seller, before.terms.buyer] {
+            self.by_party.remove((party, before.state), before.id.0);
         }
         if before.state == RepoState::Proposed {
             let left = self.proposed_by(before.terms.seller).saturating_sub(1);
@@ -78,9 +139,12 @@ impl Repos {
     fn index(&mut self, repo: &Repo) {
         if let Some(due) = repo.due() {
             self.due.insert((due, repo.id));
-            for party in [repo.terms.seller, repo.terms.buyer] {
-                self.waiting.insert((party, repo.id));
-            }
+        } else if let Some(purchase) = Purchase::of(repo) {
+            self.ended_purchases.entry(repo.terms.buyer).or_default().push(purchase);
+        }
+        self.by_state.insert(repo.state, repo.id.0);
+        for party in [repo.terms.seller, repo.terms.buyer] {
+            self.by_party.insert((party, repo.state), repo.id.0);
         }
         if repo.state == RepoState::Proposed {
             let more = self.proposed_by(repo.terms.seller).saturating_add(1);
@@ -93,28 +157,23 @@ impl Table<record::Repo> for Repos {
     type Value = Repo;
 
     fn get(&self, record::Repo(id): record::Repo) -> Option<&Repo> {
-        self.get(id)
+        self.entries.get_open(id.0)
     }
 
-    /// Adds the repo with the next number, or updates an existing repo.
-    fn put(&mut self, record::Repo(id): record::Repo, repo: Repo) {
-        match place_of(id).and_then(|place| self.all.get_mut(place)) {
-            Some(place) => {
-                let before = std::mem::replace(place, repo);
-                self.unindex(&before);
-            }
-            None => {
-                for account in [repo.terms.seller, repo.terms.buyer] {
-                    self.of_account.entry(account).or_default().push(id);
-                }
-                self.all.push(repo);
-            }
+    fn fetch(&self, record::Repo(id): record::Repo) -> Option<Cow<'_, Repo>> {
+        self.entries.get(id.0)
+    }
+
+    /// Adds the repo with the next number, or updates a repo that has not ended.
+    fn put(&mut self, _: record::Repo, repo: Repo) {
+        if let Some(before) = self.entries.put(repo) {
+            self.unindex(&before);
         }
         self.index(&repo);
     }
 
     fn keys(&self) -> impl Iterator<Item = record::Repo> {
-        self.iter().map(|repo| record::Repo(repo.id))
+        self.entries.numbers_after(0).map(|number| record::Repo(RepoId(number)))
     }
 
     fn load(&mut self, key: record::Repo, repo: Repo) -> Result<(), Problem> {

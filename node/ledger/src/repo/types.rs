@@ -144,6 +144,9 @@ impl Repo {
 }
 
 impl RepoState {
+    pub(super) const ALL: [Self; 6] =
+        [Self::Proposed, Self::Open, Self::Returned, Self::Failed, Self::Declined, Self::Expired];
+
     /// Returns the state's name on the wire.
     #[must_use]
     pub fn name(self) -> &'static str {

@@ -45,6 +45,7 @@ impl Ledger {
         if let Some(trades) = self.trades_mut(date, Some(batch), at..at.saturating_add(1)) {
             if let Some(slot) = trades.slots.get_mut(at) {
                 *slot = amended;
+                trades.by_status.update(at, slot);
             }
             trades.by_account_so_far = LazyTradesByAccount::default();
             trades.hasher = None;

@@ -154,6 +154,8 @@ impl Day {
 impl Trades {
     /// Appends trades to the day. The caller must already have added their `Batch` to `batches`.
     pub(crate) fn append(&mut self, trades: &[Trade], status: TradeStatus, immediate: bool) {
+        let first = self.slots.len();
+        self.by_status.append(first..first.saturating_add(trades.len()), status);
         for trade in trades {
             self.numbers.insert(trade.number, stored_index(self.slots.len()), immediate);
             self.slots.push(Slot { trade: *trade, status, immediate });

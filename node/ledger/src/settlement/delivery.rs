@@ -116,6 +116,7 @@ impl Ledger {
         }
         if let Some(trades) = self.trades_mut(date, None, 0..0) {
             trades.slots = slots;
+            trades.index_delivery(places, held_now > 0);
         }
         if is_new {
             self.change(record::Day(date), |day| {
@@ -279,10 +280,9 @@ impl Ledger {
     pub(crate) fn set_status(&mut self, date: Date, place: u32, status: TradeStatus) {
         let at = usize::try_from(place).unwrap_or(usize::MAX);
         let trades = self.trades_mut(date, None, at..at.saturating_add(1));
-        let Some(slot) = trades.and_then(|trades| trades.slots.get_mut(at)) else {
+        let Some(before) = trades.and_then(|trades| trades.replace_status(at, status)) else {
             return self.report_missing_trade(date, at);
         };
-        let before = std::mem::replace(&mut slot.status, status);
         self.change(record::Day(date), |day| {
             if let Some(counter) = day.counter(before) {
                 *counter = counter.saturating_sub(1);

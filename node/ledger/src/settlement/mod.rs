@@ -21,6 +21,7 @@ mod previous_close;
 pub(crate) mod price;
 pub(crate) mod shorten;
 pub(crate) mod statement;
+mod statuses;
 pub(crate) mod suspend;
 pub(crate) mod trade;
 pub(crate) mod trade_requests;

@@ -13,6 +13,7 @@ use crate::settlement::day_store::DayStore;
 use crate::settlement::numbers::NumberIndex;
 use crate::settlement::places::TradesByAccount;
 use crate::settlement::places_so_far::LazyTradesByAccount;
+use crate::settlement::statuses::TradesByStatus;
 use crate::types::{AccountId, Date, DayState, TradeStatus};
 
 /// A day's trades and their indexes.
@@ -26,6 +27,8 @@ pub(crate) struct Trades {
     pub(crate) chunks: Vec<ChunkMark>,
     /// Finds a trade's index by its trade number.
     pub(crate) numbers: NumberIndex,
+    /// Finds trades by status.
+    pub(crate) by_status: TradesByStatus,
     /// Running hash of the trades that arrived in chunks. It is `None` after an amendment, until it
     /// is recomputed.
     pub(crate) hasher: Option<TradesHasher>,
@@ -68,6 +71,7 @@ impl DayTrades {
             batches: Vec::new(),
             chunks: Vec::new(),
             numbers: NumberIndex::default(),
+            by_status: TradesByStatus::default(),
             hasher: Some(TradesHasher::new(date)),
             by_account: TradesByAccount::default(),
             by_account_so_far: LazyTradesByAccount::default(),

@@ -43,7 +43,7 @@ fn one_bank_sees_one_firms_years_through_the_last_day() {
 fn a_consent_ends_at_once_when_the_firm_says_so_or_is_closed() {
     let given = [SELLER, POOR].map(|firm| consent(firm, ICBC, Some("2022-01-01")));
     let it = Checked::new(market()).after(given);
-    let after_the_first = it.world.ledger.consents_after(SELLER).collect::<Vec<_>>();
+    let after_the_first = it.world.ledger.consents_after(None, SELLER).collect::<Vec<_>>();
     assert_eq!(after_the_first, [(POOR, ICBC, date("2022-01-01"))]);
     let it =
         it.after([consent(SELLER, ICBC, None), consent(SELLER, ICBC, None), close(POOR, None)]);

@@ -19,7 +19,7 @@ fn court_release(version: u32) -> Command {
 }
 
 fn pledge(world: &World) -> Pledge {
-    world.ledger.pledge(PledgeId(1)).unwrap().clone()
+    world.ledger.pledge(PledgeId(1)).unwrap().into_owned()
 }
 
 /// 1,000 t of the same vintage at the last settled close.

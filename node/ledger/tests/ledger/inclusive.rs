@@ -11,7 +11,7 @@ use crate::rejections::Row;
 use crate::world::{ABC, HOUR_MS, ICBC, World, hex};
 
 pub(crate) const NAME: &str = "sh-carbon";
-const OTHER: &str = "wh-carbon";
+pub(crate) const OTHER: &str = "wh-carbon";
 const NO_BANK: BankId = BankId(998);
 const PLATFORM: PlatformId = PlatformId(1);
 
@@ -51,7 +51,7 @@ fn credit(batch: CreditBatch) -> Command {
     Command::Inclusive(InclusiveCommand::Credit(batch))
 }
 
-fn burn(of: u32, bank: BankId, grams: i64, valid_for_ms: i64) -> Command {
+pub(crate) fn burn(of: u32, bank: BankId, grams: i64, valid_for_ms: i64) -> Command {
     Command::Inclusive(InclusiveCommand::IssueVoucher {
         platform: NAME.to_owned(),
         owner: owner(of),
@@ -61,7 +61,7 @@ fn burn(of: u32, bank: BankId, grams: i64, valid_for_ms: i64) -> Command {
     })
 }
 
-fn redeem(bank: BankId, voucher: u32) -> Command {
+pub(crate) fn redeem(bank: BankId, voucher: u32) -> Command {
     let voucher = VoucherId(voucher);
     Command::Inclusive(InclusiveCommand::RedeemVoucher { bank, voucher })
 }
@@ -73,6 +73,14 @@ fn credited() -> World {
     world.ok(open(NAME, &[1, 2, 3]));
     world.ok(credit(batch(1, &[(1, 3_000), (2, 5), (1, 1_000)])));
     world
+}
+
+/// Admits two platforms, and credits 10 kg to person 1 of each.
+pub(crate) fn two_platforms() -> impl Iterator<Item = Command> {
+    [NAME, OTHER].into_iter().flat_map(|name| {
+        let batch = CreditBatch { platform: name.to_owned(), ..batch(1, &[(1, 10_000)]) };
+        [quota(name, 10_000), open(name, &[1]), credit(batch)]
+    })
 }
 
 /// With a voucher of 8 fen.

@@ -402,8 +402,8 @@ fn a_default_follows_the_time_to_cure() {
     assert_eq!(done(&mut world, PLEDGEE, release(4, None)).0, PledgeState::Released, "paid late");
 }
 
-fn pledge(world: &World) -> &registry_ledger::Pledge {
-    world.ledger.pledge(PledgeId(1)).unwrap()
+fn pledge(world: &World) -> registry_ledger::Pledge {
+    world.ledger.pledge(PledgeId(1)).unwrap().into_owned()
 }
 
 /// In a new day that is open, with the claim of 21,000 yuan on 1,000 t.

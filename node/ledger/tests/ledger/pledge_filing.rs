@@ -24,7 +24,7 @@ fn filed(references: &[&str]) -> World {
 
 fn found(ledger: &Ledger, typed: &str, after: u64) -> Vec<u64> {
     let reference = SearchText::parse(typed).unwrap();
-    ledger.pledges_filed_as(&reference, PledgeId(after)).map(|pledge| pledge.id.0).collect()
+    ledger.pledges_filed_as(&reference, PledgeId(after)).map(|(id, _)| id.0).collect()
 }
 
 #[test]

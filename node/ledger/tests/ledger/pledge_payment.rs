@@ -37,8 +37,8 @@ fn enforcing() -> World {
     with_money(crate::pledge::enforcing())
 }
 
-fn pledge(world: &World) -> &Pledge {
-    world.ledger.pledge(PledgeId(1)).unwrap()
+fn pledge(world: &World) -> Pledge {
+    world.ledger.pledge(PledgeId(1)).unwrap().into_owned()
 }
 
 fn at_pledgee(world: &World) -> i64 {

@@ -58,7 +58,7 @@ pub(crate) fn pledging(
         PledgeId(0),
         usize::MAX,
     );
-    let chosen = *all.get(pick as usize % all.len().max(1))?;
+    let chosen = all.get(pick as usize % all.len().max(1))?;
     let (actor, command) = next(chosen, pick, tonnes);
     Some((actor, Command::Pledge(command)))
 }

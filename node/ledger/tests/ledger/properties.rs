@@ -10,6 +10,7 @@ use registry_ledger::{
 use crate::cash;
 use crate::control::{approval, propose};
 use crate::journal::Replay;
+use crate::lists::{check_lists, check_trades};
 use crate::opening::{books, holding, load};
 use crate::pledge_steps::pledging;
 use crate::world::{
@@ -291,6 +292,8 @@ proptest! {
                 prop_assert_eq!(loaded.state_digest(), sealed.state_digest);
                 prop_assert_eq!(loaded.answers_digest(), sealed.answers_digest);
                 prop_assert_eq!(loaded.records(), world.ledger.records());
+                check_trades(&world.ledger);
+                check_trades(&loaded);
                 twin = Some(loaded);
             }
             last = Some(entry);
@@ -298,6 +301,7 @@ proptest! {
                 break;
             }
         }
+        check_lists(&world.ledger);
     }
 
     #[test]

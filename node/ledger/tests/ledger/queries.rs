@@ -65,12 +65,13 @@ fn claims_and_payments_are_the_same_in_parts() {
         world.ok(cover(number));
     }
     let claims = |account, bank| {
-        let found = world.ledger.claims_after(account, bank);
+        let found = world.ledger.claims_after(None, account, bank);
         found.map(|(account, bank, _)| (account, bank)).collect::<Vec<_>>()
     };
     assert_eq!(claims(AccountId(0), BankId(0)), [(POOR, ICBC), (POOR, ABC)]);
     assert_eq!(claims(POOR, ICBC), [(POOR, ABC)]);
     assert_eq!(claims(POOR, ABC), []);
+    crate::lists::check_lists(&world.ledger);
 
     let day = world.ledger.payment_day(today(), ICBC).unwrap();
     assert_ne!(day, before, "a held trade that settles changes the payments");

@@ -45,12 +45,12 @@ pub(crate) fn accept(repo: u64, account: AccountId) -> Command {
     Command::Repo(RepoCommand::Accept { repo: RepoId(repo), account })
 }
 
-fn decline(repo: u64, account: AccountId, reason: &str) -> Command {
+pub(crate) fn decline(repo: u64, account: AccountId, reason: &str) -> Command {
     let reason = reason.to_owned();
     Command::Repo(RepoCommand::Decline { repo: RepoId(repo), account, reason })
 }
 
-fn give_back(repo: u64, account: Option<AccountId>) -> Command {
+pub(crate) fn give_back(repo: u64, account: Option<AccountId>) -> Command {
     Command::Repo(RepoCommand::Return { repo: RepoId(repo), account })
 }
 
@@ -167,7 +167,7 @@ pub(crate) const ROWS: &[Row] = &[
 ];
 
 fn repo(world: &World) -> Repo {
-    *world.ledger.known_repo(RepoId(1)).unwrap()
+    world.ledger.known_repo(RepoId(1)).unwrap()
 }
 
 fn trading(world: &World, account: AccountId) -> i64 {

@@ -77,9 +77,8 @@ pub(in crate::services) async fn reconciliation(
             };
             let wanted = |bank: BankId| only.is_none_or(|only| only == bank);
             let banks = ledger.banks().into_iter().filter(|bank| wanted(bank.id));
-            let claims = ledger.claims_after(AccountId(after), BankId(after_bank));
-            let mut claims: Vec<_> =
-                claims.filter(|(_, bank, _)| wanted(*bank)).take(limit + 1).collect();
+            let claims = ledger.claims_after(only, AccountId(after), BankId(after_bank));
+            let mut claims: Vec<_> = claims.take(limit + 1).collect();
             let more = claims.len() > limit;
             claims.truncate(limit);
             let claims: Vec<_> = claims.into_iter().map(|it| claim(ledger, it)).collect();

@@ -2,8 +2,8 @@
 
 use registry_ledger::amount::format_yuan;
 use registry_ledger::{
-    ComplianceReceipt, InclusiveReceipt, MarketReceipt, Proposal, ProposalId, Quantity, Reason,
-    Receipt, Rejection,
+    ComplianceReceipt, InclusiveReceipt, Ledger, LedgerTime, MarketReceipt, Proposal, ProposalId,
+    Quantity, Reason, Receipt, Rejection,
 };
 use registry_proto::registry::approve_reply::Result as Approved;
 use registry_proto::registry::control_service_server::ControlService;
@@ -33,6 +33,8 @@ const MOST_PER_PAGE: u32 = 100;
 const USUAL_PER_PAGE: u32 = 20;
 /// Maximum bytes of proposal content on one page, unless a single proposal is larger.
 const BYTES_PER_PAGE: usize = 1 << 20;
+/// Most bytes of proposals that are decoded for a list without a permit for long reads.
+const QUICK_DECODE_BYTES: usize = 64 << 10;
 
 pub(in crate::services) struct Control(pub(in crate::services) Gateway);
 
@@ -169,34 +171,29 @@ impl ControlService for Control {
         request: Request<ListProposalsRequest>,
     ) -> Result<Response<ListProposalsReply>, Status> {
         let caller = Caller::of_party(request.extensions())?;
-        let own = (caller.scope == Scope::Own).then(|| caller.principal.actor());
-        let decides = |open: &Proposal| {
-            caller.principal.role == Role::Firm
-                && caller.is_party(ProposalAuthority::of_bytes(&open.content).party)
-        };
-        let operator = caller.principal.role == Role::Operator;
         let message = request.into_inner();
         let limit = page_size_of(message.page_size, USUAL_PER_PAGE, MOST_PER_PAGE)?;
         let after = ProposalId(message.after_proposal_id);
-        let (stamp, (proposals, more)) = self
-            .0
-            .read(message.consistency, |ledger| {
-                let (mut page, mut bytes, mut more) = (Vec::new(), 0, false);
-                let visible = |open: &&Proposal| {
-                    own.as_ref().is_none_or(|own| *own == open.maker || decides(open))
-                        && (!operator || ProposalAuthority::of_bytes(&open.content).is_of_operators)
+        let (stamp, (proposals, more)) =
+            if caller.scope != Scope::Own && caller.principal.role != Role::Operator {
+                let look = |ledger: &Ledger| {
+                    Ok(page(ledger.proposals_after(after), limit, ledger.ledger_time()))
                 };
-                for open in ledger.proposals_after(after).filter(visible) {
-                    bytes += open.content.len();
-                    more = page.len() >= limit || (bytes > BYTES_PER_PAGE && !page.is_empty());
-                    if more {
-                        break;
-                    }
-                    page.push(encode::proposal(open, ledger.ledger_time()));
-                }
-                Ok((page, more))
-            })
-            .await?;
+                self.0.read(message.consistency, look).await?
+            } else {
+                // Whether this caller may see a proposal depends on its content, which is decoded
+                // after the ledger's lock has been released.
+                let actor = caller.principal.actor();
+                let look = |ledger: &Ledger| Ok(ledger.proposals_for(&actor, after));
+                let (stamp, open) = self.0.read(message.consistency, look).await?;
+                let bytes: usize = open.iter().map(|open| open.content.len()).sum();
+                let now = LedgerTime(stamp.ledger_time_ms);
+                let filter = move || {
+                    let open = open.iter().map(|open| &**open);
+                    page(open.filter(|open| may_see(&caller, &actor, open)), limit, now)
+                };
+                (stamp, self.0.unlocked(bytes > QUICK_DECODE_BYTES, filter).await?)
+            };
         let last = proposals.last().map_or(0, |open| open.proposal_id);
         Ok(Response::new(ListProposalsReply {
             stamp: Some(stamp),
@@ -204,6 +201,32 @@ impl ControlService for Control {
             next_after_proposal_id: if more { last } else { 0 },
         }))
     }
+}
+
+/// Returns whether the caller, whose name in the ledger is `actor`, may see an open proposal.
+fn may_see(caller: &Caller, actor: &str, open: &Proposal) -> bool {
+    let role = caller.principal.role;
+    let authority = || ProposalAuthority::of_bytes(&open.content);
+    let decides = || role == Role::Firm && caller.is_party(authority().party);
+    (caller.scope != Scope::Own || open.maker == actor || decides())
+        && (role != Role::Operator || authority().is_of_operators)
+}
+
+/// Encodes the first proposals that fit on one page, and returns whether more proposals follow.
+fn page<'a>(
+    proposals: impl Iterator<Item = &'a Proposal>,
+    limit: usize,
+    now: LedgerTime,
+) -> (Vec<registry_proto::registry::Proposal>, bool) {
+    let (mut page, mut bytes) = (Vec::new(), 0);
+    for open in proposals {
+        bytes += open.content.len();
+        if page.len() >= limit || (bytes > BYTES_PER_PAGE && !page.is_empty()) {
+            return (page, true);
+        }
+        page.push(encode::proposal(open, now));
+    }
+    (page, false)
 }
 
 /// Checks that the caller may propose, approve or decline this kind of proposal.

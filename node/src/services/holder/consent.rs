@@ -68,10 +68,11 @@ fn by_account(
 ) -> Result<Vec<Vec<proto::Consent>>, Rejection> {
     let only = fields::any_account(asked.account_id, "account_id")?;
     let after = asked.after_account_id.max(asked.account_id.saturating_sub(1));
-    let behind = ledger.consents_after(AccountId(u32::try_from(after).unwrap_or(u32::MAX)));
-    let wanted = behind
-        .take_while(|(account, ..)| only.is_none_or(|only| only == *account))
-        .filter(|(_, bank, _)| [0, bank.0.into()].contains(&asked.bank_id));
+    // A number that is too large for a bank matches no consent.
+    let bank =
+        (asked.bank_id != 0).then(|| BankId(u16::try_from(asked.bank_id).unwrap_or(u16::MAX)));
+    let later = ledger.consents_after(bank, AccountId(u32::try_from(after).unwrap_or(u32::MAX)));
+    let wanted = later.take_while(|(account, ..)| only.is_none_or(|only| only == *account));
     let mut accounts: Vec<Vec<proto::Consent>> = Vec::new();
     for (account, bank, until) in wanted {
         let next = consent(account, bank, Some(until));

@@ -91,7 +91,7 @@ pub(in crate::services) fn is_customer(ledger: &Ledger, account: AccountId, bank
     let pledged = PledgeFilter { pledgor: Some(account), pledgee: Some(bank), open_only: true };
     let has_money = |cash: &[(BankId, _)]| cash.iter().any(|(of, _)| *of == bank);
     ledger.account(account).is_some_and(|view| has_money(&view.cash))
-        || !ledger.pledges_after(pledged, PledgeId(0), 1).is_empty()
+        || !ledger.pledge_ids_after(pledged, PledgeId(0), 1).is_empty()
 }
 
 pub(in crate::services) async fn find(

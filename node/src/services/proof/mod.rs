@@ -157,8 +157,7 @@ fn signing_keys(
     after: Option<[u8; 32]>,
     limit: usize,
 ) -> proto::ListSigningKeysReply {
-    let visible = ledger.signing_keys_after(after);
-    let mut visible = visible.filter(|(_, it)| own.is_none_or(|own| *own == it.holder));
+    let mut visible = ledger.signing_keys_after(own.map(String::as_str), after);
     let shown = visible.by_ref().take(limit).map(|(key, it)| proto::SigningKey {
         holder: it.holder.clone(),
         public_key: PublicKey(*key).to_string(),

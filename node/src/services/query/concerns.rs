@@ -44,8 +44,9 @@ pub(super) fn proposals(
 
 fn concerns(ledger: &Ledger, open: &Proposal, account: AccountId) -> bool {
     let named = |id: u64| id == u64::from(account.0);
-    let pledged =
-        |id: u64| ledger.pledge(PledgeId(id)).is_some_and(|pledge| pledge.pledgor == account);
+    let pledged = |id: u64| {
+        ledger.pledge_parties(PledgeId(id)).is_some_and(|pledge| pledge.pledgor == account)
+    };
     let frozen = |id: u64| ledger.freeze(FreezeId(id)).is_some_and(|it| it.account == account);
     let traded = |date: &str, number: u64| {
         let trade = Date::parse(date).and_then(|date| ledger.trade(date, TradeNumber(number)));

@@ -20,7 +20,7 @@ pub(super) fn add(
     to.pledges_cut = open.len() > PLEDGES;
     open.truncate(PLEDGES);
     to.pledges = open
-        .into_iter()
+        .iter()
         .map(|pledge| PledgeWithValue {
             pledge: Some(pledges::pledge(pledge)),
             value: ledger.view_pledge(pledge).as_ref().map(pledges::value),

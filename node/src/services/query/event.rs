@@ -6,7 +6,7 @@ use futures::{Stream, StreamExt as _};
 use registry_ledger::history::{self, Edge, End, Moment, Source as _};
 use registry_ledger::journal::{Event, EventKind, Posting, Subject};
 use registry_ledger::{
-    AccountId, BankId, CorruptRecord, Ledger, PlatformId, Pledge, PledgeId, Reason, Rejection,
+    AccountId, BankId, CorruptRecord, Ledger, PlatformId, PledgeId, PledgeRef, Reason, Rejection,
     RepoId, TradeNumber,
 };
 use registry_proto::registry as proto;
@@ -91,13 +91,13 @@ impl EventSelection {
     /// that does not exist, so it reveals nothing.
     fn check_party(&self, ledger: &Ledger) -> Result<(), Rejection> {
         let Some(Subject::Pledge(id)) = self.about else { return Ok(()) };
-        let is_party = |pledge: &Pledge| match (self.only_own, self.only_pledged_to) {
+        let is_party = |pledge: PledgeRef| match (self.only_own, self.only_pledged_to) {
             (Some(Own::Account(account)), _) => pledge.pledgor == account,
             (_, Some(bank)) => pledge.pledgee == bank,
             _ => true,
         };
         let is_asked_by_party = self.only_own.is_some() || self.only_pledged_to.is_some();
-        match ledger.pledge(id).is_some_and(is_party) || !is_asked_by_party {
+        match ledger.pledge_parties(id).is_some_and(is_party) || !is_asked_by_party {
             true => Ok(()),
             false => {
                 let text = format!("pledge {} does not exist, or you are not a party to it", id.0);

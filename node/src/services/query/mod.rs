@@ -9,6 +9,7 @@ pub(super) mod price;
 pub(super) mod publication;
 mod source;
 mod statement;
+mod unlocked;
 mod waiting;
 
 use registry_ledger::history::{self, Edge, End};

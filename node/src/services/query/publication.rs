@@ -3,8 +3,8 @@
 
 use registry_ledger::amount::format_price;
 use registry_ledger::{
-    AccountId, ComplianceGroup, Date, EarlierTotals, Ledger, Obligation, ObligationStatus,
-    ReportLine, Volume, Volumes,
+    AccountId, ComplianceGroup, ComplianceSummary, Date, EarlierTotals, Ledger, Obligation,
+    ObligationStatus, PublicFigures, ReportLine, Volume, Volumes,
 };
 use registry_proto::registry as proto;
 use registry_proto::registry::publication_service_server::PublicationService;
@@ -20,6 +20,12 @@ use crate::services::rpc::gateway::{Gateway, page_size};
 pub(in crate::services) struct Publications(pub(in crate::services) Gateway);
 
 type Reply<T> = Result<Response<T>, Status>;
+
+/// A year's compliance totals, or the figures from which the published totals are computed.
+enum Summary {
+    Live(ComplianceSummary),
+    Published(PublicFigures),
+}
 
 #[tonic::async_trait]
 impl PublicationService for Publications {
@@ -103,11 +109,15 @@ impl PublicationService for Publications {
         let read = self.0.read(asked.consistency, |ledger| {
             let year = fields::year(asked.year, "year")?;
             Ok(match cut_off_day(ledger, &caller) {
-                Some(today) => ledger.published_summary(year, today),
-                None => ledger.compliance_summary(year, today(ledger)),
+                Some(today) => Summary::Published(ledger.public_figures(year, today)),
+                None => Summary::Live(ledger.compliance_summary(year, today(ledger))),
             })
         });
         let (stamp, summary) = read.await?;
+        let summary = match summary {
+            Summary::Published(figures) => self.0.unlocked(true, move || figures.summary()).await?,
+            Summary::Live(summary) => summary,
+        };
         Ok(Response::new(proto::GetComplianceSummaryReply {
             stamp: Some(stamp),
             minimum_group: u32::try_from(summary.minimum_group).unwrap_or(u32::MAX),

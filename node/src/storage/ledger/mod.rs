@@ -3,6 +3,9 @@
 pub(super) mod journal;
 pub(crate) mod pages;
 pub(crate) mod records;
+mod spill;
+#[cfg(test)]
+mod spill_tests;
 #[cfg(test)]
 mod store_tests;
 pub(super) mod stored_days;

@@ -14,28 +14,28 @@ use registry_proto::storage::AppliedMark;
 
 use crate::storage::{LedgerStore, LedgerWrite, MARK_FORMAT, StorageThreads};
 
-const BANK: BankId = BankId(102);
+pub(super) const BANK: BankId = BankId(102);
 /// Of a day: several chunks, and several records of statuses.
 const TRADES: u64 = 300;
 
-fn day(number: u32) -> Date {
+pub(super) fn day(number: u32) -> Date {
     Date::from_yyyymmdd(20_211_213 + number).expect("a Monday to Friday")
 }
 
-fn instrument() -> InstrumentCode {
+pub(super) fn instrument() -> InstrumentCode {
     InstrumentCode::parse("CEA-2020").expect("an instrument")
 }
 
 /// A ledger that keeps every day, and the one whose days go to the store.
-struct Books {
-    whole: Ledger,
-    lean: Ledger,
-    now: LedgerTime,
+pub(super) struct Books {
+    pub(super) whole: Ledger,
+    pub(super) lean: Ledger,
+    pub(super) now: LedgerTime,
     log_index: u64,
 }
 
 impl Books {
-    fn new(lean: Ledger) -> Self {
+    pub(super) fn new(lean: Ledger) -> Self {
         let mut books = Self { whole: Ledger::new(), lean, now: LedgerTime(0), log_index: 0 };
         let member = Member { node_id: 11, storage_id: [0; 16] };
         books.apply(Command::Genesis(Genesis {
@@ -67,7 +67,7 @@ impl Books {
         books
     }
 
-    fn apply(&mut self, command: Command) {
+    pub(super) fn apply(&mut self, command: Command) {
         self.log_index += 1;
         let entry = Entry {
             term: 1,
@@ -122,7 +122,7 @@ impl Books {
         self.apply(Command::FinalizeDay(date));
     }
 
-    fn changed(&mut self) -> LedgerWrite {
+    pub(super) fn changed(&mut self) -> LedgerWrite {
         let finished = self.lean.finished_days();
         LedgerWrite {
             changes: self.lean.take_changes(),
@@ -151,7 +151,7 @@ impl Books {
     }
 }
 
-fn open(folder: &Path) -> (StorageThreads, LedgerStore, Ledger) {
+pub(super) fn open(folder: &Path) -> (StorageThreads, LedgerStore, Ledger) {
     let threads = StorageThreads::default();
     let (store, opened) = LedgerStore::open(&folder.join("ledger"), &threads).expect("opens");
     (threads, store, opened.ledger)

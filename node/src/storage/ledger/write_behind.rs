@@ -19,6 +19,7 @@ use tokio::sync::oneshot;
 use super::journal::{Journal, SharedDb};
 use super::records;
 use super::records::{LedgerWrite, OpenedLedger, flush, load_with, open_database, write};
+use super::spill::{SpillQueue, UnnamedFile};
 use super::stored_days::StoredDays;
 use crate::storage::{StorageError, StorageThreads, io_error, sync_folder};
 
@@ -44,6 +45,7 @@ pub(crate) struct LedgerStore {
     jobs: Sender<Job>,
     journal: Journal,
     days: StoredDays,
+    ended: SpillQueue,
 }
 
 impl LedgerStore {
@@ -62,18 +64,24 @@ impl LedgerStore {
         remove_if_there(&sibling(folder, ARRIVING))?;
         let db: SharedDb = Arc::new(RwLock::new(Some(open_database(folder)?)));
         let days = StoredDays::new(&db);
-        let load = |db: &DB| load_with(db, Loader::with_eviction(days.store.clone()));
+        let load = |db: &DB| load_with(db, evicting_loader(folder, &days));
         let opened = db.read().as_ref().map_or_else(|| Err(stopped()), load)?;
         #[cfg(feature = "planted")]
         let opened = without_requests(opened, crate::planted::Bug::AnswersForgotten);
         let (jobs, receiver) = channel(QUEUE);
         let journal = Journal::new(Arc::clone(&db), opened.ledger.journal().leaves());
-        let writer =
-            Writer { folder: folder.to_owned(), db, journal: journal.clone(), days: days.clone() };
+        let ended = SpillQueue::default();
+        let writer = Writer {
+            folder: folder.to_owned(),
+            db,
+            journal: journal.clone(),
+            days: days.clone(),
+            ended: ended.clone(),
+        };
         threads
             .spawn("ledger-writer", writer.run(receiver))
             .map_err(|e| io_error("start the ledger writer for", folder, e))?;
-        Ok((Self { jobs, journal, days }, opened))
+        Ok((Self { jobs, journal, days, ended }, opened))
     }
 
     /// Returns the journal of events.
@@ -84,6 +92,12 @@ impl LedgerStore {
     /// Evicts finished days from the ledger's memory, if their trades are in the database.
     pub(crate) fn evict_finished_days(&self, ledger: &mut Ledger) {
         self.days.evict_trades(ledger);
+    }
+
+    /// Evicts the ended pledges, repos and vouchers that are in the spill file from the ledger's
+    /// memory. Entries that have ended since the last call go to the file with the next write.
+    pub(crate) fn evict_ended(&self, ledger: &mut Ledger) {
+        self.ended.exchange(ledger);
     }
 
     /// Returns whether a write would be queued without waiting.
@@ -171,6 +185,7 @@ struct Writer {
     db: SharedDb,
     journal: Journal,
     days: StoredDays,
+    ended: SpillQueue,
 }
 
 impl Writer {
@@ -184,6 +199,7 @@ impl Writer {
                     }
                     self.journal.written(&changed.events);
                     self.days.written(&changed.finished);
+                    self.ended.write();
                 }
                 Job::Checkpoint { into, done } => {
                     let make = |db: &DB| {
@@ -212,7 +228,7 @@ impl Writer {
     /// The loaded ledger reads finished days from this node's database, not from the snapshot. That
     /// is safe, because the snapshot's records replace the database before the ledger is used.
     fn prepare(&self, from: &Path) -> Result<OpenedLedger, StorageError> {
-        prepare(&self.folder, from, Loader::with_eviction(self.days.store.clone()))
+        prepare(&self.folder, from, evicting_loader(&self.folder, &self.days))
     }
 
     fn replace(&self, last_event: u64) -> Result<(), StorageError> {
@@ -229,6 +245,11 @@ impl Drop for Writer {
         // Readers may still hold the handle, so close the database explicitly.
         *self.db.write() = None;
     }
+}
+
+/// Returns a loader that keeps finished days and ended entries out of memory.
+fn evicting_loader(folder: &Path, days: &StoredDays) -> Loader {
+    Loader::with_eviction(days.store.clone()).with_spill_file(UnnamedFile::next_to(folder))
 }
 
 fn sibling(folder: &Path, suffix: &str) -> PathBuf {

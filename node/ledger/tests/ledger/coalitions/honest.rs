@@ -274,7 +274,7 @@ impl Market {
     pub(super) fn some_open_pledge(&mut self) -> Option<Pledge> {
         let filter = PledgeFilter { open_only: true, ..PledgeFilter::default() };
         let open = self.world.ledger.pledges_after(filter, PledgeId(0), usize::MAX);
-        self.random.one_of(&open).cloned()
+        self.random.one_of(&open)
     }
 
     fn advance_a_pledge(&mut self) {

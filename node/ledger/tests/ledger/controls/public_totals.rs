@@ -23,7 +23,7 @@ fn surrender(firm: u32, tonnes: i64, number: u64) -> [Command; 2] {
 
 /// Hubei's verified emissions and shortfall, if they are published.
 fn published(it: &Checked, on: &str) -> Option<(i64, Option<i64>)> {
-    let summary = it.world.ledger.published_summary(year(2020), date(on));
+    let summary = it.world.ledger.public_figures(year(2020), date(on)).summary();
     let figures = |it: &ComplianceGroup| (it.verified.0, it.shortfall.map(|tonnes| tonnes.0));
     summary.groups.first().map(figures)
 }
@@ -32,7 +32,10 @@ fn published(it: &Checked, on: &str) -> Option<(i64, Option<i64>)> {
 fn entries_are_published_on_the_next_day() {
     let it = firms();
     assert_eq!(published(&it, "2021-12-16"), None);
-    assert_eq!(it.world.ledger.published_summary(year(2020), date("2021-12-16")).left_out, 6);
+    assert_eq!(
+        it.world.ledger.public_figures(year(2020), date("2021-12-16")).summary().left_out,
+        6
+    );
     assert_eq!(published(&it, "2021-12-17"), Some((600, Some(600))));
 }
 

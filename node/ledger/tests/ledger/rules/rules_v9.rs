@@ -241,7 +241,7 @@ fn no_pledge_is_recognised_at_a_disputed_close_or_too_late_for_its_vintage() {
 
 #[test]
 fn a_call_that_a_disputed_close_ended_stays_ended_and_a_new_one_gives_its_time_anew() {
-    let pledge = |world: &World| world.ledger.pledge(PledgeId(1)).unwrap().clone();
+    let pledge = |world: &World| world.ledger.pledge(PledgeId(1)).unwrap().into_owned();
     let [_, new] = old_and_new(called().until(DayState::Final));
     let world = new.day("2021-12-20", &[trade(1)], DayState::Disputed);
     assert_eq!(pledge(&world).state, PledgeState::Active);

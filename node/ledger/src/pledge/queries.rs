@@ -1,0 +1,98 @@
+//! Lists of pledges.
+
+use std::collections::BTreeMap;
+
+use super::cover::PledgeView;
+use super::state::{Pledge, PledgeFilter, PledgeRef};
+use crate::encoding::codec::CorruptRecord;
+use crate::holder::search::SearchText;
+use crate::ledger::Ledger;
+use crate::spill::EntryPage;
+use crate::types::{AccountId, Date, Fen, InstrumentCode, PledgeId, Price};
+
+/// Some pledges, with everything that is needed to value them without access to the ledger.
+#[derive(Clone, Debug)]
+pub struct PledgePage {
+    pledges: EntryPage<Pledge>,
+    /// Each instrument's last settled close, with its date.
+    closes: BTreeMap<InstrumentCode, (Price, Option<Date>)>,
+    ceilings: BTreeMap<PledgeId, Fen>,
+}
+
+impl PledgePage {
+    /// Returns whether [`PledgePage::read`] has to read the spill file.
+    #[must_use]
+    pub fn needs_disk(&self) -> bool {
+        self.pledges.needs_disk()
+    }
+
+    /// Returns the pledges, valued at the prices from when the page was made.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`EntryPage::read`].
+    pub fn read(self) -> Result<Vec<PledgeView>, CorruptRecord> {
+        let view = |pledge: Pledge| {
+            let close = *self.closes.get(&pledge.instrument)?;
+            let ceiling = self.ceilings.get(&pledge.id).copied();
+            Some(PledgeView::new(pledge, close, ceiling))
+        };
+        Ok(self.pledges.read()?.into_iter().filter_map(view).collect())
+    }
+}
+
+impl Ledger {
+    /// Returns the parties of a pledge in any state, without reading the disk.
+    #[must_use]
+    pub fn pledge_parties(&self, id: PledgeId) -> Option<PledgeRef> {
+        self.pledges.parties(id)
+    }
+
+    /// Returns the numbers of up to `limit` matching pledges after `after`, in order.
+    #[must_use]
+    pub fn pledge_ids_after(
+        &self,
+        filter: PledgeFilter,
+        after: PledgeId,
+        limit: usize,
+    ) -> Vec<PledgeId> {
+        self.pledges.matching(filter, after).take(limit).map(PledgeId).collect()
+    }
+
+    /// Makes a page of the pledges with these numbers, without reading the disk. A number that no
+    /// pledge has is skipped.
+    #[must_use]
+    pub fn pledge_page(&self, ids: &[PledgeId]) -> PledgePage {
+        let closes = self.instruments.iter();
+        PledgePage {
+            pledges: self.pledges.entries.page(ids.iter().map(|id| id.0)),
+            closes: closes.map(|(code, it)| (*code, (it.last_close, it.last_close_date))).collect(),
+            ceilings: ids.iter().filter_map(|id| Some((*id, self.pledge_ceiling(*id)?))).collect(),
+        }
+    }
+
+    /// Returns up to `limit` matching pledges after `after`, in order. This reads the disk, unless
+    /// the filter accepts only open pledges.
+    ///
+    /// # Panics
+    /// Panics if an evicted pledge cannot be read back intact.
+    #[must_use]
+    pub fn pledges_after(
+        &self,
+        filter: PledgeFilter,
+        after: PledgeId,
+        limit: usize,
+    ) -> Vec<Pledge> {
+        self.pledges.entries.page(self.pledges.matching(filter, after).take(limit)).read_or_panic()
+    }
+
+    /// Iterates over the pledges with this filing reference, in order of number, and gives each
+    /// pledge's number and pledgor. Full-width and half-width characters match each other.
+    pub fn pledges_filed_as(
+        &self,
+        reference: &SearchText,
+        after: PledgeId,
+    ) -> impl Iterator<Item = (PledgeId, AccountId)> {
+        let filed = self.pledges.filed_as(reference, after);
+        filed.filter_map(|id| Some((id, self.pledges.parties(id)?.pledgor)))
+    }
+}
