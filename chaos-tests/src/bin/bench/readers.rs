@@ -113,12 +113,14 @@ async fn settle_year(
         let settled = day.settle(&bed.registry, &bed.exchange, CHUNK_TRADES);
         Box::pin(settled).await.with_context(|| format!("settling {date}"))?;
     }
+    for account in 1..=READING_FIRMS {
+        pki::issue_user(&bed.cluster.plan().pki_dir(), Role::Firm, &account.to_string())?;
+    }
     bed.rest().await;
     Ok((bed, market))
 }
 
 fn reader(bed: &Bed, account: u64, node_id: u64) -> anyhow::Result<ReadClient> {
-    pki::issue_user(&bed.cluster.plan().pki_dir(), Role::Firm, &account.to_string())?;
     Ok(ReadClient::new(bed.cluster.connect_to(&format!("firm-{account}"), &[node_id])?))
 }
 
