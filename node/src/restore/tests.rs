@@ -201,7 +201,7 @@ async fn started(data_dir: &Path, restored: &Restored) -> (u64, Bytes) {
     let mut log = LogStore::open(&data_dir.join("log"), &threads).expect("a log");
     let mut machine = open_machine(data_dir);
     let mut helper = StorageHelper::new(&mut log, &mut machine).with_id(NODE);
-    let state = helper.get_initial_state().await.expect("it starts");
+    let state = Box::pin(helper.get_initial_state()).await.expect("it starts");
     assert_eq!(state.vote_ref().leader_id.term, 3 + TERM_STEP);
     let (last_applied, membership) = machine.applied_state().await.expect("a position");
     assert_eq!(last_applied, Some(restored.begins));

@@ -16,10 +16,12 @@ const TRUST_DOMAIN: &str = "spiffe://carbon-registry/";
 /// How many parsed certificates each thread remembers. The cache is emptied when it is full.
 const PARSED_CERTIFICATES_LIMIT: usize = 1_024;
 
+/// The holder and expiry of certificates, by their DER bytes.
+type ParsedCertificates = HashMap<Box<[u8]>, (Principal, i64)>;
+
 thread_local! {
-    /// The holder and expiry of recently seen certificates, by their DER bytes. Every call needs
-    /// them, and parsing a certificate takes 10 µs.
-    static PARSED: RefCell<HashMap<Box<[u8]>, (Principal, i64)>> = RefCell::default();
+    /// The recently seen certificates. Every call needs its certificate, and parsing takes 10 µs.
+    static PARSED: RefCell<ParsedCertificates> = RefCell::default();
 }
 
 /// The role of a certificate's holder.

@@ -357,7 +357,7 @@ async fn a_snapshot_kept_just_before_a_crash_is_installed_by_the_next_start() {
     let mut log = LogStore::open(&folder.path().join("log"), &threads).expect("log");
     let mut machine = open_machine(folder.path());
     let mut helper = StorageHelper::new(&mut log, &mut machine).with_id(11);
-    helper.get_initial_state().await.expect("it starts");
+    Box::pin(helper.get_initial_state()).await.expect("it starts");
     assert_eq!(machine.applied_state().await.expect("state").0, Some(log_id(1, 5)));
     let kept = machine.get_current_snapshot().await.expect("readable").expect("still there");
     assert_eq!(kept.meta.last_log_id, Some(log_id(1, 5)));

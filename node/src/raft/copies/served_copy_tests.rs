@@ -77,9 +77,12 @@ impl Stored {
         let log = LogStore::open(&data.join("log"), &threads).expect("a log");
         let id = storage_id::open(&data, true).expect("an id");
         let (store, opened) = LedgerStore::open(&data.join("ledger"), &threads).expect("opens");
-        let mut writing = Writing { ledger: opened.ledger, log_index: 0 };
-        market(&mut writing, &config.cluster_id, id);
-        let Writing { mut ledger, log_index } = writing;
+        // The ledger is boxed, because it is large and this future would hold several copies.
+        let (mut ledger, log_index) = {
+            let mut writing = Writing { ledger: opened.ledger, log_index: 0 };
+            market(&mut writing, &config.cluster_id, id);
+            (Box::new(writing.ledger), writing.log_index)
+        };
         let changes = ledger.take_changes();
         let events = ledger.take_events().into_iter().map(Arc::new).collect();
         let leader_id = LeaderId::new(1, 11);
