@@ -90,7 +90,8 @@ async fn perform(client: &mut Option<BankClient>, request: Request) -> Result<Va
             *client = Some(open(settings)?);
             Ok(json!({"outcome": "ok"}))
         }
-        (_, None) => Err(ClientError::Setup("no client is open: send `open` first".to_owned())),
+        // Only the suite reads this message. A raw string keeps it out of the Chinese catalogue.
+        (_, None) => Err(ClientError::Setup(r"no client is open: send `open` first".to_owned())),
         (Request::Deposit { payment, account_id, bank_id, amount_yuan }, Some(bank)) => {
             let amount_yuan = match parse_fen(&amount_yuan) {
                 Ok(fen) => format_fen(fen),
