@@ -64,7 +64,8 @@ const FLOOD: &str = "flood";
 #[derive(Parser)]
 #[command(version)]
 struct Args {
-    /// What to run, by name; all but the national day, persons, snapshot, year, readers, audit, proofs and flood when not given.
+    /// The names of the cases to run. By default, all cases run except national-day, persons,
+    /// snapshot, year, readers, audit, proofs and flood.
     #[arg(long, value_delimiter = ',')]
     cases: Vec<String>,
     /// Trades of each case that sends chunks.

@@ -1,4 +1,4 @@
-//! What a starting sandbox prints: how to connect, what the ledger contains, and what to try.
+//! The overview that a sandbox prints at its start: connection details, sample data and next steps.
 
 use std::path::Path;
 
