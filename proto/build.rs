@@ -27,6 +27,7 @@ const PROTOS: &[&str] = &[
     "registry/v1/order.proto",
     "registry/v1/parameter.proto",
     "registry/v1/pledge.proto",
+    "registry/v1/pre_trade.proto",
     "registry/v1/price.proto",
     "registry/v1/proof.proto",
     "registry/v1/publication.proto",

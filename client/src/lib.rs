@@ -85,6 +85,7 @@ pub use identity::Identity;
 pub use identity::holder::Holder;
 pub use identity::signer::SIGNING_FAILED;
 pub use query::events::EventPages;
+pub use query::pre_trade::PreTradeBook;
 pub use query::statement::PeriodStatement;
 pub use query::watch::WatchReport;
 pub use registry_core::compliance::verify_compliance;

@@ -1,4 +1,4 @@
-//! What trades that wait need of an account stays where it is.
+//! The assets that undelivered trades and reservations need must stay in the account.
 
 use registry_ledger::{
     AccountId, BankId, Command, FreePosition, InstrumentCode, PledgeCommand, Quantity, Reason,
@@ -7,6 +7,7 @@ use registry_ledger::{
 
 use super::day::amount;
 use super::positions::Position;
+use super::pre_trade::Reservable;
 use super::{Model, Planted, Refused, refuse};
 
 impl Model {
@@ -94,8 +95,34 @@ impl Model {
         }
     }
 
-    /// Who takes more than there is, or nothing, is told that by the command's own rule.
+    /// Checks an outflow of allowances against the undelivered trades and the reservation.
     pub(super) fn check_tonnes_stay(
+        &self,
+        seller: AccountId,
+        of: InstrumentCode,
+        from: FreePosition,
+        leaving: Quantity,
+    ) -> Result<(), Refused> {
+        self.check_owed_tonnes_stay(seller, of, from, leaving)?;
+        if from == FreePosition::Trading {
+            self.check_reservation_stays(seller, Reservable::Tonnes(of), leaving.0.into())?;
+        }
+        Ok(())
+    }
+
+    /// Checks an outflow of money against the undelivered trades and the reservation.
+    pub(super) fn check_money_stays(
+        &self,
+        buyer: AccountId,
+        bank: BankId,
+        leaving: i128,
+    ) -> Result<(), Refused> {
+        self.check_owed_money_stays(buyer, bank, leaving)?;
+        self.check_reservation_stays(buyer, Reservable::Money(bank), leaving)
+    }
+
+    /// Who takes more than there is, or nothing, is told that by the command's own rule.
+    pub(super) fn check_owed_tonnes_stay(
         &self,
         seller: AccountId,
         of: InstrumentCode,
@@ -114,7 +141,7 @@ impl Model {
         Ok(())
     }
 
-    pub(super) fn check_money_stays(
+    pub(super) fn check_owed_money_stays(
         &self,
         buyer: AccountId,
         bank: BankId,

@@ -80,6 +80,7 @@ pub fn compare_state(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     super::defaults::compare_tonnes_owed(model, ledger)?;
     super::consents::compare_consents(model, ledger)?;
     super::controls::compare_controls(model, ledger)?;
+    super::pre_trade::compare_pre_trade(model, ledger)?;
     super::publication::compare_publication(model, ledger)?;
     super::repo::compare_repos(model, ledger)
 }

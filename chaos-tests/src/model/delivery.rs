@@ -103,6 +103,9 @@ impl Model {
             day.topup_deadline = Some(LedgerTime(now.0 + day.topup_window_ms));
         }
         let results = day.deals[first..end].iter().map(result).collect();
+        if day.state == DayState::Delivered {
+            self.expire_reservations();
+        }
         Ok(Receipt::Delivered { from_sequence: from, trade_count: all as u64, results })
     }
 
@@ -190,6 +193,7 @@ impl Model {
         }
         self.check_immediate_trade(date, trade, sale)?;
         self.deliver(trade).expect("the trade was checked to be deliverable");
+        self.use_up_reservations(trade, sale);
         let deal = Deal { trade: *trade, status: TradeStatus::Delivered, immediate: true };
         let receipt = Receipt::Trade(result(&deal));
         self.day_mut(date).take(deal);
@@ -204,14 +208,14 @@ impl Model {
         }
         if !self.plants(Planted::ImmediateTradeTakesOwedAssets) {
             if sale == Sale::Voluntary {
-                self.check_tonnes_stay(
+                self.check_owed_tonnes_stay(
                     trade.seller,
                     trade.instrument,
                     FreePosition::Trading,
                     trade.quantity,
                 )?;
             }
-            self.check_money_stays(trade.buyer, trade.buyer_bank, amount(trade))?;
+            self.check_owed_money_stays(trade.buyer, trade.buyer_bank, amount(trade))?;
         }
         if sale == Sale::Enforced
             && self.is_below_block_band(date, trade)

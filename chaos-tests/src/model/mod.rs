@@ -49,6 +49,7 @@ mod planted;
 mod pledge_steps;
 mod pledges;
 mod positions;
+mod pre_trade;
 mod proofs;
 mod publication;
 mod registration;
@@ -84,6 +85,7 @@ use offsets::OffsetBook;
 use payments::Paid;
 use pledges::PledgeBook;
 use positions::Positions;
+use pre_trade::Reservable;
 use proofs::ProofBook;
 use restrictions::Sale;
 
@@ -159,6 +161,8 @@ pub struct Model {
     consents: BTreeMap<(AccountId, BankId), Date>,
     proofs: ProofBook,
     controls: ControlsBook,
+    /// Every reservation of the last day, and with a minus every part that was released or used.
+    reservations: Vec<(AccountId, Reservable, i128)>,
     /// The sides of repo legs and of refunds that no delivered day has instructed yet. Payments
     /// are negative.
     repo_sides: Vec<(AccountId, BankId, i128)>,
@@ -387,6 +391,7 @@ impl Model {
             Command::Lock(command) => self.decide_lock(command),
             Command::Proof(command) => self.decide_proof(actor, command),
             Command::Controls(command) => self.decide_controls(actor, command),
+            Command::PreTrade(command) => self.decide_pre_trade(*command),
             Command::AnnounceAuction { notice, province } => self.announce(notice, *province),
             Command::SetPreviousClose { date, instrument, price, document } => {
                 self.set_previous_close(*date, *instrument, *price, document)

@@ -3,6 +3,7 @@
 use registry_ledger::{AccountId, AccountKind, BankId, Reason, Repo, RepoShortage, RepoTerms};
 
 use super::positions::Position;
+use super::pre_trade::Reservable;
 use super::{Model, Planted, Refused, refuse};
 
 impl Model {
@@ -25,7 +26,8 @@ impl Model {
     /// The allowances that a repo's leg can take from an account.
     pub(super) fn tonnes_for_leg(&self, giver: AccountId, terms: &RepoTerms) -> i128 {
         match self.has_twelfth_rules() {
-            true => self.spare_tonnes(giver, terms.instrument),
+            true => (self.spare_tonnes(giver, terms.instrument))
+                .min(self.unreserved(giver, Reservable::Tonnes(terms.instrument))),
             false => self.positions.goods(giver, terms.instrument, Position::Trading),
         }
     }
@@ -33,24 +35,35 @@ impl Model {
     /// The money that a repo's leg can take from an account.
     pub(super) fn money_for_leg(&self, taker: AccountId, bank: BankId) -> i128 {
         match self.has_twelfth_rules() {
-            true => self.spare_money(taker, bank),
+            true => {
+                self.spare_money(taker, bank).min(self.unreserved(taker, Reservable::Money(bank)))
+            }
             false => self.positions.cash(taker, bank),
         }
     }
 
-    /// Whether a return is short only because undelivered trades need what the party has.
-    pub(super) fn is_return_owed_elsewhere(&self, repo: &Repo, shortage: RepoShortage) -> bool {
+    /// If the party that is short for a return has the assets, returns the claim that binds them.
+    pub(super) fn claim_against_return(
+        &self,
+        repo: &Repo,
+        shortage: RepoShortage,
+    ) -> Option<Reason> {
         let terms = &repo.terms;
         let tonnes = i128::from(terms.quantity.0);
-        match shortage {
-            RepoShortage::Frozen => false,
-            RepoShortage::Goods => {
-                self.positions.goods(terms.buyer, terms.instrument, Position::Trading) >= tonnes
-            }
-            RepoShortage::Cash => {
-                let fen = tonnes * i128::from(terms.return_price.0);
-                self.positions.cash(terms.seller, terms.seller_bank) >= fen
-            }
-        }
+        let (needed, balance, spare) = match shortage {
+            RepoShortage::Frozen => return None,
+            RepoShortage::Goods => (
+                tonnes,
+                self.positions.goods(terms.buyer, terms.instrument, Position::Trading),
+                self.spare_tonnes(terms.buyer, terms.instrument),
+            ),
+            RepoShortage::Cash => (
+                tonnes * i128::from(terms.return_price.0),
+                self.positions.cash(terms.seller, terms.seller_bank),
+                self.spare_money(terms.seller, terms.seller_bank),
+            ),
+        };
+        let claim = if spare < needed { Reason::OwedForTrades } else { Reason::ReservedForOrders };
+        (balance >= needed).then_some(claim)
     }
 }

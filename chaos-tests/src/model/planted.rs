@@ -239,6 +239,12 @@ pub enum Planted {
     CollateralSoldAtAnyPrice,
     /// Under `strict`, an imported account brings money.
     ImportBringsMoney,
+    /// Reserved allowances and money can leave the account.
+    ReservedAssetsLeave,
+    /// A reservation of money leaves nothing for the trading fee.
+    ReservationIgnoresFee,
+    /// Reservations stay in force after the day's delivery.
+    ReservationsOutliveDelivery,
 }
 
 impl Planted {
@@ -362,5 +368,8 @@ impl Planted {
         Self::ImmediateTradeTakesOwedAssets,
         Self::CollateralSoldAtAnyPrice,
         Self::ImportBringsMoney,
+        Self::ReservedAssetsLeave,
+        Self::ReservationIgnoresFee,
+        Self::ReservationsOutliveDelivery,
     ];
 }

@@ -201,9 +201,9 @@ impl Model {
             return refuse(Reason::ReturnNotDue, "repo_id");
         }
         let returned = self.give_repo_back(repo).map_err(|shortage| {
-            match self.is_return_owed_elsewhere(&repo, shortage) {
-                true => (Reason::OwedForTrades, "repo_id".to_owned()),
-                false => short(shortage),
+            match self.claim_against_return(&repo, shortage) {
+                Some(claim) => (claim, "repo_id".to_owned()),
+                None => short(shortage),
             }
         })?;
         Ok(Receipt::Repo(Box::new(returned)))

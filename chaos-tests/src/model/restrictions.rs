@@ -54,6 +54,10 @@ impl Model {
         Ok(())
     }
 
+    pub(super) fn check_may_reserve(&self, account: AccountId) -> Result<(), Refused> {
+        self.check_allowed(account, Act::Trade, "account_id")
+    }
+
     pub(super) fn check_may_open_as_seller(&self, seller: AccountId) -> Result<(), Refused> {
         self.check_allowed(seller, Act::SellInRepo, "repo_id")
     }

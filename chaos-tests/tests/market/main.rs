@@ -27,6 +27,7 @@ mod offsets;
 mod outflows;
 mod payments;
 mod pledges;
+mod pre_trade;
 mod publication;
 mod queries;
 mod refusal;

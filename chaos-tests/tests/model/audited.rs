@@ -332,6 +332,11 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "ProceedsUnlocked",
         "LockedProceedsTaken",
         "PendingRecallSet",
+        "AllowancesReserved",
+        "MoneyReserved",
+        "ReservedAllowancesReleased",
+        "ReservedMoneyReleased",
+        "ReservationsEnded",
     ];
     let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");

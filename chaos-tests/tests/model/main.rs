@@ -6,4 +6,5 @@
 mod audited;
 mod history;
 mod markets;
+mod pre_trade_feed;
 mod signing;

@@ -188,6 +188,14 @@ const CASES: &[&str] = &[
     "excused: late delivery",
     "excused: refused help",
     "excused: entrusted surrender",
+    "pre-trade Reserve: done",
+    "pre-trade Reserve: INSUFFICIENT_HOLDING",
+    "pre-trade Reserve: INSUFFICIENT_CASH",
+    "pre-trade Release: done",
+    "pre-trade Release: NOT_RESERVED",
+    "move: RESERVED_FOR_ORDERS",
+    "reservation: used by an immediate trade",
+    "reservation: expired",
 ];
 
 /// Comparing says something only about answers that were given.

@@ -8,7 +8,7 @@ use super::cash::fees::Fees;
 use super::cash::payments::Payments;
 use super::cluster::{
     ACCOUNT_LIFECYCLE, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS,
-    FURTHER_CONTROLS, FURTHER_CORRECTIONS, OUTFLOWS_GATED, PROOFS, RULES_V9,
+    FURTHER_CONTROLS, FURTHER_CORRECTIONS, OUTFLOWS_GATED, PROOFS, RESERVATIONS, RULES_V9,
 };
 use super::compliance::cut_offs::CutOffs;
 use super::compliance::{self, Compliance, in_force};
@@ -427,6 +427,7 @@ impl Auditor {
                 let (day, books) = self.day_and_books(*date)?;
                 day.settle(*first, trades_sha256, trades, books)?;
                 self.check_immediate_trades(event, trades, is_enforced)?;
+                self.controls.reservations.settle(trades, is_enforced);
                 self.check_limits(trades)?;
                 self.counts.delivered += trades.len() as u64;
             }
@@ -583,6 +584,11 @@ impl Auditor {
                     &self.books,
                 )?;
             }
+            EventKind::AllowancesReserved { .. }
+            | EventKind::MoneyReserved { .. }
+            | EventKind::ReservedAllowancesReleased { .. }
+            | EventKind::ReservedMoneyReleased { .. }
+            | EventKind::ReservationsEnded { .. } => self.take_reservation(event)?,
             EventKind::PledgeProposed { .. }
             | EventKind::PledgeAccepted { .. }
             | EventKind::PledgeDeclined { .. }
@@ -711,7 +717,8 @@ impl Auditor {
                 let return_ahead = rules_version >= REPO_OPENS_BEFORE_ITS_RETURN;
                 let principal = principal(event, rules_version);
                 let day = self.day.as_ref().filter(|_| rules_version >= OUTFLOWS_GATED);
-                let short_of = |leg: &[_]| leg_shortage(books, day, leg);
+                let reserved = self.controls.reservations.needs(self.open_day_fee_bp());
+                let short_of = |leg: &[_]| leg_shortage(books, day, &reserved, leg);
                 self.repos.take(event, principal, return_ahead, short_of)?;
             }
         }
@@ -729,6 +736,7 @@ impl Auditor {
         if rules_version >= RULES_V9 {
             self.check_deliverable(event)?;
         }
+        self.check_reservations_kept(event)?;
         self.freezes.check_held(event, &self.books)
     }
 
@@ -759,6 +767,11 @@ impl Auditor {
             EventKind::TradeReversed { .. } | EventKind::PendingRecallSet { .. } => {
                 FURTHER_CORRECTIONS
             }
+            EventKind::AllowancesReserved { .. }
+            | EventKind::MoneyReserved { .. }
+            | EventKind::ReservedAllowancesReleased { .. }
+            | EventKind::ReservedMoneyReleased { .. }
+            | EventKind::ReservationsEnded { .. } => RESERVATIONS,
             EventKind::ProceedsLocked { .. }
             | EventKind::ProceedsUnlocked { .. }
             | EventKind::LockedProceedsTaken { .. } => FURTHER_CONTROLS,

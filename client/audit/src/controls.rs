@@ -33,6 +33,7 @@ use crate::controls::awaited::Awaited;
 use crate::finding::CheckResult;
 use crate::journal::code::{HolderKind, Instrument, beijing_days};
 use crate::journal::event::{Event, EventKind};
+use crate::pre_trade::Reservations;
 use crate::state::stored_books::kept;
 
 /// The state of the financial controls, derived from the events.
@@ -50,11 +51,13 @@ pub(crate) struct Controls {
     /// Sale proceeds that are locked as security for allowances owed to the reserve, by account,
     /// instrument and bank.
     locked_proceeds: BTreeMap<(u64, Instrument, u64), LockedProceeds>,
+    pub(crate) reservations: Reservations,
 }
 
 kept!(
     Controls: reversals, documents, identities, securities, ceilings, balances;
-    added trade_reversals, locked_proceeds
+    added trade_reversals, locked_proceeds;
+    then reservations
 );
 
 impl Auditor {

@@ -33,6 +33,7 @@ mod lock;
 mod parameters;
 mod pledge;
 mod postings;
+mod pre_trade;
 mod proof;
 mod refusals;
 mod repo;

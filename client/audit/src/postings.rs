@@ -172,6 +172,11 @@ fn fits(event: &Event) -> bool {
         | EventKind::WithdrawalHeld { .. }
         | EventKind::WithdrawalResumed { .. }
         | EventKind::PendingRecallSet { .. }
+        | EventKind::AllowancesReserved { .. }
+        | EventKind::MoneyReserved { .. }
+        | EventKind::ReservedAllowancesReleased { .. }
+        | EventKind::ReservedMoneyReleased { .. }
+        | EventKind::ReservationsEnded { .. }
         | EventKind::CarryOverLimitFixed { .. } => postings.is_empty(),
         // The exact postings depend on the books, so the modules that audit these events check
         // them.

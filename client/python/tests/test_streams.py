@@ -11,7 +11,7 @@ from mocks import BROKEN, STORED_REJECTION, WAIT_TIMEOUT, Error, Nodes, Silence,
 
 from carbon_registry import OutcomeUnknownError, ProtocolError, RejectedError, UnavailableError
 from carbon_registry.transport.pipeline import WINDOW
-from carbon_registry.v1 import cash_pb2, event_pb2, query_pb2
+from carbon_registry.v1 import cash_pb2, event_pb2, pre_trade_pb2, query_pb2
 from carbon_registry.v1 import settlement_pb2 as wire
 from carbon_registry.v1.backup_pb2 import FetchBackupReply
 from carbon_registry.v1.pledge_pb2 import VerifyPledgeRequest, VerifyPledgesReply
@@ -35,6 +35,23 @@ def test_a_feed_resumes_after_a_break_an_end_and_a_silence(nodes: Nodes, connect
     with closing(connect(first, second, stall=1).event.watch_events()) as feed:
         assert [message.events[0].event for message in islice(feed, 4)] == [1, 2, 3, 4]
     assert "original" in [call.headers.get("cluster-id") for call in first.calls + second.calls]
+
+
+def test_the_pre_trade_feed_resumes_with_the_last_cursor(nodes: Nodes, connect: Connect) -> None:
+    def from_cursor(requests: Iterator[bytes]) -> list[Step]:
+        cursor = pre_trade_pb2.WatchPreTradeRequest.FromString(next(requests)).cursor
+        account = int(cursor or 0) + 1
+        reply = pre_trade_pb2.WatchPreTradeReply(
+            starts_snapshot=not cursor, accounts=[{"account_id": account}], cursor=str(account)
+        )
+        endings: list[list[Step]] = [[BROKEN], [], [Silence()]]
+        return [reply, *endings[account % 3]]
+
+    first, second = nodes.start(from_cursor), nodes.start(from_cursor)
+    with closing(connect(first, second, stall=1).pre_trade.watch_pre_trade()) as feed:
+        messages = list(islice(feed, 4))
+    assert [message.accounts[0].account_id for message in messages] == [1, 2, 3, 4]
+    assert [message.starts_snapshot for message in messages] == [True, False, False, False]
 
 
 def test_closing_a_feed_cancels_its_call(nodes: Nodes, connect: Connect) -> None:

@@ -331,6 +331,7 @@ pub(crate) fn for_reason(
         }
         "FIGURES_DIFFER" => "compare the figures with `carry-over limit`, and propose again",
         "UNKNOWN_LOCK" | "LOCK_STATE" => "check the state of the locks: `lock list`",
+        "RESERVED_FOR_ORDERS" | "NOT_RESERVED" => "see what is reserved: `pre-trade show`",
         "RESERVE_OWED" => {
             "first repay the debt to the reserve: `cash reserve repay` for money, `cash \
              return-tonnes` for allowances"

@@ -32,6 +32,7 @@ use crate::commands::local::runbook::Runbook;
 use crate::commands::local::template::Template;
 use crate::commands::lock::LockCommand;
 use crate::commands::pledge::{FreezeCommand, PledgeCommand};
+use crate::commands::pre_trade::PreTradeCommand;
 use crate::commands::proof::certificate::CertificateCommand;
 use crate::commands::proof::signing::SigningCommand;
 use crate::commands::proof::verify::Verify;
@@ -326,6 +327,9 @@ pub(crate) enum Command {
     /// Announce and list one-way auctions (exchange, province, registry).
     #[command(subcommand)]
     Auction(AuctionCommand),
+    /// Show and reserve what accounts may sell and spend (exchange, registry, firm).
+    #[command(subcommand)]
+    PreTrade(PreTradeCommand),
     /// Manage CCER offsets that are set aside for a surrender (firm, registry).
     #[command(subcommand)]
     Offset(OffsetCommand),

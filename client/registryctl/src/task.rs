@@ -18,6 +18,7 @@ use crate::commands::inclusive::InclusiveCommand;
 use crate::commands::instrument::InstrumentCommand;
 use crate::commands::lock::LockCommand;
 use crate::commands::pledge::FreezeCommand;
+use crate::commands::pre_trade::PreTradeCommand;
 use crate::commands::proof::certificate::CertificateCommand;
 use crate::commands::proof::policy::PolicyCommand;
 use crate::commands::proof::signing::SigningCommand;
@@ -121,6 +122,7 @@ impl Task {
             | Command::Offset(OffsetCommand::List(_) | OffsetCommand::Instructions(_))
             | Command::CarryOver(CarryOverCommand::Limit(_) | CarryOverCommand::Applications(_))
             | Command::Lock(LockCommand::List(_))
+            | Command::PreTrade(PreTradeCommand::Show(_))
             | Command::Consent(ConsentCommand::List(_) | ConsentCommand::Show(_))
             | Command::Bank(BankCommand::List)
             | Command::Cash(
@@ -151,6 +153,7 @@ impl Task {
             | Command::Offset(_)
             | Command::CarryOver(_)
             | Command::Lock(_)
+            | Command::PreTrade(_)
             | Command::Consent(_)
             | Command::Certificate(_)
             | Command::Signing(_)

@@ -1,6 +1,7 @@
-//! Reads that span several responses: events, statements and pledge verifications.
+//! Reads that span several responses: events, pre-trade data, statements and pledge verifications.
 
 pub(crate) mod events;
+pub(crate) mod pre_trade;
 pub(crate) mod statement;
 pub(crate) mod verify;
 pub(crate) mod watch;

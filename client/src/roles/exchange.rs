@@ -4,10 +4,12 @@
 use registry_proto::registry::auction_service_client::AuctionServiceClient;
 use registry_proto::registry::control_service_client::ControlServiceClient;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
+use registry_proto::registry::pre_trade_service_client::PreTradeServiceClient;
 use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
     AmendTradeRequest, AnnounceAuctionReply, AnnounceAuctionRequest, ConfirmClearingRequest,
-    ControlReply, DayReply, DeliverDayReply, ProposeReply, ProposeRequest, SellPledgedRequest,
+    ControlReply, DayReply, DeliverDayReply, ProposeReply, ProposeRequest,
+    ReleaseReservationsRequest, ReservationReply, ReserveRequest, SellPledgedRequest,
     SettleTradeReply, SettleTradeRequest, SubmitManifestRequest, SubmitTradesReply, Trade,
     WithdrawRequest,
 };
@@ -51,6 +53,13 @@ impl ExchangeClient {
     write_calls! { PledgeServiceClient:
         /// Settles a sale of pledged allowances during enforcement.
         sell_pledged(SellPledgedRequest) -> SettleTradeReply;
+    }
+
+    write_calls! { PreTradeServiceClient:
+        /// Reserves an account's allowances or money for an order, until the day's delivery ends.
+        reserve(ReserveRequest) -> ReservationReply;
+        /// Releases reservations, for example when an order is cancelled.
+        release_reservations(ReleaseReservationsRequest) -> ReservationReply;
     }
 
     /// Settles one trade immediately. Concurrent calls share one stream to the leader, so thousands

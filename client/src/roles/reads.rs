@@ -13,6 +13,7 @@ use registry_proto::registry::lock_service_client::LockServiceClient;
 use registry_proto::registry::offset_service_client::OffsetServiceClient;
 use registry_proto::registry::parameter_service_client::ParameterServiceClient;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
+use registry_proto::registry::pre_trade_service_client::PreTradeServiceClient;
 use registry_proto::registry::price_service_client::PriceServiceClient;
 use registry_proto::registry::publication_service_client::PublicationServiceClient;
 use registry_proto::registry::query_service_client::QueryServiceClient;
@@ -27,28 +28,29 @@ use registry_proto::registry::{
     GetDailyReportRequest, GetDayRequest, GetInclusiveAccountReply, GetInclusiveAccountRequest,
     GetJournalReply, GetJournalRequest, GetOverviewReply, GetOverviewRequest,
     GetPaymentInstructionsRequest, GetPeriodStatementReply, GetPeriodStatementRequest,
-    GetPriceBoardReply, GetPriceBoardRequest, GetReconciliationReply, GetReconciliationRequest,
-    GetStatementReply, GetStatementRequest, GetTradeHistoryReply, GetTradeHistoryRequest, Holder,
-    ListAccountsReply, ListAccountsRequest, ListAuctionsReply, ListAuctionsRequest, ListBanksReply,
-    ListBanksRequest, ListCandlesReply, ListCandlesRequest, ListCarryOverApplicationsReply,
-    ListCarryOverApplicationsRequest, ListCompositeIndexReply, ListCompositeIndexRequest,
-    ListConsentsReply, ListConsentsRequest, ListDailyPricesReply, ListDailyPricesRequest,
-    ListDaysReply, ListDaysRequest, ListEventsReply, ListEventsRequest, ListFreezesReply,
-    ListFreezesRequest, ListHoldersReply, ListHoldersRequest, ListInclusiveAccountsReply,
-    ListInclusiveAccountsRequest, ListInstrumentTotalsReply, ListInstrumentTotalsRequest,
-    ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply, ListLocksRequest,
-    ListOffsetInstructionsReply, ListOffsetInstructionsRequest, ListOffsetsReply,
+    GetPreTradeReply, GetPreTradeRequest, GetPriceBoardReply, GetPriceBoardRequest,
+    GetReconciliationReply, GetReconciliationRequest, GetStatementReply, GetStatementRequest,
+    GetTradeHistoryReply, GetTradeHistoryRequest, Holder, ListAccountsReply, ListAccountsRequest,
+    ListAuctionsReply, ListAuctionsRequest, ListBanksReply, ListBanksRequest, ListCandlesReply,
+    ListCandlesRequest, ListCarryOverApplicationsReply, ListCarryOverApplicationsRequest,
+    ListCompositeIndexReply, ListCompositeIndexRequest, ListConsentsReply, ListConsentsRequest,
+    ListDailyPricesReply, ListDailyPricesRequest, ListDaysReply, ListDaysRequest, ListEventsReply,
+    ListEventsRequest, ListFreezesReply, ListFreezesRequest, ListHoldersReply, ListHoldersRequest,
+    ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentTotalsReply,
+    ListInstrumentTotalsRequest, ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply,
+    ListLocksRequest, ListOffsetInstructionsReply, ListOffsetInstructionsRequest, ListOffsetsReply,
     ListOffsetsRequest, ListParametersReply, ListParametersRequest, ListPlatformsReply,
     ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListProposalsReply,
     ListProposalsRequest, ListReposReply, ListReposRequest, ListSurrenderStatusReply,
     ListSurrenderStatusRequest, ListTradesReply, ListTradesRequest, ListVouchersReply,
     ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest, Stamp, TradeRecord,
-    TradeStatus, VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply, Withdrawal,
-    verify_pledges_reply,
+    TradeStatus, VerifyPledgeReply, VerifyPledgeRequest, WatchEventsReply, WatchPreTradeReply,
+    Withdrawal, verify_pledges_reply,
 };
 
 use crate::error::ClientError;
 use crate::query::events::EventPages;
+use crate::query::pre_trade;
 use crate::query::statement::{self, PeriodStatement};
 use crate::query::verify;
 use crate::query::watch::{self, WatchReport, Watched};
@@ -253,6 +255,20 @@ impl ReadClient {
         Box::pin(watch::watch(&self.connector, after_event, watched, on_reply)).await
     }
 
+    /// Streams what each account may sell and spend, until `on_reply` breaks. An empty `cursor`
+    /// starts with a snapshot. A broken stream resumes at another node, without a gap or a duplicate.
+    /// Pass each message to [`crate::PreTradeBook::apply`] to keep a local copy.
+    ///
+    /// # Errors
+    /// Any [`ClientError`] except `Unknown`. Call again with the last message's cursor to resume.
+    pub async fn watch_pre_trade(
+        &self,
+        cursor: String,
+        on_reply: impl FnMut(&WatchPreTradeReply) -> std::ops::ControlFlow<()>,
+    ) -> Result<(), ClientError> {
+        Box::pin(pre_trade::watch(&self.connector, cursor, on_reply)).await
+    }
+
     /// Fetches all pages of accounts.
     ///
     /// # Errors
@@ -449,6 +465,10 @@ impl ReadClient {
     read_calls! { AuctionServiceClient:
         /// Returns the auction notices of a day.
         list_auctions(ListAuctionsRequest) -> ListAuctionsReply;
+    }
+    read_calls! { PreTradeServiceClient:
+        /// Returns what one account may sell and spend, and what is reserved on it.
+        get_pre_trade(GetPreTradeRequest) -> GetPreTradeReply;
     }
     read_calls! { LockServiceClient:
         /// Returns one page of locks.

@@ -5,6 +5,7 @@ use registry_proto::registry::account_service_client::AccountServiceClient;
 use registry_proto::registry::cash_service_client::CashServiceClient;
 use registry_proto::registry::control_service_client::ControlServiceClient;
 use registry_proto::registry::instrument_service_client::InstrumentServiceClient;
+use registry_proto::registry::pre_trade_service_client::PreTradeServiceClient;
 use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
     AllocateSuspenseReply, AllocateSuspenseRequest, ApproveReply, ApproveRequest, ChargeFeeReply,
@@ -13,10 +14,11 @@ use registry_proto::registry::{
     DepositRequest, DepositToSuspenseRequest, FundReserveRequest, HeldTradesRequest,
     MoveHoldingReply, MoveHoldingRequest, OpenAccountReply, OpenAccountRequest, OpenBankReply,
     OpenBankRequest, OpenDayRequest, PotsReply, ProposeReply, ProposeRequest,
-    RaiseObjectionRequest, RegisterInstrumentReply, RegisterInstrumentRequest, RepayReserveReply,
-    RepayReserveRequest, ReportBalanceReply, ReportBalanceRequest, RequestWithdrawalRequest,
-    ResolveObjectionRequest, ReturnSuspenseRequest, SetHolidaysRequest, SetUsableUntilReply,
-    SetUsableUntilRequest, TradeResultsReply, WithdrawRequest, WithdrawalReply,
+    RaiseObjectionRequest, RegisterInstrumentReply, RegisterInstrumentRequest,
+    ReleaseReservationsRequest, RepayReserveReply, RepayReserveRequest, ReportBalanceReply,
+    ReportBalanceRequest, RequestWithdrawalRequest, ReservationReply, ResolveObjectionRequest,
+    ReturnSuspenseRequest, SetHolidaysRequest, SetUsableUntilReply, SetUsableUntilRequest,
+    TradeResultsReply, WithdrawRequest, WithdrawalReply,
 };
 
 use crate::error::ClientError;
@@ -124,5 +126,10 @@ impl RegistryClient {
         /// Charges the fees for an account's trades up to and including a given finalized
         /// settlement day. Each day is charged only once.
         charge_trading_fees(ChargeTradingFeesRequest) -> ChargeTradingFeesReply;
+    }
+
+    write_calls! { PreTradeServiceClient:
+        /// Releases reservations that the exchange made.
+        release_reservations(ReleaseReservationsRequest) -> ReservationReply;
     }
 }

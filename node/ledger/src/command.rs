@@ -13,6 +13,7 @@ use crate::ledger::Ledger;
 use crate::lock::LockCommand;
 use crate::parameters::Setting;
 use crate::pledge::PledgeCommand;
+use crate::pre_trade::PreTradeCommand;
 use crate::proof::ProofCommand;
 use crate::query::publication::EarlierTotals;
 use crate::receipt::Receipt;
@@ -348,6 +349,8 @@ pub enum Command {
     Proof(ProofCommand),
     /// A financial-control command, such as the correction of a wrong booking. Needs a checker.
     Controls(ControlsCommand),
+    /// A command that reserves or releases assets for orders at the exchange.
+    PreTrade(PreTradeCommand),
 }
 
 impl Command {
@@ -525,6 +528,7 @@ impl Ledger {
             Command::Lock(command) => self.execute_lock_command(command),
             Command::Proof(command) => self.execute_proof_command(entry, command),
             Command::Controls(command) => self.execute_controls_command(entry, command),
+            Command::PreTrade(command) => self.execute_pre_trade_command(*command),
             Command::AnnounceAuction { notice, province } => {
                 self.announce_auction(notice, *province)
             }

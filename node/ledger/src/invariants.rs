@@ -53,6 +53,7 @@ impl Ledger {
         self.check_inclusive()?;
         self.check_repos()?;
         self.check_closed()?;
+        self.check_reservations()?;
         for day in self.days.values() {
             check_day(&day.whole())?;
             count(&mut report.days);

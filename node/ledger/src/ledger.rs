@@ -125,6 +125,8 @@ pub struct Ledger {
     pub(crate) late_deliveries: Recorded<BTreeMap<Date, Date>>,
     pub(crate) refused_help: Recorded<BTreeMap<u64, u64>>,
     pub(crate) earlier_issuances: Recorded<BTreeMap<u64, u64>>,
+    pub(crate) reserved_allowances: Recorded<BTreeMap<(AccountId, InstrumentCode), Quantity>>,
+    pub(crate) reserved_money: Recorded<BTreeMap<(AccountId, BankId), Fen>>,
 
     /// Index from a legal entity's credit code to its account.
     pub(crate) by_uscc: CodeIndex,

@@ -52,6 +52,7 @@ mod parameters;
 #[cfg(feature = "planted")]
 pub mod planted;
 mod pledge;
+mod pre_trade;
 mod proof;
 mod query;
 mod receipt;
@@ -124,6 +125,10 @@ pub use pledge::{
     CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter, PledgeOffer,
     PledgePage, PledgeRef, PledgeState, PledgeTerms, PledgeView, Substitution, SubstitutionOffer,
 };
+pub use pre_trade::{
+    Asset, FeedPosition, FeedUpdate, InstrumentLimits, PreTradeAccount, PreTradeCommand,
+    PreTradeFeed, PreTradeMarket, ReleaseScope, SellableAllowances, SpendableMoney,
+};
 pub use proof::{
     CertificateSubject, Movement, ProofCommand, Signed, SigningKey, SigningPolicy, SigningRole,
     StatementFigures,
@@ -150,7 +155,7 @@ pub use repo::{
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZES_HAVE_TERMS, PROOFS, RULES_KNOWN, RULES_V9,
+    FREEZES_HAVE_TERMS, ORDERS_CAN_RESERVE, PROOFS, RULES_KNOWN, RULES_V9,
 };
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::day_store::{DayStore, DayVersion, EvictedDay, FetchedDay, StoredRecords};

@@ -462,4 +462,9 @@ reasons! {
     InconsistentState = 297, "INCONSISTENT_STATE";
     /// Allowances are still to be recalled from the account.
     RecallPending = 298, "RECALL_PENDING";
+
+    /// The exchange has reserved the allowances or the money for the account's orders.
+    ReservedForOrders = 300, "RESERVED_FOR_ORDERS";
+    /// The release names more than is reserved.
+    NotReserved = 301, "NOT_RESERVED";
 }

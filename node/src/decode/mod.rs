@@ -18,6 +18,7 @@ pub(crate) mod lock;
 pub(crate) mod offset;
 pub(crate) mod parameter;
 pub(crate) mod pledge;
+pub(crate) mod pre_trade;
 pub(crate) mod proof;
 pub(crate) mod repo;
 pub(crate) mod settlement;

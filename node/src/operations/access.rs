@@ -77,6 +77,8 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.PledgeService/ListPledges", &[REGISTRY, AUDITOR, BANK_OWN, FIRM_OWN]),
     client("registry.v1.PledgeService/WatchPledges", &[REGISTRY, AUDITOR, BANK_OWN]),
     client("registry.v1.PledgeService/ListFreezes", &[REGISTRY, AUDITOR, FIRM_OWN]),
+    client("registry.v1.PreTradeService/WatchPreTrade", DAY_READERS),
+    client("registry.v1.PreTradeService/GetPreTrade", &[REGISTRY, EXCHANGE, AUDITOR, FIRM_OWN]),
     client("registry.v1.PriceService/GetDailyPrice", MARKET),
     client("registry.v1.PriceService/ListDailyPrices", MARKET),
     client("registry.v1.PriceService/GetPriceBoard", MARKET),

@@ -286,6 +286,7 @@ fn separation_of_duties() {
             "Consents",
             "Lock",
             "Locks",
+            "PreTrade",
             "Offset",
             "Offsets",
             "ReturnTonnes",

@@ -10,7 +10,7 @@ use super::rows::{Operation, caller_of, controlled, decoded, operations, party, 
 use super::{control, request as asked};
 use crate::decode::{
     account, carry_over, cash, cluster, compliance, correction, freeze, holder, inclusive,
-    instrument, lock, offset, parameter, pledge, proof, repo, settlement, trading,
+    instrument, lock, offset, parameter, pledge, pre_trade, proof, repo, settlement, trading,
 };
 use crate::security::policy::{
     BANK, BANK_OWN, BRIDGE, CLEARING_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR,
@@ -153,6 +153,11 @@ operations! {
             of house |asked| asked.house_account_id, since 9;
         104 TakeLock: lock::take, by &[CLEARING_OWN],
             of house |asked| asked.house_account_id, since 9;
+    }
+    // Officers may release reservations, so that a firm has a remedy against a wrong reservation.
+    PreTradeService {
+        110 Reserve: pre_trade::reserve, by &[EXCHANGE], since 14;
+        111 ReleaseReservations: pre_trade::release, by &[REGISTRY, EXCHANGE], takes long, since 14;
     }
     InclusiveService {
         120 OpenInclusiveAccounts: inclusive::open, by &[PLATFORM_OWN],

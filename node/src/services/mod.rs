@@ -17,6 +17,7 @@ mod instrument;
 mod lock;
 pub(crate) mod metrics;
 mod pledge;
+mod pre_trade;
 mod proof;
 mod query;
 pub(crate) mod quota;
@@ -49,6 +50,7 @@ use registry_proto::registry::lock_service_server::LockServiceServer;
 use registry_proto::registry::offset_service_server::OffsetServiceServer;
 use registry_proto::registry::parameter_service_server::ParameterServiceServer;
 use registry_proto::registry::pledge_service_server::PledgeServiceServer;
+use registry_proto::registry::pre_trade_service_server::PreTradeServiceServer;
 use registry_proto::registry::price_service_server::PriceServiceServer;
 use registry_proto::registry::proof_service_server::ProofServiceServer;
 use registry_proto::registry::publication_service_server::PublicationServiceServer;
@@ -95,6 +97,7 @@ const SERVICES: &[&str] = &[
     "registry.v1.ConsentService",
     "registry.v1.LockService",
     "registry.v1.OffsetService",
+    "registry.v1.PreTradeService",
     "registry.v1.PublicationService",
     "registry.v1.ProofService",
 ];
@@ -281,6 +284,7 @@ fn routes(
     let offsets = OffsetServiceServer::new(compliance::offset::Offsets(gateway.clone()));
     let publications =
         PublicationServiceServer::new(query::publication::Publications(gateway.clone()));
+    let pre_trade = PreTradeServiceServer::new(pre_trade::PreTrade(gateway.clone()));
     let proofs = ProofServiceServer::new(proof::Proofs(gateway.clone()));
     let routes = Routes::new(accounts.max_decoding_message_size(limit))
         .add_service(cash.max_decoding_message_size(limit))
@@ -303,6 +307,7 @@ fn routes(
         .add_service(locks.max_decoding_message_size(limit))
         .add_service(offsets.max_decoding_message_size(limit))
         .add_service(publications.max_decoding_message_size(limit))
+        .add_service(pre_trade.max_decoding_message_size(limit))
         .add_service(proofs.max_decoding_message_size(limit))
         .add_service(repos.max_decoding_message_size(limit));
     Ok(rpc::reflection::add_to(routes)?)

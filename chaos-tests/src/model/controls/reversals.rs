@@ -5,6 +5,7 @@ use registry_ledger::{BankReference, Fen, Ledger, Reason, Reversible};
 use super::recorded;
 use crate::model::cash::ControlAccount;
 use crate::model::positions::Position;
+use crate::model::pre_trade::Reservable;
 use crate::model::{Model, Outcome, Planted, check_text, refuse};
 
 /// An entry that can be reversed.
@@ -69,6 +70,7 @@ impl Model {
                 if self.positions.cash(account, bank) < amount.0.into() {
                     return refuse(Reason::InsufficientCash, "amount_yuan");
                 }
+                self.check_reservation_stays(account, Reservable::Money(bank), amount.0.into())?;
                 self.positions.post_cash(account, bank, -i128::from(amount.0));
                 self.add_deposit(bank, Fen(-amount.0));
                 let freed = booking.reference.filter(|_| !self.plants(Planted::ReferenceStaysUsed));

@@ -35,6 +35,7 @@ mod offsets;
 mod parameters;
 mod pledge_faults;
 mod pledges;
+mod pre_trade;
 mod proofs;
 mod publication;
 mod remedies;
@@ -185,6 +186,9 @@ impl Workload {
             return asked;
         }
         if let Some(asked) = self.thirteenth_rules_call(model) {
+            return asked;
+        }
+        if let Some(asked) = self.pre_trade_call(model) {
             return asked;
         }
         if self.rng.below(1_000) < if model.has_eleventh_rules() { 30 } else { 1 }

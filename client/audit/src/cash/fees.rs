@@ -30,7 +30,7 @@ pub(crate) struct Fees {
 
 kept!(Fees: due_fen, charged; added turnover_fen, tolerance_fen);
 
-fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
+pub(crate) fn fee_rounded_half_up(turnover_fen: i128, fee_bp: i64) -> i128 {
     let whole = i128::from(WHOLE_BP);
     (turnover_fen * i128::from(fee_bp) + whole / 2) / whole
 }

@@ -334,6 +334,11 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::CarryOverLimitFixed { .. }
         | EventKind::CarryOverProcessed { .. } => false,
 
+        EventKind::AllowancesReserved { .. }
+        | EventKind::MoneyReserved { .. }
+        | EventKind::ReservedAllowancesReleased { .. }
+        | EventKind::ReservedMoneyReleased { .. }
+        | EventKind::ReservationsEnded { .. } => false,
         EventKind::Founded { .. }
         | EventKind::Restored { .. }
         | EventKind::AccountOpened { .. }

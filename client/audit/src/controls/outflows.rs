@@ -61,12 +61,18 @@ impl Auditor {
 }
 
 /// Returns the shortage that prevents a repo's leg, given that the parties must keep enough for the
-/// day's undelivered trades.
-pub(crate) fn leg_shortage(books: &Books, day: Option<&Day>, leg: &[Posting]) -> Option<Shortage> {
+/// day's undelivered trades, and must keep the amount that `reserved` returns for a posting.
+pub(crate) fn leg_shortage(
+    books: &Books,
+    day: Option<&Day>,
+    reserved: &impl Fn(&Posting) -> i128,
+    leg: &[Posting],
+) -> Option<Shortage> {
     let Some(day) = day else { return books.short_of(leg) };
     let with_trades = |posting: &Posting| {
         let mut posting = *posting;
-        let needed = i64::try_from(needed_for_trades(day, &posting)).unwrap_or(i64::MAX);
+        let needed = needed_for_trades(day, &posting).max(reserved(&posting));
+        let needed = i64::try_from(needed).unwrap_or(i64::MAX);
         if let Posting::Goods { tonnes: change, .. } | Posting::Cash { fen: change, .. } =
             &mut posting
         {

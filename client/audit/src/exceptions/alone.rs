@@ -60,6 +60,7 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::WithdrawalResumed { .. }
             | E::ProceedsLocked { .. }
             | E::ProceedsUnlocked { .. }
+            | E::ReservationsEnded { expired: true, .. }
             | E::RequestSigned { .. }
             | E::PledgeCertified { .. }
             | E::ComplianceCertified { .. }

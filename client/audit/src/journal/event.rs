@@ -514,4 +514,16 @@ kinds! {
     }
     /// The quantity still to be recalled from an account was set. Zero ends the claim.
     191 PendingRecallSet { account: u64, instrument: Instrument, tonnes: i64, document: String, }
+    /// The exchange reserved more of an account's tradable allowances for orders.
+    192 AllowancesReserved { date: Date, account: u64, instrument: Instrument, tonnes: i64, }
+    /// The exchange reserved more of an account's money for orders. `fen` excludes the trading fee.
+    193 MoneyReserved { date: Date, account: u64, bank: u64, fen: i64, }
+    /// A reservation of allowances was reduced.
+    194 ReservedAllowancesReleased {
+        date: Date, account: u64, instrument: Instrument, tonnes: i64,
+    }
+    /// A reservation of money was reduced.
+    195 ReservedMoneyReleased { date: Date, account: u64, bank: u64, fen: i64, }
+    /// All reservations of these accounts expired or were released.
+    196 ReservationsEnded { date: Date, expired: bool, accounts: Vec<u64>, }
 }

@@ -20,6 +20,7 @@ mod pages;
 mod parameters;
 mod payments;
 mod pledges;
+mod pre_trade;
 mod renamed;
 mod repos;
 mod restored;

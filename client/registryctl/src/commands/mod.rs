@@ -12,6 +12,7 @@ pub(crate) mod instrument;
 pub(crate) mod local;
 pub(crate) mod lock;
 pub(crate) mod pledge;
+pub(crate) mod pre_trade;
 pub(crate) mod proof;
 pub(crate) mod query;
 pub(crate) mod repo;
@@ -75,6 +76,7 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         Command::Inclusive(command) => Box::pin(command.run(global)).await?,
         Command::Repo(command) => Box::pin(command.run(global)).await?,
         Command::Auction(command) => Box::pin(command.run(global)).await?,
+        Command::PreTrade(command) => Box::pin(command.run(global)).await?,
         Command::Offset(command) => Box::pin(command.run(global)).await?,
         Command::CarryOver(command) => Box::pin(command.run(global)).await?,
         Command::Lock(command) => Box::pin(command.run(global)).await?,

@@ -28,7 +28,7 @@ const WIDTH: usize = 100;
 
 /// The order in which help lists the command groups: business commands first, then commands for
 /// infrastructure.
-const ORDER: [&str; 34] = [
+const ORDER: [&str; 35] = [
     "console",
     "inbox",
     "account",
@@ -37,6 +37,7 @@ const ORDER: [&str; 34] = [
     "publish",
     "day",
     "auction",
+    "pre-trade",
     "cash",
     "bank",
     "pledge",

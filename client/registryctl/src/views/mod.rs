@@ -22,6 +22,7 @@ pub(crate) mod order;
 pub(crate) mod parameter;
 pub(crate) mod pledge;
 pub(crate) mod pledge_story;
+pub(crate) mod pre_trade;
 pub(crate) mod proposal;
 pub(crate) mod proposal_words;
 pub(crate) mod publication;

@@ -180,6 +180,7 @@ impl Ledger {
             | Command::ResolveObjection { .. }
             | Command::FinalizeDay(_)
             | Command::SettleTrade { .. }
+            | Command::PreTrade(_)
             | Command::ExpireDue
             | Command::ConfirmWithdrawal { .. }
             | Command::RejectWithdrawal { .. }

@@ -46,6 +46,12 @@ pub trait Source {
     /// Fails if the event cannot be read.
     fn event(&self, ordinal: u64) -> Result<Event, Self::Error>;
 
+    /// Returns an event if it is small and in memory. Unlike [`Self::event`], this never waits, so it
+    /// may be called while the ledger is locked.
+    fn recent_event(&self, _ordinal: u64) -> Option<Event> {
+        None
+    }
+
     /// Returns the numbers of up to `limit` events about `subject` after the event `after`, oldest
     /// first.
     ///

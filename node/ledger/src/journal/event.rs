@@ -1231,6 +1231,43 @@ stored_enum! {
             quantity: Quantity,
             document: String,
         }
+        /// The exchange reserved more of an account's tradable allowances for orders.
+        AllowancesReserved = 192 {
+            date: Date,
+            account: AccountId,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+        }
+        /// The exchange reserved more of an account's available money for orders.
+        MoneyReserved = 193 {
+            date: Date,
+            account: AccountId,
+            bank: BankId,
+            /// The value of the orders, without the trading fee.
+            amount: Fen,
+        }
+        /// A reservation of allowances was reduced by `quantity`.
+        ReservedAllowancesReleased = 194 {
+            date: Date,
+            account: AccountId,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+        }
+        /// A reservation of money was reduced by `amount`.
+        ReservedMoneyReleased = 195 {
+            date: Date,
+            account: AccountId,
+            bank: BankId,
+            amount: Fen,
+        }
+        /// All reservations of these accounts ended.
+        ReservationsEnded = 196 {
+            date: Date,
+            /// True if the day's delivery ended, and false if the reservations were released.
+            expired: bool,
+            /// At most 1,000 accounts, in order. Further accounts follow in further events.
+            accounts: Vec<AccountId>,
+        }
     }
 }
 

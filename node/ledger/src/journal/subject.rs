@@ -125,6 +125,13 @@ impl EventKind {
             | Self::WithdrawalResumed { account, bank, .. } => {
                 vec![Subject::Account(account), Subject::Bank(bank)]
             }
+            Self::AllowancesReserved { account, .. }
+            | Self::MoneyReserved { account, .. }
+            | Self::ReservedAllowancesReleased { account, .. }
+            | Self::ReservedMoneyReleased { account, .. } => vec![Subject::Account(account)],
+            // This event is not indexed under its accounts, because each holder would see which
+            // other accounts had orders.
+            Self::ReservationsEnded { date, .. } => vec![Subject::Day(date)],
             Self::TradeReversed { date, .. } => vec![Subject::Day(date)],
             Self::UsableUntilSet { instrument, .. } => vec![Subject::Instrument(instrument)],
             Self::AccountOpened { account, .. }

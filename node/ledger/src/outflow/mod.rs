@@ -14,6 +14,7 @@ mod undelivered;
 use self::table::{Claim, Stage};
 use crate::amount::format_yuan;
 use crate::ledger::Ledger;
+use crate::pre_trade::Asset;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 
@@ -25,16 +26,8 @@ pub(crate) struct Outflow {
     account: AccountId,
     purpose: Purpose,
     /// The tradable allowances or available money that the outflow takes. It is `None` if the
-    /// outflow takes neither, and so cannot affect undelivered trades.
+    /// outflow takes neither, and so cannot affect undelivered trades or reservations.
     asset: Option<Asset>,
-}
-
-/// A quantity of tradable allowances or an amount of available money. These are the two assets that
-/// delivering a trade uses.
-#[derive(Clone, Copy, Debug)]
-enum Asset {
-    TradingAllowances(InstrumentCode, Quantity),
-    Money(BankId, Fen),
 }
 
 /// The reason why an outflow is blocked.
@@ -47,6 +40,8 @@ pub(crate) enum Blocker {
     AllowancesOwed(InstrumentCode, Quantity),
     /// Undelivered trades need this amount of money.
     MoneyOwed(BankId, Fen),
+    /// The account must keep these allowances or this money for its orders at the exchange.
+    Reservation(Asset),
     ReserveDebt,
     PendingRecall,
     ProvincialAccount,
@@ -109,6 +104,7 @@ impl Ledger {
                 self.first_restriction(account, scopes).map(Blocker::Restriction)
             }
             Claim::UndeliveredTrades => self.needed_for_trades(account, asset?),
+            Claim::Reservation => self.needed_for_orders(account, asset?).map(Blocker::Reservation),
             Claim::ReserveDebt => self.owes_reserve(account).then_some(Blocker::ReserveDebt),
             Claim::PendingRecall => {
                 self.pending_recalls_of(account).next().map(|_| Blocker::PendingRecall)
@@ -166,6 +162,34 @@ impl Blocker {
                     bank.0
                 );
                 Rejection::new(Reason::OwedForTrades, "amount_yuan", message)
+            }
+            // The caller is the repo's buyer, which must not learn the size of the seller's orders.
+            Self::Reservation(_) if is_repo_sale => {
+                let message = format!(
+                    "the exchange has reserved these allowances for orders of account {}; accept \
+                     the repo after the reservation has ended",
+                    account.0
+                );
+                Rejection::new(Reason::ReservedForOrders, "quantity_tco2e", message)
+            }
+            Self::Reservation(Asset::TradingAllowances(instrument, Quantity(reserved))) => {
+                let message = format!(
+                    "the exchange has reserved {reserved} t of {instrument} for orders of account \
+                     {}; cancel the orders, or wait until the day's trades are delivered",
+                    account.0
+                );
+                Rejection::new(Reason::ReservedForOrders, "quantity_tco2e", message)
+            }
+            Self::Reservation(Asset::Money(bank, reserved)) => {
+                let message = format!(
+                    "the exchange has reserved {} yuan at bank {}, including trading fees, for \
+                     orders of account {}; cancel the orders, or wait until the day's trades are \
+                     delivered",
+                    format_yuan(reserved),
+                    bank.0,
+                    account.0
+                );
+                Rejection::new(Reason::ReservedForOrders, "amount_yuan", message)
             }
             Self::ReserveDebt if outflow.purpose != Purpose::Withdrawal => {
                 let message = format!("account {} must repay the reserve first", account.0);

@@ -13,6 +13,7 @@ use crate::holder::{HolderCommand, is_of_firm};
 use crate::ledger::Ledger;
 use crate::lock::LockCommand;
 use crate::pledge::PledgeCommand;
+use crate::pre_trade::PreTradeCommand;
 use crate::rejection::Rejection;
 use crate::repo::{RepoCommand, RepoState};
 use crate::types::{AccountId, FreePosition, InstrumentCode, PledgeId, Quantity};
@@ -63,6 +64,9 @@ impl Ledger {
             }
             Command::SubmitTrades(_) | Command::AmendTrade { .. } => {
                 checked_by_rule(&[Purpose::TradeAcceptance, Purpose::OrdinarySale])
+            }
+            Command::PreTrade(PreTradeCommand::Reserve { .. }) => {
+                checked_by_rule(&[Purpose::Reservation])
             }
             Command::SettleTrade { .. } => checked_by_rule(&[
                 Purpose::TradeAcceptance,
@@ -163,6 +167,7 @@ impl Ledger {
             | Command::SetEarlierTotals(_)
             | Command::SetConsent { .. }
             | Command::PayOut { .. }
+            | Command::PreTrade(PreTradeCommand::Release { .. })
             | Command::Controls(
                 ControlsCommand::ReturnExcess { .. }
                 | ControlsCommand::ShortenTopups { .. }

@@ -8,13 +8,15 @@
 //! `docs/market/outflows.md` is generated from this table.
 
 use self::Claim::{
-    Freeze, PendingRecall, ProvincialAccount, ReserveDebt, Restriction, UndeliveredTrades,
+    Freeze, PendingRecall, ProvincialAccount, Reservation, ReserveDebt, Restriction,
+    UndeliveredTrades,
 };
 use crate::holder::Restricted::{self, Cash, Trading, Units};
 use crate::rules::{
     ACCOUNT_LIFECYCLE, AUTHORITIES_SELL_BY_AUCTION, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZE_BINDS_PROVINCES, RECALLS_CAN_BE_PENDING, RESTRICTIONS_BIND_EVERY_STEP, RULES_V9,
-    TRADES_BIND_EVERY_PAYMENT, TRADES_BIND_IMMEDIATE_TRADES, TRADES_CAN_BE_REVERSED,
+    FREEZE_BINDS_PROVINCES, ORDERS_CAN_RESERVE, RECALLS_CAN_BE_PENDING,
+    RESTRICTIONS_BIND_EVERY_STEP, RULES_V9, TRADES_BIND_EVERY_PAYMENT,
+    TRADES_BIND_IMMEDIATE_TRADES, TRADES_CAN_BE_REVERSED,
 };
 
 /// A condition of an account that can block an outflow.
@@ -26,6 +28,8 @@ pub(super) enum Claim {
     Restriction(&'static [Restricted]),
     /// The outflow would leave the account with too little to deliver its accepted and held trades.
     UndeliveredTrades,
+    /// The outflow would leave the account with less than the exchange has reserved for its orders.
+    Reservation,
     /// The account owes the reserve money or allowances.
     ReserveDebt,
     /// Allowances are still to be recalled from the account.
@@ -75,6 +79,8 @@ const fn restriction(scopes: &'static [Restricted]) -> Cell {
 const FREEZE: Cell = on_execution(Freeze, FIRST_RULES);
 const TRADES: Cell = on_request(UndeliveredTrades, RULES_V9);
 const TRADES_ON_EXECUTION: Cell = on_execution(UndeliveredTrades, TRADES_BIND_EVERY_PAYMENT);
+const ORDERS: Cell = on_request(Reservation, ORDERS_CAN_RESERVE);
+const ORDERS_ON_EXECUTION: Cell = Cell { stage: Stage::Execution, ..ORDERS };
 const UNITS_ON_EXECUTION: Cell = on_execution(Restriction(&[Units]), RESTRICTIONS_BIND_EVERY_STEP);
 const DEBT: Cell = Cell { only_strict: true, ..on_request(ReserveDebt, FINANCIAL_CONTROLS) };
 const DEBT_ON_EXECUTION: Cell = Cell { stage: Stage::Execution, ..DEBT };
@@ -109,13 +115,18 @@ macro_rules! purposes {
 }
 
 purposes! {
-    Withdrawal: [on_request(ReserveDebt, RULES_V9), TRADES, restriction(&[Cash]), FREEZE];
+    Withdrawal: [on_request(ReserveDebt, RULES_V9), TRADES, ORDERS, restriction(&[Cash]), FREEZE];
     /// A bank's confirmation of a withdrawal. Nothing blocks it, because the bank has already paid
     /// and the ledger must match the bank's books.
     WithdrawalConfirmation: [];
-    Fee: [FREEZE, TRADES_ON_EXECUTION];
+    Fee: [FREEZE, TRADES_ON_EXECUTION, ORDERS_ON_EXECUTION];
     MoveToTrading: [restriction(&[Trading, Units]), FREEZE, RECALL];
-    MoveFromTrading: [TRADES, FREEZE];
+    MoveFromTrading: [TRADES, ORDERS, FREEZE];
+    /// The exchange's reservation of allowances or money for an order.
+    Reservation: [
+        on_execution(Freeze, ORDERS_CAN_RESERVE),
+        on_execution(Restriction(&[Trading]), ORDERS_CAN_RESERVE),
+    ];
     /// The acceptance of a trade, checked for both the buyer and the seller. A restriction blocks
     /// it only if the restriction was already in force when the trade was made (`Holders::bars`).
     TradeAcceptance: [on_execution(Restriction(&[Trading]), ACCOUNT_LIFECYCLE)];
@@ -143,30 +154,31 @@ purposes! {
     ];
     /// The reserve's account lends allowances to a seller in default.
     CoverFromReserve: [on_execution(Freeze, RULES_V9), UNITS_ON_EXECUTION];
-    ReserveRepayment: [FREEZE, TRADES_ON_EXECUTION];
+    ReserveRepayment: [FREEZE, TRADES_ON_EXECUTION, ORDERS_ON_EXECUTION];
     RepoOffer: [PROVINCE, restriction(&[Trading, Units]), DEBT, RECALL];
     /// A repo offer whose return price is above the opening price, so that the seller also promises
     /// money.
     RepoOfferWithInterest: [PROVINCE, restriction(&[Trading, Units, Cash]), DEBT, RECALL];
-    RepoSale: [restriction(&[Trading, Units]), TRADES, PROVINCE, FREEZE, DEBT, RECALL];
+    RepoSale: [restriction(&[Trading, Units]), TRADES, ORDERS, PROVINCE, FREEZE, DEBT, RECALL];
     RepoSaleWithInterest: [
         restriction(&[Trading, Units]),
         TRADES,
+        ORDERS,
         PROVINCE,
         on_request(Restriction(&[Cash]), RESTRICTIONS_BIND_EVERY_STEP),
         FREEZE,
         DEBT,
         RECALL,
     ];
-    RepoPurchase: [TRADES, restriction(&[Trading, Cash]), FREEZE, DEBT];
+    RepoPurchase: [TRADES, ORDERS, restriction(&[Trading, Cash]), FREEZE, DEBT];
     /// The return leg of a repo. Checked for both parties.
-    RepoReturn: [FREEZE, TRADES_ON_EXECUTION];
+    RepoReturn: [FREEZE, TRADES_ON_EXECUTION, ORDERS_ON_EXECUTION];
     /// An offer of a pledge or of substitute collateral, or an addition to a pledge.
-    PledgeOffer: [TRADES, restriction(&[Units]), FREEZE, DEBT, RECALL];
+    PledgeOffer: [TRADES, ORDERS, restriction(&[Units]), FREEZE, DEBT, RECALL];
     /// A step that makes a pledge offer binding: the bank's acceptance, or the registry's
     /// activation.
     PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
-    PledgeClaimPayment: [TRADES, restriction(&[Cash]), FREEZE, DEBT];
+    PledgeClaimPayment: [TRADES, ORDERS, restriction(&[Cash]), FREEZE, DEBT];
     LockOffer: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     LockAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
     /// The clearing house takes locked allowances. They are its security, so a restriction that was
@@ -184,12 +196,14 @@ purposes! {
     Reorganisation: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     SecurityTaking: [on_execution(Freeze, FINANCIAL_CONTROLS)];
     /// The reversal of a deposit or an issuance. Undelivered trades do not block it, because money
-    /// that was never paid in must not pay for trades.
-    Reversal: [on_execution(Freeze, FINANCIAL_CONTROLS)];
+    /// that was never paid in must not pay for trades. A reservation blocks it only until an officer
+    /// releases the reservation, which the exchange then sees in its feed.
+    Reversal: [on_execution(Freeze, FINANCIAL_CONTROLS), ORDERS_ON_EXECUTION];
     /// The reversal of a trade. Checked for the buyer's allowances and the seller's money.
     TradeReversal: [
         on_execution(Freeze, TRADES_CAN_BE_REVERSED),
         on_execution(UndeliveredTrades, TRADES_CAN_BE_REVERSED),
+        ORDERS_ON_EXECUTION,
     ];
     Recall: [];
     CourtOrder: [];

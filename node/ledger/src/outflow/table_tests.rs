@@ -10,15 +10,16 @@ use crate::rules::RULES_KNOWN;
 
 const PAGES: [&str; 2] = ["docs/market/outflows.md", "docs/zh/market/outflows.md"];
 const HEADERS: [&str; 2] = [
-    "| Purpose | Freeze | `trading` | `units` | `cash` | Undelivered trades | Reserve debt | Pending recall | Provincial account |",
-    "| 用途 | 冻结 | `trading` | `units` | `cash` | 待交收成交 | 欠准备金 | 待收回配额 | 省级账户 |",
+    "| Purpose | Freeze | `trading` | `units` | `cash` | Undelivered trades | Reservation | Reserve debt | Pending recall | Provincial account |",
+    "| 用途 | 冻结 | `trading` | `units` | `cash` | 待交收成交 | 委托预留 | 欠准备金 | 待收回配额 | 省级账户 |",
 ];
-const COLUMNS: [Claim; 8] = [
+const COLUMNS: [Claim; 9] = [
     Claim::Freeze,
     Claim::Restriction(&[Restricted::Trading]),
     Claim::Restriction(&[Restricted::Units]),
     Claim::Restriction(&[Restricted::Cash]),
     Claim::UndeliveredTrades,
+    Claim::Reservation,
     Claim::ReserveDebt,
     Claim::PendingRecall,
     Claim::ProvincialAccount,
@@ -31,6 +32,7 @@ fn names(purpose: Purpose) -> [&'static str; 2] {
         Purpose::Fee => ["Charging a fee", "收费"],
         Purpose::MoveToTrading => ["Moving allowances to `trading`", "将配额划入 `trading`"],
         Purpose::MoveFromTrading => ["Moving allowances from `trading`", "将配额划出 `trading`"],
+        Purpose::Reservation => ["Reserving for an order", "为委托预留配额或资金"],
         Purpose::TradeAcceptance => ["Accepting a trade (either party)", "接收成交（任一方）"],
         Purpose::OrdinarySale => {
             ["Selling, except in one's own auction", "卖出（本账户的单向竞价除外）"]

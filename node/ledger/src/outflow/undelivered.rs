@@ -1,7 +1,8 @@
 //! The allowances and money that an account must keep for its trades until they settle or fail.
 
-use super::{Asset, Blocker};
+use super::Blocker;
 use crate::ledger::Ledger;
+use crate::pre_trade::Asset;
 use crate::types::{AccountId, DayState, Fen, Quantity, Trade, TradeStatus};
 
 impl Ledger {

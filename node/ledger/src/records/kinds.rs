@@ -196,6 +196,12 @@ records! {
     /// For an issuance event, the number of the previous event that issued the same instrument to
     /// the same account under the same document.
     74 EarlierIssuance(event: u64) in earlier_issuances: BTreeMap<u64, u64>;
+    /// The allowances that the exchange has reserved for an account's orders.
+    75 ReservedAllowances(account: AccountId, instrument: InstrumentCode)
+        in reserved_allowances: BTreeMap<(AccountId, InstrumentCode), Quantity>;
+    /// The money that the exchange has reserved for an account's orders, without the trading fee.
+    76 ReservedMoney(account: AccountId, bank: BankId)
+        in reserved_money: BTreeMap<(AccountId, BankId), Fen>;
 }
 
 macro_rules! changed_by_hand {

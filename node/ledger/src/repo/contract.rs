@@ -9,6 +9,7 @@ use crate::calendar::{beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
+use crate::outflow::Blocker;
 use crate::receipt::Receipt;
 use crate::records::record;
 use crate::rejection::{Reason, Rejection};
@@ -248,7 +249,7 @@ impl Ledger {
             RepoShortage::Goods => {
                 let held = self.balances_at(leg.giver).map(|a| a.holding(terms.instrument));
                 if held.is_some_and(|held| held.trading >= terms.quantity) {
-                    return needed_for_trades(leg.giver, repo.id);
+                    return claimed(leg.giver, repo.id, self.leg_blockers(&leg)[0]);
                 }
                 if is_discreet {
                     let message = format!(
@@ -271,7 +272,7 @@ impl Ledger {
                 let bank = if opening { terms.buyer_bank } else { terms.seller_bank };
                 let cash = self.balances_at(leg.taker).map(|a| a.cash(bank));
                 if cash.is_some_and(|cash| cash.available >= leg.amount) {
-                    return needed_for_trades(leg.taker, repo.id);
+                    return claimed(leg.taker, repo.id, self.leg_blockers(&leg)[1]);
                 }
                 if is_discreet {
                     let message = format!(
@@ -308,7 +309,16 @@ impl Ledger {
 /// them for undelivered trades.
 ///
 /// The message has no figures, because the caller may be the other party.
-fn needed_for_trades(AccountId(account): AccountId, RepoId(repo): RepoId) -> Rejection {
+/// Builds the rejection for a return leg whose assets the account has, but must keep for undelivered
+/// trades or for orders.
+fn claimed(AccountId(account): AccountId, RepoId(repo): RepoId, by: Option<Blocker>) -> Rejection {
+    if matches!(by, Some(Blocker::Reservation(_))) {
+        let message = format!(
+            "the return of repo {repo} would take assets that the exchange has reserved for orders \
+             of account {account}; top the account up, or cancel the orders"
+        );
+        return Rejection::new(Reason::ReservedForOrders, "repo_id", message);
+    }
     let message = format!(
         "the return of repo {repo} would take what account {account} needs for undelivered \
          trades; top the account up, or try again when those trades are settled"

@@ -121,11 +121,16 @@ impl Leg {
 }
 
 impl Ledger {
+    /// Returns the claims that block the giver's allowances and the taker's money.
+    pub(super) fn leg_blockers(&self, leg: &Leg) -> [Option<Blocker>; 2] {
+        leg.outflows().map(|outflow| self.blocker(outflow))
+    }
+
     /// Computes the balances after a leg, or returns the shortage that prevents it. Changes
     /// nothing.
     pub(super) fn repo_leg(&self, leg: &Leg) -> Result<Moved, RepoShortage> {
         let (goods, cash) = (RepoShortage::Goods, RepoShortage::Cash);
-        let blockers @ [goods_blocker, cash_blocker] = leg.outflows().map(|it| self.blocker(it));
+        let blockers @ [goods_blocker, cash_blocker] = self.leg_blockers(leg);
         if blockers.iter().any(|blocker| matches!(blocker, Some(Blocker::Freeze))) {
             return Err(RepoShortage::Frozen);
         }

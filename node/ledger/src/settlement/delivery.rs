@@ -61,6 +61,7 @@ impl Ledger {
         if tried_from < end {
             self.record_delivery(date, first, tried_from, &results);
         }
+        self.expire_reservations(date);
         Ok(Receipt::Delivered { from_sequence, trade_count, results })
     }
 

@@ -19,6 +19,8 @@ pub(crate) struct SingleTrade {
     /// The batch to which the trade will be added, identified by the index of the batch's first
     /// trade.
     first: u32,
+    /// Whether the trade sells pledged collateral.
+    is_enforced: bool,
 }
 
 impl Ledger {
@@ -53,7 +55,8 @@ impl Ledger {
         let help = SettlementSupport { from_pledge, ..SettlementSupport::default() };
         let legs = self.legs_with(trade, help).map_err(|short| self.shortage(trade, short))?;
         self.check_spares_accepted_trades(trade, from_pledge)?;
-        Ok(SingleTrade { legs, tally, first: day.immediate_batch(log_index) })
+        let first = day.immediate_batch(log_index);
+        Ok(SingleTrade { legs, tally, first, is_enforced: from_pledge.0 > 0 })
     }
 
     fn check_spares_accepted_trades(
@@ -78,9 +81,10 @@ impl Ledger {
         checked: SingleTrade,
         log_index: u64,
     ) -> Receipt {
-        let SingleTrade { legs, tally, first } = checked;
+        let SingleTrade { legs, tally, first, is_enforced } = checked;
         let status = TradeStatus::Delivered;
         self.post(trade, &legs);
+        self.use_reservations(trade, is_enforced);
         let places = self.days.get(&date).map_or(0..0, |day| day.next_places(1));
         let next = stored_index(places.start);
         if let Some(trades) = self.trades_mut(date, Some(first), places) {

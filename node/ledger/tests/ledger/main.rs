@@ -34,6 +34,7 @@ mod pledge_filing;
 mod pledge_golden;
 mod pledge_payment;
 mod pledge_steps;
+mod pre_trade;
 mod prices;
 mod proofs;
 mod properties;

@@ -362,6 +362,7 @@ fn all_rows() -> impl Iterator<Item = &'static Row> {
         .chain(proofs::ROWS)
         .chain(publication::ROWS)
         .chain(crate::controls::ROWS)
+        .chain(crate::pre_trade::ROWS)
 }
 
 #[test]

@@ -37,12 +37,17 @@ impl Messages {
     /// A message that has all its fields; of a `oneof` the last counts.
     fn full(&self, message: &str) -> Vec<u8> {
         // A parameter's scope is an instrument or a year, and an offset is of CCER only.
-        // A reversal is of money or of allowances.
+        // A reversal or a reservation is of money or of allowances.
         let left_out = [
             (".ParameterChange", "year"),
             (".ApplySurrenderRequest", "offset_id"),
             (".Reversal", "instrument"),
             (".Reversal", "quantity_tco2e"),
+            (".ReserveRequest", "bank_id"),
+            (".ReserveRequest", "amount_yuan"),
+            (".ReleaseReservationsRequest", "bank_id"),
+            (".ReleaseReservationsRequest", "amount_yuan"),
+            (".ReleaseReservationsRequest", "all_accounts"),
         ];
         let fits = |field: &&FieldDescriptorProto| {
             !left_out.iter().any(|(of, name)| message.ends_with(of) && field.name() == *name)

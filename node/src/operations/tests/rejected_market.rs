@@ -56,3 +56,62 @@ fn a_request_for_help() {
         ],
     );
 }
+
+#[test]
+fn a_reservation_names_either_allowances_or_money() {
+    let sale = proto::ReserveRequest {
+        request_id: "r".into(),
+        date: "2026-01-05".into(),
+        account_id: 1,
+        instrument: "CEA-2025".into(),
+        quantity_tco2e: 5,
+        ..Default::default()
+    };
+    expect(
+        &sale,
+        Wire::Reserve,
+        &[
+            (&|m| m.date = "5.1.2026".into(), Reason::BadDate, "date"),
+            (&|m| m.account_id = 0, Reason::FieldMissing, "account_id"),
+            (&|m| m.quantity_tco2e = -5, Reason::NotPositive, "quantity_tco2e"),
+            (&|m| m.bank_id = 102, Reason::Malformed, "bank_id"),
+            (
+                &|m| (m.instrument, m.quantity_tco2e) = (String::new(), 0),
+                Reason::FieldMissing,
+                "instrument",
+            ),
+        ],
+    );
+    let (instrument, amount_yuan) = (String::new(), "1.50".into());
+    let purchase =
+        proto::ReserveRequest { instrument, quantity_tco2e: 0, bank_id: 102, amount_yuan, ..sale };
+    expect(
+        &purchase,
+        Wire::Reserve,
+        &[
+            (&|m| m.bank_id = 0, Reason::FieldMissing, "bank_id"),
+            (&|m| m.amount_yuan = "0".into(), Reason::NotPositive, "amount_yuan"),
+            (&|m| m.amount_yuan = "1.505".into(), Reason::TooManyDecimals, "amount_yuan"),
+        ],
+    );
+}
+
+#[test]
+fn a_release_never_covers_more_than_it_names() {
+    let good = proto::ReleaseReservationsRequest {
+        request_id: "r".into(),
+        date: "2026-01-05".into(),
+        account_id: 1,
+        ..Default::default()
+    };
+    expect(
+        &good,
+        Wire::ReleaseReservations,
+        &[
+            (&|m| m.account_id = 0, Reason::FieldMissing, "account_id"),
+            (&|m| m.all_accounts = true, Reason::Malformed, "all_accounts"),
+            (&|m| m.instrument = "CEA-2025".into(), Reason::NotPositive, "quantity_tco2e"),
+            (&|m| m.bank_id = 102, Reason::FieldMissing, "amount_yuan"),
+        ],
+    );
+}

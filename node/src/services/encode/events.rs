@@ -123,6 +123,15 @@ events! {
     PendingRecallSet {
         account_id: account, instrument: instrument, quantity_tco2e: quantity, document: document
     };
+    AllowancesReserved {
+        date: date, account_id: account, instrument: instrument, quantity_tco2e: quantity
+    };
+    MoneyReserved { date: date, account_id: account, bank_id: bank, amount_yuan: amount };
+    ReservedAllowancesReleased {
+        date: date, account_id: account, instrument: instrument, quantity_tco2e: quantity
+    };
+    ReservedMoneyReleased { date: date, account_id: account, bank_id: bank, amount_yuan: amount };
+    ReservationsEnded { date: date, expired: expired, account_ids: accounts };
     BankOpened { bank_id: bank, name: name };
     Deposited {};
     InstrumentRegistered { instrument: instrument, reference_price_yuan: reference_price };

@@ -120,7 +120,7 @@ pub(super) fn day(summary: &DaySummary) -> proto::Day {
     }
 }
 
-fn day_state(state: DayState) -> proto::DayState {
+pub(in crate::services) fn day_state(state: DayState) -> proto::DayState {
     match state {
         DayState::Open => proto::DayState::Open,
         DayState::Closed => proto::DayState::Closed,

@@ -21,6 +21,8 @@ use crate::storage::{Journal, StorageError};
 
 /// How long a query works before it checks its budget again.
 const WORK_INTERVAL: Duration = Duration::from_millis(1);
+/// Maximum size of an event that is decoded while the ledger is locked.
+const RECENT_EVENT_BYTES: usize = 8 << 10;
 
 /// This node's ledger and journal. Reads block the thread, so use [`LiveHistory::read`].
 #[derive(Clone)]
@@ -169,6 +171,11 @@ impl Source for LiveHistory {
         self.pace()?;
         let stored = self.journal().event(ordinal)?;
         Event::from_bytes(&stored.bytes).map_err(|error| self.damaged(error.to_string()))
+    }
+
+    fn recent_event(&self, ordinal: u64) -> Option<Event> {
+        let event = self.journal().in_memory(ordinal)?;
+        (event.bytes.len() <= RECENT_EVENT_BYTES).then(|| Event::from_bytes(&event.bytes).ok())?
     }
 
     fn about(&self, subject: Subject, after: u64, limit: usize) -> Result<Vec<u64>, HistoryError> {

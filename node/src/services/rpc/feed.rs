@@ -120,10 +120,11 @@ mod tests {
     /// and `ANSWERS` otherwise.
     #[test]
     fn every_stream_is_a_feed_or_answers_what_was_asked() {
-        const FEEDS: [&str; 3] = [
+        const FEEDS: [&str; 4] = [
             "registry.v1.BackupService/FollowLog",
             "registry.v1.EventService/WatchEvents",
             "registry.v1.PledgeService/WatchPledges",
+            "registry.v1.PreTradeService/WatchPreTrade",
         ];
         const ANSWERS: [&str; 7] = [
             "registry.v1.BackupService/FetchBackup",

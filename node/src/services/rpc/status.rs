@@ -357,6 +357,8 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::BankMustConfirm
         | Reason::CoverLimit
         | Reason::RecallPending
+        | Reason::ReservedForOrders
+        | Reason::NotReserved
         | Reason::InconsistentState
         | Reason::NotReversible
         | Reason::WrongDeciders

@@ -124,6 +124,7 @@ market_replies! {
         auction: Some(auction::auction(*number, notice, Quantity(0)))
     };
     LockReply: Lock { lock } => { lock: Some(lock::lock(lock)) };
+    ReservationReply: Recorded { event } => { event: *event };
     SetConsentReply: Consent { account, bank, until } => {
         consent: Some(consent::consent(*account, *bank, *until))
     };

@@ -178,6 +178,11 @@ impl Journal {
         bytes.map(|bytes| StoredEvent { ordinal, bytes }).ok_or_else(|| missing(ordinal))
     }
 
+    /// Returns an event if it is still in memory. This never reads the database.
+    pub(crate) fn in_memory(&self, ordinal: u64) -> Option<Arc<SealedEvent>> {
+        self.tail.lock().from(ordinal, 1).1.pop().filter(|event| event.ordinal == ordinal)
+    }
+
     /// Returns the numbers of up to `limit` events about a subject after event `after`, oldest
     /// first.
     pub(crate) fn history(

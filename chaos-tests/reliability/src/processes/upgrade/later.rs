@@ -106,6 +106,8 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
         11 "CertifyCancellation" proofs.certify_cancellation CertifyCancellationRequest { account_id: NOBODY, cancellation_id: NOBODY };
         11 "CertifySurrender" proofs.certify_surrender CertifySurrenderRequest { account_id: NOBODY, surrender_id: NOBODY };
         11 "CertifyStatement" proofs.certify_statement CertifyStatementRequest { account_id: NOBODY, from_date: DATE, to_date: DATE };
+        14 "Reserve" exchange.reserve ReserveRequest { date: DATE, account_id: NOBODY, instrument: INSTRUMENT, quantity_tco2e: 1 };
+        14 "ReleaseReservations" exchange.release_reservations ReleaseReservationsRequest { date: DATE, account_id: NOBODY };
     })
 }
 

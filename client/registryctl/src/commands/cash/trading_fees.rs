@@ -17,7 +17,8 @@ use crate::output::{Page, Record};
 use crate::views::{account, stamp};
 
 /// Rejections that concern only one account, so that the other accounts can still be charged.
-const PER_ACCOUNT_REJECTIONS: [&str; 3] = ["INSUFFICIENT_CASH", "ACCOUNT_FROZEN", "ACCOUNT_CLOSED"];
+const PER_ACCOUNT_REJECTIONS: [&str; 4] =
+    ["INSUFFICIENT_CASH", "ACCOUNT_FROZEN", "ACCOUNT_CLOSED", "RESERVED_FOR_ORDERS"];
 
 #[derive(Debug, Args)]
 pub(crate) struct TradingFees {

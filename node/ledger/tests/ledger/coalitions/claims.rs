@@ -24,6 +24,7 @@ enum Claim {
     UnitsRestriction,
     CashRestriction,
     OwedForTrades,
+    ReservedForOrders,
     ReserveDebt,
     /// The registered allowances of an account from which allowances are still to be recalled.
     PendingRecall,
@@ -71,6 +72,7 @@ impl Claim {
                 TradeReversal,
             ],
             Self::OwedForTrades => &[AcceptedTrade, OwnCover, CourtOrder],
+            Self::ReservedForOrders => &[AcceptedTrade, ImmediateTrade, CourtOrder],
             Self::ReserveDebt => &[Repayment, Surrender, Fee, Recall, CourtOrder, TradeReversal],
             Self::PendingRecall => &[Repayment, Surrender, Recall, CourtOrder, TradeReversal],
             Self::Undistributed => &[],
@@ -149,6 +151,9 @@ impl Claims {
         let trading = after.holding.trading.0;
         let is_short = (trading < before.holding.trading.0 && trading < after.tonnes_for_trades)
             || (0..2).any(|at| paid_at(at) && after.available[at] < after.money_for_trades[at]);
+        let takes_reserved = (trading < before.holding.trading.0
+            && trading < before.tonnes_for_orders)
+            || (0..2).any(|at| paid_at(at) && after.available[at] < before.money_for_orders[at]);
         let is_debtor = before.money_owed_to_reserve > 0 || before.tonnes_owed_to_reserve > 0;
         let registered = |it: &Position| it.holding.registered.0 + it.offered;
         let claims = [
@@ -157,6 +162,7 @@ impl Claims {
             (Claim::UnitsRestriction, tonnes_left && self.units.contains(&account)),
             (Claim::CashRestriction, money_left && self.cash.contains(&account)),
             (Claim::OwedForTrades, is_short),
+            (Claim::ReservedForOrders, takes_reserved),
             (Claim::ReserveDebt, (money_left || tonnes_left) && is_debtor),
             (Claim::Undistributed, tonnes_left && account == PROVINCE),
         ];

@@ -172,6 +172,8 @@ impl Market {
         world.ok(issue(PUNCTUAL, cea(), random.pick(&[4_000, 20_000, 20_000])));
         let (maturity, overdue_day) = random.pick(&MATURITIES);
         let world = strict(with_borrowers_pledge(world, date(maturity)));
+        let reserves = coalition == Coalition::FirmAndExchangeOperator;
+        let world = if reserves { crate::pre_trade::version_14(world) } else { world };
         let balances = Snapshot::take(&world.ledger);
         Self {
             coalition,

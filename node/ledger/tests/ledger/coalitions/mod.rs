@@ -42,6 +42,8 @@ enum Coalition {
     FirmAndBank,
     /// A firm, and one representative of each of two honest firms.
     FirmAndInsiders,
+    /// A firm, and an operator of the exchange who reserves and releases at will.
+    FirmAndExchangeOperator,
 }
 
 impl Coalition {
@@ -102,4 +104,9 @@ fn a_firm_and_a_bank_violate_no_property() {
 #[test]
 fn a_firm_and_single_representatives_of_other_firms_violate_no_property() {
     assert_no_violation(Coalition::FirmAndInsiders);
+}
+
+#[test]
+fn a_firm_and_an_operator_who_makes_reservations_violate_no_property() {
+    assert_no_violation(Coalition::FirmAndExchangeOperator);
 }

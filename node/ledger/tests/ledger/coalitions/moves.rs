@@ -2,9 +2,9 @@
 //! `node/src/operations/table.rs` lets it send, and a firm or a bank only in its own name.
 
 use registry_ledger::{
-    AccountId, BankId, Command, ComplianceCommand, Fen, FreePosition, LedgerTime, LockCommand,
-    PledgeCommand, Price, Quantity, RepoCommand, RepoState, RepoTerms, Trade, TradeKind,
-    WithdrawalFilter, calendar,
+    AccountId, Asset, BankId, Command, ComplianceCommand, Fen, FreePosition, LedgerTime,
+    LockCommand, PledgeCommand, PreTradeCommand, Price, Quantity, ReleaseScope, RepoCommand,
+    RepoState, RepoTerms, Trade, TradeKind, WithdrawalFilter, calendar,
 };
 
 use super::Coalition;
@@ -27,8 +27,29 @@ impl Market {
             Coalition::OneOfficer => self.firm_trades(firm),
             Coalition::FirmAndBank if self.random.percent(35) => self.bank_acts(),
             Coalition::FirmAndInsiders if self.random.percent(40) => self.insider_acts(),
+            Coalition::FirmAndExchangeOperator if self.random.percent(35) => {
+                self.operator_acts(firm)
+            }
             _ => self.firm_acts(firm),
         }
+    }
+
+    /// The operator reserves the assets of its friend and of honest firms, without any order.
+    fn operator_acts(&mut self, firm: AccountId) {
+        let account = self.random.pick(&[firm, firm, firm, TRADERS[0], BORROWER, PUNCTUAL]);
+        let (date, bank) = (self.date(), self.random.pick(&BANKS));
+        let asset = match self.random.percent(50) {
+            true => Asset::Money(bank, Fen(self.part_of(self.balances.available(account, bank)))),
+            false => {
+                let tonnes = self.part_of(self.balances.of(account).holding.trading.0);
+                Asset::TradingAllowances(cea(), Quantity(tonnes))
+            }
+        };
+        let command = match self.random.percent(85) {
+            true => PreTradeCommand::Reserve { date, account, asset },
+            false => PreTradeCommand::Release { date, scope: ReleaseScope::Account(account) },
+        };
+        self.act("exchange/sh", Command::PreTrade(command));
     }
 
     /// Often all that there is, because most holes need the whole balance.

@@ -1,7 +1,7 @@
 //! One accepted command, with the balances before and after it. The properties judge steps.
 
 use registry_ledger::{
-    AccountId, BankId, Command, ControlsCommand, HolderCommand, Holding, Ledger, LockState,
+    AccountId, Asset, BankId, Command, ControlsCommand, HolderCommand, Holding, Ledger, LockState,
     PledgeFilter, PledgeId, PledgeState, TradeStatus,
 };
 
@@ -21,6 +21,8 @@ pub(super) struct Position {
     pub(super) reserved: i64,
     pub(super) tonnes_for_trades: i64,
     pub(super) money_for_trades: [i64; 2],
+    pub(super) tonnes_for_orders: i64,
+    pub(super) money_for_orders: [i64; 2],
     pub(super) money_owed_to_reserve: i64,
     pub(super) tonnes_owed_to_reserve: i64,
     pub(super) to_recall: i64,
@@ -72,6 +74,12 @@ impl Snapshot {
                 it.reserved += cash.pending_out.0;
             }
             it.tonnes_owed_to_reserve = ledger.tonnes_owed_by(view.id).map(|(_, t)| t.0).sum();
+            for reservation in ledger.reservations_of(view.id) {
+                match reservation {
+                    Asset::TradingAllowances(_, tonnes) => it.tonnes_for_orders = tonnes.0,
+                    Asset::Money(bank, fen) => it.money_for_orders[index_of(bank)] = fen.0,
+                }
+            }
             it.to_recall = ledger.pending_recalls_of(view.id).map(|(_, t)| t.0).sum();
             let obligation = ledger.obligation(view.id, year(YEAR), None).ok();
             it.to_surrender = obligation.map(|it| it.verified.0 - it.surrendered.allowances.0);

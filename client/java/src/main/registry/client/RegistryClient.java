@@ -91,6 +91,11 @@ public final class RegistryClient extends Services implements AutoCloseable {
         false);
   }
 
+  /** Follows the pre-trade data after a cursor. An empty cursor starts with a snapshot. */
+  public PreTradeFeed watchPreTrade(String cursor) {
+    return new PreTradeFeed(calls, cursor);
+  }
+
   /**
    * Follows any endless stream whose call is named {@code Watch...}. Each time the stream is
    * opened, {@code request} must return a request that resumes after the last response that you

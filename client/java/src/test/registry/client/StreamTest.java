@@ -41,6 +41,9 @@ import registry.v1.PledgeOuterClass.VerifyPledgeReply;
 import registry.v1.PledgeOuterClass.VerifyPledgeRequest;
 import registry.v1.PledgeOuterClass.VerifyPledgesReply;
 import registry.v1.PledgeServiceGrpc;
+import registry.v1.PreTrade.PreTradeAccount;
+import registry.v1.PreTrade.WatchPreTradeReply;
+import registry.v1.PreTradeServiceGrpc;
 import registry.v1.Settlement.DeliverDayReply;
 import registry.v1.Settlement.Refusal;
 import registry.v1.Settlement.SettleTradeReply;
@@ -111,6 +114,30 @@ public final class StreamTest {
     List<String> sent = new ArrayList<>();
     cluster.requests.get(1).headers().getAll(Nodes.CLUSTER_ID).forEach(sent::add);
     assertEquals(List.of("original"), sent);
+  }
+
+  private static Step preTrade(long account) {
+    return send(
+        WatchPreTradeReply.newBuilder()
+            .addAccounts(PreTradeAccount.newBuilder().setAccountId(account))
+            .setCursor("after-" + account));
+  }
+
+  @Test
+  public void preTradeFeedResumesWithTheLastCursor() {
+    cluster.script(
+        PreTradeServiceGrpc.getWatchPreTradeMethod(),
+        headers().then(preTrade(1)).then(preTrade(2)).then(BREAK),
+        headers().then(preTrade(3)).then(END),
+        headers().then(preTrade(4)));
+    List<Long> accounts = new ArrayList<>();
+    try (PreTradeFeed feed = cluster.client(settings("a:1", "b:1")).watchPreTrade("")) {
+      while (!feed.cursor().equals("after-4")) {
+        accounts.add(feed.next().getAccounts(0).getAccountId());
+      }
+    }
+    assertEquals(List.of(1L, 2L, 3L, 4L), accounts);
+    assertEquals(List.of("", "after-2", "after-3"), cluster.field("cursor"));
   }
 
   @Test

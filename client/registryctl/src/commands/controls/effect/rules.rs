@@ -1,7 +1,7 @@
 //! Describes how activating a rules version affects callers.
 
 /// The changes of each version that can be activated, beginning with version 2.
-const CHANGES: [&[&str]; 12] = [
+const CHANGES: [&[&str]; 13] = [
     // Version 2.
     &["Surrenders and carry-overs of an instrument are refused after its last usable day \
          (VINTAGE_EXPIRING)."],
@@ -111,6 +111,12 @@ const CHANGES: [&[&str]; 12] = [
         "Under strict controls, an import of accounts cannot include cash balances \
          (BANK_MUST_CONFIRM). Collateral cannot be sold below a minimum price (PRICE_LIMIT). \
          Two officers are needed to decline a pledge that the bank has accepted.",
+    ],
+    // Version 14.
+    &[
+        "The exchange can reserve an account's allowances and money for its orders. The account cannot \
+       use reserved assets otherwise until the day's trades are delivered (RESERVED_FOR_ORDERS). \
+       Nothing changes until the exchange makes a reservation.",
     ],
 ];
 

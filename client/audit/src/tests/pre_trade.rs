@@ -1,0 +1,102 @@
+//! Reservations for orders, which version 14 of the rules introduced.
+
+use super::account_lifecycle::stories::{A, document, frozen, restricted};
+use super::account_lifecycle::{
+    Entry, OPEN_DAY, alone, forged_under, judged, settled, story, traded,
+};
+use super::pledges;
+use super::rules_v9::{all, delivered, finished, plain};
+use super::story::{BUYER, OFFICER, SELLER, cash, cea, date, pot};
+use crate::PositionPart::{Registered, Trading};
+use crate::{Auditor, CashPot, EventKind, Reader, RestrictionScope, Wire as _};
+
+const EXCHANGE: &str = "exchange/sh";
+const UNCOVERED: &str = "has for its reservation";
+
+/// Also asserts that the books survive being saved and read.
+#[track_caller]
+fn sound(entries: &[Entry]) {
+    let saved = |auditor: &Auditor| {
+        let mut bytes = Vec::new();
+        auditor.put(&mut bytes);
+        bytes
+    };
+    let bytes = saved(&judged(&story(14, entries)).expect("nothing is wrong"));
+    assert!(saved(&Reader::new(&bytes).read().expect("books of this release")) == bytes);
+}
+
+#[track_caller]
+fn forged(entries: &[Entry], what: &str) {
+    forged_under(14, entries, what);
+}
+
+/// The seller has 600 t for trading.
+fn sale(tonnes: i64) -> Entry {
+    let (date, account, instrument) = (date(OPEN_DAY), SELLER, cea());
+    alone(EXCHANGE, (EventKind::AllowancesReserved { date, account, instrument, tonnes }, vec![]))
+}
+
+/// The buyer has 37,062 yuan.
+fn purchase(fen: i64) -> Entry {
+    let what = EventKind::MoneyReserved { date: date(OPEN_DAY), account: BUYER, bank: 102, fen };
+    alone(EXCHANGE, (what, vec![]))
+}
+
+fn released(tonnes: i64) -> Entry {
+    let (date, account, instrument) = (date(OPEN_DAY), SELLER, cea());
+    let what = EventKind::ReservedAllowancesReleased { date, account, instrument, tonnes };
+    alone(EXCHANGE, (what, vec![]))
+}
+
+fn ended(expired: bool, accounts: &[u64]) -> Entry {
+    plain(EventKind::ReservationsEnded { date: date(OPEN_DAY), expired, accounts: accounts.into() })
+}
+
+fn moved_out(tonnes: i64) -> Entry {
+    alone(A, (EventKind::HoldingMoved {}, pledges::moved(Trading, Registered, tonnes)))
+}
+
+fn fee(fen: i64) -> Entry {
+    let postings = vec![cash(BUYER, 102, -fen), pot(102, CashPot::Fees, fen)];
+    alone(OFFICER, (EventKind::FeeCharged { document: document() }, postings))
+}
+
+#[test]
+fn only_the_exchange_reserves_and_only_what_the_account_may_trade() {
+    sound(&[sale(599), sale(1), purchase(3_706_200)]);
+    forged(&[sale(600), sale(1)], UNCOVERED);
+    forged(&[purchase(3_706_201)], UNCOVERED);
+    forged(&[sale(0)], "reserved quantity");
+    forged(&[sale(1).by(OFFICER)], "the exchange");
+    forged(&[frozen(SELLER), sale(1)], "frozen");
+    forged(&[restricted(SELLER, RestrictionScope::Trading), sale(1)], "restrictions of account 1");
+    forged(&all![delivered(traded(SELLER, BUYER), None), sale(1)], "OPEN");
+    forged_under(13, &[sale(1)], "version 14");
+}
+
+#[test]
+fn an_outflow_leaves_what_is_reserved() {
+    sound(&[sale(500), moved_out(100), purchase(3_000_000), fee(706_200)]);
+    forged(&[sale(500), moved_out(101)], UNCOVERED);
+    forged(&[purchase(3_000_000), fee(706_201)], UNCOVERED);
+}
+
+#[test]
+fn a_release_or_an_immediate_trade_frees_reserved_assets() {
+    sound(&[sale(500), released(1).by(OFFICER), moved_out(101)]);
+    forged(&[sale(500), released(501)], "released part");
+    forged(&[sale(500), released(1).by(A)], "the registry");
+    let before = [sale(500), settled(traded(SELLER, BUYER))];
+    sound(&all![before.to_vec(), moved_out(100)]);
+    forged(&all![before.to_vec(), moved_out(101)], UNCOVERED);
+    sound(&[sale(600), purchase(1), ended(false, &[SELLER, BUYER]), moved_out(600)]);
+    forged(&[sale(600), purchase(1), ended(false, &[BUYER])], "next accounts");
+}
+
+#[test]
+fn reservations_expire_exactly_when_delivery_ends() {
+    let day = || all![sale(100), delivered(traded(SELLER, BUYER), None)];
+    sound(&all![day(), ended(true, &[SELLER]), finished()]);
+    forged(&all![day(), finished()], "expired when delivery ended");
+    forged(&[sale(100), ended(true, &[SELLER])], "DELIVERED");
+}

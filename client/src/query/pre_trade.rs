@@ -1,0 +1,91 @@
+//! Follows the pre-trade feed, and keeps a local copy of its figures.
+//!
+//! Every message has a cursor. A stream that breaks or falls silent is reopened after the last
+//! cursor at another node.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use registry_proto::registry::pre_trade_service_client::PreTradeServiceClient;
+use registry_proto::registry::{
+    PreTradeAccount, PreTradeMarket, WatchPreTradeReply, WatchPreTradeRequest,
+};
+use tokio::time::timeout;
+use tonic::Status;
+
+use crate::error::ClientError;
+use crate::transport::connect::{Connector, Route};
+use crate::transport::leader::{Attempts, Call};
+
+/// A local copy of the pre-trade figures, built from the feed's messages.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct PreTradeBook {
+    /// The terms of trading on the latest settlement day.
+    pub market: PreTradeMarket,
+    /// What each account may sell and spend, by account number.
+    pub accounts: BTreeMap<u64, PreTradeAccount>,
+    /// Whether the copy equals the registry's state after the event `through_event`.
+    pub is_consistent: bool,
+    /// The event number of the last message.
+    pub through_event: u64,
+    /// The cursor with which the feed resumes. It is empty before the first message.
+    pub cursor: String,
+}
+
+impl PreTradeBook {
+    /// Applies the feed's next message.
+    pub fn apply(&mut self, reply: &WatchPreTradeReply) {
+        if reply.starts_snapshot {
+            self.accounts.clear();
+        }
+        if let Some(market) = &reply.market {
+            self.market.clone_from(market);
+        }
+        self.accounts.extend(reply.accounts.iter().map(|it| (it.account_id, it.clone())));
+        (self.is_consistent, self.through_event) = (reply.consistent, reply.through_event);
+        self.cursor.clone_from(&reply.cursor);
+    }
+}
+
+/// Passes each message after `cursor` to `on_reply`, until `on_reply` breaks.
+pub(crate) async fn watch(
+    connector: &Connector,
+    mut cursor: String,
+    mut on_reply: impl FnMut(&WatchPreTradeReply) -> ControlFlow<()>,
+) -> Result<(), ClientError> {
+    let stall = connector.stream_stall_timeout();
+    let mut attempts = Attempts::new(connector, Call::read("watch_pre_trade"), Route::Any);
+    loop {
+        let attempt = attempts.next().await?;
+        let mut client = PreTradeServiceClient::new(attempt.channel.clone());
+        let request = attempt.stream(WatchPreTradeRequest { cursor: cursor.clone() });
+        // The status that ended the stream, or `None` if the node fell silent.
+        let status = match timeout(stall, Box::pin(client.watch_pre_trade(request))).await {
+            Ok(Ok(opened)) => {
+                let mut replies = connector.accept_stream(opened);
+                loop {
+                    let reply = match timeout(stall, replies.message()).await {
+                        Ok(Ok(Some(reply))) => reply,
+                        Ok(Ok(None)) => {
+                            break Some(Status::unavailable("the node ended the stream"));
+                        }
+                        Ok(Err(status)) => break Some(status),
+                        Err(_) => break None,
+                    };
+                    cursor.clone_from(&reply.cursor);
+                    if on_reply(&reply).is_break() {
+                        return Ok(());
+                    }
+                    attempts.progressed(None);
+                }
+            }
+            Ok(Err(status)) => Some(status),
+            Err(_) => None,
+        };
+        match status {
+            Some(status) => attempts.failed(&attempt, &status)?,
+            None => attempts.silent(&attempt),
+        }
+    }
+}

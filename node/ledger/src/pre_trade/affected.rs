@@ -1,0 +1,96 @@
+//! Finds the accounts whose pre-trade figures an event may have changed.
+//!
+//! The opening of a day and a change of the fee rate affect every account. They are not handled
+//! here, because the feed then starts a new snapshot.
+
+use crate::freeze::FreezeTarget;
+use crate::holder::Restricted;
+use crate::journal::{CashPosition, Event, EventKind, Position, Posting};
+use crate::ledger::Ledger;
+use crate::types::{AccountId, Date, TradeNumber, TradeStatus};
+
+/// The trades that an event settled. Events do not name the parties of trades.
+pub(super) enum SettledTrades<'a> {
+    /// The `count` trades from the sequence number `first`, except for the trades in `held`.
+    Range {
+        date: Date,
+        first: u64,
+        count: u32,
+        held: &'a [(u64, TradeStatus)],
+    },
+    Numbers(Date, Vec<TradeNumber>),
+}
+
+impl<'a> SettledTrades<'a> {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "only these events settle trades")]
+    pub(super) fn of(event: &'a Event) -> Option<Self> {
+        Some(match event.what {
+            EventKind::TradesSettled { date, first_sequence: first, count, .. } => {
+                Self::Range { date, first, count, held: &[] }
+            }
+            EventKind::TradesDelivered { date, first_sequence: first, count, ref held } => {
+                Self::Range { date, first, count, held }
+            }
+            EventKind::HeldTradesTried { date, ref results } => {
+                let settled = results.iter().filter(|(_, status)| status.is_settled());
+                Self::Numbers(date, settled.map(|(number, _)| *number).collect())
+            }
+            EventKind::ReserveUsed { date, trade, .. } => Self::Numbers(date, vec![trade]),
+            _ => return None,
+        })
+    }
+
+    /// Returns the buyers and the sellers. The result is empty if a later day has opened, because
+    /// the trades may then be on disk, and the feed starts a new snapshot anyway.
+    pub(super) fn parties(&self, ledger: &Ledger) -> Vec<AccountId> {
+        let (Self::Range { date, .. } | Self::Numbers(date, _)) = self;
+        let latest = ledger.days.values().next_back().filter(|day| day.date == *date);
+        let Some(day) = latest.map(|day| day.whole()) else { return Vec::new() };
+        let places: Vec<u32> = match self {
+            Self::Range { first, count, held, .. } => (*first
+                ..first.saturating_add((*count).into()))
+                .filter(|sequence| held.binary_search_by_key(sequence, |(of, _)| *of).is_err())
+                .filter_map(|sequence| u32::try_from(sequence.checked_sub(1)?).ok())
+                .collect(),
+            Self::Numbers(_, numbers) => {
+                numbers.iter().filter_map(|it| day.place_of(*it)).collect()
+            }
+        };
+        let slots = places.into_iter().filter_map(|place| day.slot(place));
+        let settled = slots.filter(|slot| slot.status.is_settled());
+        settled.flat_map(|slot| [slot.trade.buyer, slot.trade.seller]).collect()
+    }
+}
+
+/// Returns the affected accounts that the event itself names. An account can appear several times.
+#[expect(clippy::wildcard_enum_match_arm, reason = "other events act only through postings")]
+pub(super) fn named_accounts(event: &Event) -> Vec<AccountId> {
+    let mut accounts = match event.what {
+        EventKind::AccountOpened { account, .. }
+        | EventKind::AccountClosed { account, .. }
+        | EventKind::AccountRestricted {
+            account,
+            scope: Restricted::Trading | Restricted::All,
+            ..
+        }
+        | EventKind::RestrictionLifted { account, .. }
+        | EventKind::Frozen { account, target: FreezeTarget::Account { .. }, .. }
+        | EventKind::FreezeLifted { account, .. }
+        | EventKind::FreezeExpired { account, .. }
+        | EventKind::AllowancesReserved { account, .. }
+        | EventKind::MoneyReserved { account, .. }
+        | EventKind::ReservedAllowancesReleased { account, .. }
+        | EventKind::ReservedMoneyReleased { account, .. } => vec![account],
+        EventKind::ReservationsEnded { ref accounts, .. } => accounts.clone(),
+        EventKind::AccountsLoaded { first, count, .. } => {
+            (first.0..first.0.saturating_add(count)).map(AccountId).collect()
+        }
+        _ => Vec::new(),
+    };
+    accounts.extend(event.postings.iter().filter_map(|posting| match *posting {
+        Posting::Goods { account, position: Position::Trading, .. }
+        | Posting::Cash { account, position: CashPosition::Available, .. } => Some(account),
+        _ => None,
+    }));
+    accounts
+}

@@ -1,0 +1,56 @@
+//! Pre-trade figures and reservations. The feed is tested against random markets in
+//! `chaos-tests/tests/model/pre_trade_feed.rs`.
+
+mod golden;
+mod large_snapshot;
+mod outflows;
+mod reference_exchange;
+mod reservations;
+mod subscriber;
+
+use registry_ledger::{
+    AccountId, Asset, Command, DayState, Fen, ORDERS_CAN_RESERVE, PreTradeCommand, Quantity,
+    Reason, ReleaseScope,
+};
+
+use crate::cash::withdraw;
+use crate::rejections::Row;
+use crate::rules::activate;
+use crate::rules_v9::{Plays, market};
+use crate::world::{BUYER, ICBC, MONEY, SELLER, World, cea, today};
+
+pub(crate) fn version_14(mut world: World) -> World {
+    while world.ledger.rules_version() < ORDERS_CAN_RESERVE {
+        activate(&mut world);
+    }
+    world
+}
+
+/// The test market under version 14, with the test day open.
+fn open() -> World {
+    version_14(market()).day("2021-12-16", &[], DayState::Open)
+}
+
+fn tonnes(quantity: i64) -> Asset {
+    Asset::TradingAllowances(cea(), Quantity(quantity))
+}
+
+fn fen(amount: i64) -> Asset {
+    Asset::Money(ICBC, Fen(amount))
+}
+
+fn reserve(account: AccountId, asset: Asset) -> Command {
+    Command::PreTrade(PreTradeCommand::Reserve { date: today(), account, asset })
+}
+
+fn release(scope: ReleaseScope) -> Command {
+    Command::PreTrade(PreTradeCommand::Release { date: today(), scope })
+}
+
+pub(crate) const ROWS: &[Row] = &[
+    (Reason::RulesVersion, "rules_version", || (World::open(), reserve(SELLER, tonnes(1)))),
+    (Reason::ReservedForOrders, "amount_yuan", || {
+        (open().after([reserve(BUYER, fen(1))]), withdraw(BUYER, ICBC, MONEY))
+    }),
+    (Reason::NotReserved, "date", || (open(), release(ReleaseScope::AllAccounts))),
+];

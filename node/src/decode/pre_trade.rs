@@ -1,0 +1,55 @@
+//! Decodes the commands that reserve and release assets for orders at the exchange.
+
+use registry_ledger::{Asset, Command, PreTradeCommand, Reason, Rejection, ReleaseScope};
+use registry_proto::registry::{ReleaseReservationsRequest, ReserveRequest};
+
+use super::{cash, fields};
+
+pub(crate) fn reserve(message: &ReserveRequest) -> Result<Command, Rejection> {
+    let date = fields::date(&message.date, "date")?;
+    let account = fields::account(message.account_id, "account_id")?;
+    let allowances = (message.instrument.as_str(), message.quantity_tco2e);
+    let Some(asset) = asset(allowances, (message.bank_id, &message.amount_yuan))? else {
+        return fields::missing("instrument");
+    };
+    Ok(Command::PreTrade(PreTradeCommand::Reserve { date, account, asset }))
+}
+
+pub(crate) fn release(message: &ReleaseReservationsRequest) -> Result<Command, Rejection> {
+    let date = fields::date(&message.date, "date")?;
+    let allowances = (message.instrument.as_str(), message.quantity_tco2e);
+    let asset = asset(allowances, (message.bank_id, &message.amount_yuan))?;
+    let scope = if !message.all_accounts {
+        let account = fields::account(message.account_id, "account_id")?;
+        asset.map_or(ReleaseScope::Account(account), |asset| ReleaseScope::Part(account, asset))
+    } else if message.account_id == 0 && asset.is_none() {
+        ReleaseScope::AllAccounts
+    } else {
+        let text = "all_accounts releases every reservation, so give no account and no amount";
+        return Err(Rejection::new(Reason::Malformed, "all_accounts", text));
+    };
+    Ok(Command::PreTrade(PreTradeCommand::Release { date, scope }))
+}
+
+/// Decodes either allowances or money. Returns `None` if all four fields are empty.
+fn asset(
+    (instrument, tonnes): (&str, i64),
+    (bank, yuan): (u32, &str),
+) -> Result<Option<Asset>, Rejection> {
+    let has_allowances = !instrument.is_empty() || tonnes != 0;
+    let has_money = bank != 0 || !yuan.is_empty();
+    match (has_allowances, has_money) {
+        (false, false) => Ok(None),
+        (true, false) => Ok(Some(Asset::TradingAllowances(
+            fields::instrument(instrument, "instrument")?,
+            fields::quantity(tonnes, "quantity_tco2e")?,
+        ))),
+        (false, true) => {
+            Ok(Some(Asset::Money(fields::bank(bank, "bank_id")?, cash::positive(yuan)?)))
+        }
+        (true, true) => {
+            let text = "give either instrument and quantity_tco2e, or bank_id and amount_yuan";
+            Err(Rejection::new(Reason::Malformed, "bank_id", text))
+        }
+    }
+}
