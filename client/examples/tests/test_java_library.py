@@ -40,6 +40,7 @@ def test_a_signed_day_with_immediate_trades_is_settled(tmp_path: Path) -> None:
         arguments = (nodes, market.pki, date, trades, tmp_path / "ids", pledge)
         output = run(*example("java", "real_nodes", *arguments))
     assert output.splitlines() == [
+        "reserved 1",
         "settled {UNKNOWN_ACCOUNT=1, ok=300}",
         "DAY_STATE_CONFIRMED",
         f"listed {TRADES}",

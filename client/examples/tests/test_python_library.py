@@ -16,6 +16,7 @@ from carbon_registry.hashes import amount_fen, clearing_sha256, trades_sha256
 from carbon_registry.proof import PledgeClaim, Policy, verify
 from carbon_registry.v1 import settlement_pb2 as wire
 from carbon_registry.v1.pledge_pb2 import VerifyPledgeRequest
+from carbon_registry.v1.pre_trade_pb2 import PreTradeAccount, WatchPreTradeReply
 from suite.cluster import OFFICER, Cluster
 from suite.lossy import Fault, LossyNodes
 from suite.market import BANK, INSTRUMENT, OTHER_BANK, beijing_now
@@ -142,3 +143,48 @@ def test_a_bank_verifies_a_pledge_online_and_its_certificate_offline(
     claim = verify(issued.certificate, Policy.from_file(policy)).claim
     assert isinstance(claim, PledgeClaim) and claim.recognised
     assert (claim.pledge_id, claim.pledgor_name) == (pledge, known.pledgor_name)
+
+
+def changes_through(
+    feed: Iterator[WatchPreTradeReply], event: int
+) -> list[PreTradeAccount]:
+    """Reads the feed until it is consistent and includes the event."""
+    accounts: list[PreTradeAccount] = []
+    for message in feed:
+        accounts.extend(message.accounts)
+        if message.consistent and message.through_event >= event:
+            return accounts
+    raise AssertionError("the feed ended")
+
+
+def test_a_broken_pre_trade_feed_shows_each_reservation_once(tmp_path: Path) -> None:
+    programs = Path(os.environ["REGISTRY_PROGRAMS"])
+    with Cluster(programs, tmp_path, {11: "sh-1"}) as cluster:
+        cluster.bootstrap()
+        market = TradingMarket(cluster)
+        market.populate()
+        date = market.next_day()
+        market.ctl(OFFICER, "day", "open", "--date", date)
+        faults = {"WatchPreTrade": [Fault.PASS, Fault.BREAK, Fault.PASS, Fault.END]}
+        with (
+            LossyNodes(cluster.addresses, cluster.pki, faults) as nodes,
+            Registry(
+                nodes.addresses, Identity.from_pki(cluster.pki, EXCHANGE)
+            ) as lossy,
+            closing(lossy.with_timeout(120).pre_trade.watch_pre_trade()) as feed,
+            connect(market, EXCHANGE) as exchange,
+        ):
+            snapshot = {account.account_id for account in changes_through(feed, 0)}
+            assert {market.firm, market.firm + 1} <= snapshot
+            for reserved in (10, 20, 30, 40):
+                reply = exchange.pre_trade.reserve(
+                    date=date,
+                    account_id=market.firm,
+                    instrument=INSTRUMENT,
+                    quantity_tco2e=10,
+                )
+                [account] = changes_through(feed, reply.event)
+                [allowances] = account.allowances
+                assert allowances.reserved_tco2e == reserved
+                assert allowances.sellable_tco2e == allowances.tradable_tco2e - reserved
+    assert not faults["WatchPreTrade"], "a fault that nobody met tests nothing"

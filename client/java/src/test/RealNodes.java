@@ -8,11 +8,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import registry.client.Identity;
 import registry.client.Outcome;
+import registry.client.PreTradeFeed;
 import registry.client.RegistryClient;
 import registry.client.RequestIds;
 import registry.client.TradingDay;
 import registry.v1.Cash.GetPaymentInstructionsRequest;
 import registry.v1.PledgeOuterClass.VerifyPledgeRequest;
+import registry.v1.PreTrade.PreTradeAccount;
+import registry.v1.PreTrade.ReserveRequest;
+import registry.v1.PreTrade.WatchPreTradeReply;
 import registry.v1.Settlement.ConfirmClearingRequest;
 import registry.v1.Settlement.DayRequest;
 import registry.v1.Settlement.ListTradesReply;
@@ -39,6 +43,7 @@ final class RealNodes {
         RegistryClient officer = connect(args, "registry-officer-1");
         RegistryClient bank = connect(args, "bank-102")) {
       officer.settlement().openDay(OpenDayRequest.newBuilder().setDate(date).build());
+      System.out.println("reserved " + reserveAndWatch(exchange, date, day.trades().get(0)));
       List<Trade> immediate = new ArrayList<>(day.trades().subList(0, IMMEDIATE_TRADES));
       immediate.add(
           1, immediate.get(0).toBuilder().setTradeNumber(999_999).setBuyerAccount(999_999).build());
@@ -78,6 +83,27 @@ final class RealNodes {
               .toList();
       System.out.println("verified " + count(bank.verifyPledges(pledges)));
     }
+  }
+
+  /** Reserves the allowances of a sale. Returns the reservation that the pre-trade feed shows. */
+  private static long reserveAndWatch(RegistryClient exchange, String date, Trade sale) {
+    ReserveRequest order =
+        ReserveRequest.newBuilder()
+            .setDate(date)
+            .setAccountId(sale.getSellerAccount())
+            .setInstrument(sale.getInstrument())
+            .setQuantityTco2E(sale.getQuantityTco2E())
+            .build();
+    long event = exchange.preTrade().reserve(order).getEvent();
+    Map<Long, PreTradeAccount> accounts = new TreeMap<>();
+    try (PreTradeFeed feed = exchange.watchPreTrade("")) {
+      WatchPreTradeReply message;
+      do {
+        message = feed.next();
+        message.getAccountsList().forEach(it -> accounts.put(it.getAccountId(), it));
+      } while (!message.getConsistent() || message.getThroughEvent() < event);
+    }
+    return accounts.get(sale.getSellerAccount()).getAllowances(0).getReservedTco2E();
   }
 
   private static RegistryClient connect(String[] args, String user) {
