@@ -1,7 +1,7 @@
 # Summarizes the output of cargo-nextest and `cargo test --doc`. `status` is the exit status of the
 # run: unless it is 0, the closing line reports a failure, whatever the output says.
 
-BEGIN { SLOWEST_COUNT = 10; SLOW_SECONDS = 5 }
+BEGIN { SLOWEST_COUNT = 10; SLOW_SECONDS = 5; CAUSE_CHARACTERS = 300 }
 
 function count(number, noun) {
   return (number + 0) " " noun (number == 1 ? "" : "s")
@@ -56,6 +56,18 @@ function record_duration(seconds, test,    place) {
   failures[failed] = failures[failed] "    its nodes' files and logs: " $0 "\n"
 }
 
+# The first panic or error of a failed test. A panic's message is on the line after its location.
+has_panicked {
+  sub(/^ +/, "")
+  causes[failed] = causes[failed] " " substr($0, 1, CAUSE_CHARACTERS) "\n"
+  has_panicked = 0
+}
+!finished && failed && !(failed in causes) && /^ +(thread .* panicked at |Error: )/ {
+  has_panicked = sub(/^ +thread .* panicked at /, "")
+  sub(/^ +/, "")
+  causes[failed] = "    " substr($0, 1, CAUSE_CHARACTERS) (has_panicked ? "" : "\n")
+}
+
 # The examples in doc comments.
 /^test .* \.\.\. ok$/ { passed++ }
 /^test .* \.\.\. FAILED$/ {
@@ -70,7 +82,7 @@ END {
   for (place = 1; place <= slow_count && place <= SLOWEST_COUNT; place++)
     printf "  %5.0f s  %s\n", slow_seconds[place], slow_tests[place]
   if (failed) print "\nWhat failed:"
-  for (place = 1; place <= failed; place++) printf "%s%s", failures[place], commands[place]
+  for (place = 1; place <= failed; place++) printf "%s%s%s", failures[place], causes[place], commands[place]
 
   totals = count(failed, "test") " failed, " count(passed, "test") " passed"
   if (status == 74)

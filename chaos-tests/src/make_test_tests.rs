@@ -63,7 +63,7 @@ fn the_closing_line_is_true_when_tests_fail_crash_hang_or_do_not_compile() {
         "  falls (crashed with SIGABRT)\n    again: make test ARGS=\"--test a -- --exact falls\"",
         "  src/lib.rs - (line 1)\n    again: make test ARGS=\"--doc\"",
         "  deep::breaks\n    its nodes' files and logs: /there/breaks\n    \
-         again: make test ARGS=\"--test b -- --exact deep::breaks\"",
+         tests/b.rs:4:5: on purpose\n    again: make test ARGS=\"--test b -- --exact deep::breaks\"",
         "\nFAILED: 4 tests failed, 2 tests passed: ",
     ] {
         assert!(said.contains(told), "{told:?} is not in:\n{said}");
