@@ -14,7 +14,9 @@ use registry_chaos_tests::market::Market;
 use registry_chaos_tests::probe::ProbeSettings;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
+use registry_client::ReadClient;
 use registry_client::probe::Probe;
+use registry_client::proto::GetOverviewRequest;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
@@ -158,8 +160,10 @@ async fn a_stopping_leader_without_a_successor_does_not_wait_for_open_calls() ->
     let _watch = health.watch(HealthCheckRequest::default()).await?;
     // With this delay every follower counts as unresponsive, as it can on a busy machine.
     cluster.links()?.apply_all(&Command::rtt(leader, Nodes::All, Duration::from_millis(1_400)));
-    let next = cluster.leader().await?.last_log_index + 2;
-    cluster.applied(leader, next, DEADLINE).await?;
+    // A linearizable read needs a whole round trip over the delayed links. After that, no response
+    // of a follower is recent any more.
+    let reads = ReadClient::new(cluster.connect_to("registry-officer-1", &[leader])?);
+    reads.get_overview(GetOverviewRequest { account_id: 1, ..Default::default() }).await?;
     cluster.stop(leader).await?;
     cluster.links()?.heal();
     let log = cluster.log(leader)?;
