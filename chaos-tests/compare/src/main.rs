@@ -65,6 +65,9 @@ struct Args {
     /// The systems take turns so often; the figures are medians.
     #[arg(long, default_value_t = 2, value_parser = value_parser!(u32).range(1..))]
     rounds: u32,
+    /// Also measures this `registry-node` of an earlier release, with the current client.
+    #[arg(long, value_name = "PROGRAM")]
+    released: Option<PathBuf>,
     /// Where the report goes; the systems work in folders below it.
     #[arg(long)]
     out: Option<PathBuf>,
@@ -77,6 +80,9 @@ struct Args {
 #[serde(rename_all = "lowercase")]
 pub(crate) enum System {
     Registry,
+    /// The node that `--released` names.
+    #[value(skip)]
+    Released,
     Postgres,
     Etcd,
     Tigerbeetle,
@@ -86,6 +92,7 @@ impl fmt::Display for System {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Self::Registry => "registry",
+            Self::Released => "earlier release",
             Self::Postgres => "PostgreSQL",
             Self::Etcd => "etcd",
             Self::Tigerbeetle => "TigerBeetle",
@@ -141,7 +148,7 @@ async fn all_rounds(args: &Args, out: &Path) -> anyhow::Result<Rounds> {
     };
     let mut installed = Vec::new();
     let mut rounds = Rounds::default();
-    for system in &args.systems {
+    for system in args.systems.iter().chain(args.released.as_ref().map(|_| &System::Released)) {
         match Programs::find(*system, args) {
             Ok(programs) => installed.push((*system, programs)),
             Err(absent) => {
@@ -185,7 +192,10 @@ enum Programs {
 impl Programs {
     fn find(system: System, args: &Args) -> anyhow::Result<Self> {
         match system {
-            System::Registry => registry::Program::find().map(Self::Registry),
+            System::Registry => registry::Program::find(None).map(Self::Registry),
+            System::Released => {
+                registry::Program::find(args.released.as_deref()).map(Self::Registry)
+            }
             System::Postgres => postgres::Programs::find().map(Self::Postgres),
             System::Etcd => etcd::Program::find().map(Self::Etcd),
             System::Tigerbeetle => {

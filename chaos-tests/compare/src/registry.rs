@@ -17,10 +17,15 @@ use crate::servers::Servers;
 const CASES: [(Kind, &str); 2] =
     [(Kind::Batches, "chunks-one-city"), (Kind::Single, "single-256-callers-one-city")];
 const TIMEOUT: Duration = Duration::from_secs(180);
+/// The environment variable that tells the benchmark which node to start.
+const NODE_VARIABLE: &str = "REGISTRY_NODE_BIN";
 
-/// The benchmark's executable.
+/// The executables of the benchmark and of the node that it measures.
 #[derive(Debug)]
-pub(crate) struct Program(PathBuf);
+pub(crate) struct Program {
+    bench: PathBuf,
+    node: PathBuf,
+}
 
 /// Of the benchmark's report, what the comparison needs.
 #[derive(Debug, Deserialize)]
@@ -41,10 +46,18 @@ struct Measured {
 }
 
 impl Program {
+    /// Finds the benchmark, and this build's node unless another node is given.
+    ///
     /// # Errors
-    /// When the benchmark is not built; says how to.
-    pub(crate) fn find() -> anyhow::Result<Self> {
-        find_binary("bench", "REGISTRY_BENCH").map(Self)
+    /// Fails if one of the programs does not exist.
+    pub(crate) fn find(node: Option<&Path>) -> anyhow::Result<Self> {
+        let node = match node {
+            Some(node) => {
+                node.canonicalize().with_context(|| format!("finding {}", node.display()))?
+            }
+            None => find_binary("registry-node", NODE_VARIABLE)?,
+        };
+        Ok(Self { bench: find_binary("bench", "REGISTRY_BENCH")?, node })
     }
 }
 
@@ -58,11 +71,13 @@ pub(crate) async fn run(
     let mut bench = Servers::in_folder(parent, "TERM")?;
     let out = bench.folder().join("bench");
     let arguments = [
+        format!("{NODE_VARIABLE}={}", program.node.display()),
+        program.bench.display().to_string(),
         format!("--cases={}", CASES.map(|(_, name)| name).join(",")),
         format!("--trades={}", bounds.batched_trades),
         format!("--out={}", out.display()),
     ];
-    bench.start("bench", &program.0, &arguments)?;
+    bench.start("bench", Path::new("env"), &arguments)?;
     let ended = eventually("the benchmark", TIMEOUT, || {
         let ended = bench.first_exited();
         async move { ended }
