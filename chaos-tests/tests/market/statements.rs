@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
+use prost::Message as _;
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::day::ExchangeDay;
 use registry_chaos_tests::market::Market;
@@ -12,7 +13,11 @@ use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::ReadClient;
 use registry_client::pki::{self, Role};
-use registry_client::proto::{GetStatementRequest, GetTradeHistoryRequest, Trade};
+use registry_client::proto::controlled_command::Command;
+use registry_client::proto::{
+    ControlledCommand, GetOverviewRequest, GetStatementRequest, GetTradeHistoryRequest,
+    ProposeRequest, ReserveUse, Trade,
+};
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
@@ -20,6 +25,8 @@ use super::reason;
 
 const DAYS: [&str; 2] = ["2021-12-16", "2021-12-17"];
 const DEADLINE: Duration = Duration::from_secs(90);
+/// The log message of a node that has read a damaged file.
+const UNUSABLE: &str = "a file of the statement index is unusable";
 
 async fn start(name: &str) -> anyhow::Result<Cluster> {
     let plan = scratch::plan(name, Layout::SingleCity, |_| {})?;
@@ -47,9 +54,8 @@ async fn indexed(file: &Path) -> anyhow::Result<Vec<u8>> {
     eventually("the day to be indexed", DEADLINE, || async { Ok(fs::read(file).ok()) }).await
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_finished_day_is_indexed_paged_and_survives_damage_to_its_file() -> anyhow::Result<()> {
-    let mut cluster = start("statement-index").await?;
+/// Settles both days. Returns the first day's trades of firm 1, and its other trades.
+async fn settle_days(cluster: &Cluster) -> anyhow::Result<(Vec<Trade>, Vec<Trade>)> {
     let market = Market::set_up(&cluster.officers()?, 8, 100_000, 1_000_000_000).await?;
     let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
     for date in DAYS {
@@ -57,8 +63,50 @@ async fn a_finished_day_is_indexed_paged_and_survives_damage_to_its_file() -> an
         Box::pin(day.settle(&registry, &exchange, 64)).await?;
     }
     let is_own = |trade: &Trade| trade.buyer_account == 1 || trade.seller_account == 1;
-    let (own, others): (Vec<_>, Vec<_>) =
-        market.trades(DAYS[0], 1, 200)?.into_iter().partition(is_own);
+    Ok(market.trades(DAYS[0], 1, 200)?.into_iter().partition(is_own))
+}
+
+/// Damages the trades of account 1, with which the file begins. The node notices the damage only if
+/// it reads those trades from the file.
+fn damage(file: &Path, mut bytes: Vec<u8>) -> std::io::Result<()> {
+    bytes[20] ^= 1;
+    fs::write(file, bytes)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_overview_finds_proposals_about_a_finished_day_through_the_index() -> anyhow::Result<()>
+{
+    let cluster = start("overview-index").await?;
+    let (own, others) = settle_days(&cluster).await?;
+    let node = cluster.node_ids()[0];
+    let file = cluster.data_dir(node)?.join("statements").join(DAYS[0]);
+    let intact = indexed(&file).await?;
+    let mut proposals = Vec::new();
+    for trade in [&own[0], &others[0]] {
+        let (date, document) = (DAYS[0].to_owned(), "decision 1".to_owned());
+        let cover = ReserveUse { date, trade_number: trade.trade_number, document };
+        let command = ControlledCommand { command: Some(Command::ReserveUse(cover)) };
+        let request =
+            ProposeRequest { content: command.encode_to_vec().into(), ..Default::default() };
+        proposals.push(cluster.registry()?.propose(request).await?.proposal_id);
+    }
+    let officer = ReadClient::new(cluster.connect_to("registry-officer-1", &[node])?);
+    let shown = || async {
+        let request = GetOverviewRequest { account_id: 1, ..Default::default() };
+        let overview = officer.get_overview(request).await?;
+        anyhow::Ok(overview.proposals.iter().map(|open| open.proposal_id).collect::<Vec<_>>())
+    };
+    assert_eq!(shown().await?, proposals[..1]);
+    damage(&file, intact)?;
+    assert_eq!(shown().await?, proposals[..1]);
+    assert!(cluster.log(node)?.contains(UNUSABLE), "the overview did not use the index");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_finished_day_is_indexed_paged_and_survives_damage_to_its_file() -> anyhow::Result<()> {
+    let mut cluster = start("statement-index").await?;
+    let (own, others) = settle_days(&cluster).await?;
     let node = cluster.node_ids()[0];
     let file = cluster.data_dir(node)?.join("statements").join(DAYS[0]);
     let intact = indexed(&file).await?;
@@ -87,12 +135,9 @@ async fn a_finished_day_is_indexed_paged_and_survives_damage_to_its_file() -> an
     assert_eq!(history(&own[0]).await?.steps.len(), 2, "accepted and delivered");
     assert_eq!(reason(history(&others[0]).await), "UNKNOWN_TRADE");
 
-    // The file begins with the trades of account 1, so the node notices only if it reads them there.
-    let mut damaged = intact.clone();
-    damaged[20] ^= 1;
-    fs::write(&file, damaged)?;
+    damage(&file, intact.clone())?;
     assert_eq!(statement(&firm, 0).await?.0, own);
-    assert!(cluster.log(node)?.contains("a file of the statement index is unusable"));
+    assert!(cluster.log(node)?.contains(UNUSABLE));
     cluster.stop(node).await?;
     cluster.restart(node).await?;
     assert_eq!(indexed(&file).await?, intact);

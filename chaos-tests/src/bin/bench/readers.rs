@@ -35,6 +35,8 @@ const FIRMS: u64 = 4_000;
 const READING_FIRMS: u64 = 50;
 const QUERY_KINDS: u64 = 4;
 const EXCHANGE_CALLERS: usize = 16;
+/// How many statements for a year are timed on each cluster.
+const STATEMENTS: usize = 101;
 
 /// The results of the benchmark. Times are medians over the rounds.
 #[derive(Clone, Debug, Serialize)]
@@ -60,10 +62,9 @@ pub(crate) async fn run(out: &Path, smoke: bool) -> anyhow::Result<Readers> {
     let today = dates.pop().context("no days")?;
 
     let (small, _) = settle_year(out, &dates, trades_a_day[0]).await?;
-    let small_ms = year_statement_ms(&small, days).await?;
-    small.stop().await?;
     let (bed, market) = settle_year(out, &dates, trades_a_day[1]).await?;
-    let statement_ms = [small_ms, year_statement_ms(&bed, days).await?];
+    let statement_ms = year_statements_ms([&small, &bed], days).await?;
+    small.stop().await?;
 
     bed.registry.open_day(open_day(&today)).await?;
     let leader = bed.cluster.leader().await?;
@@ -101,7 +102,7 @@ async fn settle_year(
     dates: &[String],
     trades_a_day: u64,
 ) -> anyhow::Result<(Bed, Market)> {
-    let bed = Bed::start(out, "readers", DISTANCE).await?;
+    let bed = Bed::start(out, &format!("readers-{trades_a_day}"), DISTANCE).await?;
     let market = Market::take_over(&bed.officers()?, FIRMS, TONNES_EACH, CASH_FEN_EACH).await?;
     for (day, date) in (0..).zip(dates) {
         let mut trades = market.trades(date, 1 + day * trades_a_day, trades_a_day)?;
@@ -128,19 +129,24 @@ fn year_of(account_id: u64) -> GetPeriodStatementRequest {
     GetPeriodStatementRequest { account_id, page_size: 1_000, ..Default::default() }
 }
 
-async fn year_statement_ms(bed: &Bed, days: usize) -> anyhow::Result<f64> {
-    let firm = reader(bed, 1, bed.cluster.leader().await?.node_id)?;
-    let mut times = Vec::new();
-    for _ in 0..21 {
-        let began = Instant::now();
-        let page = firm.get_period_statement(year_of(1)).await?;
-        times.push(began.elapsed());
-        ensure!(
-            page.closing.is_some() && page.entries.len() > 2 * days,
-            "the statement is incomplete"
-        );
+/// Returns the median time of firm 1's statement on each cluster. The clusters take turns, so that
+/// a change in the machine's speed affects both.
+async fn year_statements_ms(beds: [&Bed; 2], days: usize) -> anyhow::Result<[f64; 2]> {
+    let mut firms = Vec::new();
+    for bed in beds {
+        firms.push(reader(bed, 1, bed.cluster.leader().await?.node_id)?);
     }
-    Ok(percentile_ms(&mut times, 0.5))
+    let mut times = [Vec::new(), Vec::new()];
+    for _ in 0..STATEMENTS {
+        for (firm, times) in firms.iter().zip(&mut times) {
+            let began = Instant::now();
+            let page = firm.get_period_statement(year_of(1)).await?;
+            times.push(began.elapsed());
+            let is_complete = page.closing.is_some() && page.entries.len() > 2 * days;
+            ensure!(is_complete, "the statement is incomplete");
+        }
+    }
+    Ok(times.map(|mut times| percentile_ms(&mut times, 0.5)))
 }
 
 struct Load<'a> {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use crate::settlement::day::{Day, Slot};
-use crate::settlement::trades::DayTrades;
+use crate::settlement::trades::{Away, DayTrades};
 use crate::types::AccountId;
 
 /// One day's net sales and turnover for each account and vintage, sorted by account and then by
@@ -74,10 +74,12 @@ impl Day {
                 let own = trades.by_account.of(account).iter().filter_map(|at| self.slot(*at));
                 NetSales::of(own).sum(account, part)
             }
-            DayTrades::Away(away) => {
-                let all = || NetSales::of(self.whole().trades.slots.iter());
-                away.sales.get_or_init(all).sum(account, part)
-            }
+            DayTrades::Away(away) => self.evicted_sales(away).sum(account, part),
         }
+    }
+
+    /// Returns every account's sales on this evicted day. The first call reads the day's trades.
+    pub(crate) fn evicted_sales<'a>(&self, away: &'a Away) -> &'a NetSales {
+        away.sales.get_or_init(|| NetSales::of(self.whole().trades.slots.iter()))
     }
 }

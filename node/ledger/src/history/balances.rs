@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use super::days::{Days, Pending, SettlementEventFinder, SubjectEvents};
 use super::legs::{legs, own};
-use super::{OwnTrades, Source, index_open_day};
+use super::{OwnTrades, Source, index_day};
 use crate::holder::account::overflow;
 use crate::journal::{CashPosition, Position, Posting, Subject};
 use crate::ledger::Ledger;
@@ -112,7 +112,9 @@ impl Ledger {
 
 impl Present {
     pub(super) fn read<S: Source>(source: &S, account: AccountId) -> Result<Self, S::Error> {
-        index_open_day(source);
+        if let Some(latest) = source.ledger(|ledger| ledger.days.keys().next_back().copied()) {
+            index_day(source, latest);
+        }
         let read = source.ledger(|ledger| {
             let last_day = ledger.days.values().next_back();
             let last_trades = last_day.map(|day| day.whole().trades_of(account));

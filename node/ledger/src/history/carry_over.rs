@@ -3,10 +3,11 @@
 use super::balances::Present;
 use super::days::{Days, SettlementEventFinder, every};
 use super::legs::{legs, own};
-use super::{Edge, End, Moment, Source, balances_at, through};
+use super::{Edge, End, Moment, Source, balances_at, read_evicted, through};
 use crate::calendar::beijing_day_end;
 use crate::compliance::CarryOverStanding;
 use crate::journal::{EventKind, Position, Posting, Subject};
+use crate::settlement::day_store::EvictedDay;
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 /// Returns the same result as [`crate::Ledger::carry_over_standing`]. It first loads and sums any
@@ -29,8 +30,7 @@ pub fn carry_over_standing<S: Source>(
         days.map(|(date, _)| *date).collect()
     });
     for date in dates {
-        let summed = source.ledger(|ledger| ledger.evicted_day(date)).map(|day| day.sum_sales());
-        summed.transpose().map_err(|corrupt| source.damaged(corrupt.to_string()))?;
+        read_evicted(source, date, EvictedDay::sum_sales)?;
     }
     Ok(source.ledger(|ledger| ledger.carry_over_standing(account, to))?)
 }

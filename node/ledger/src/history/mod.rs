@@ -17,18 +17,19 @@ mod moment;
 mod statement;
 mod trade;
 
+use crate::encoding::codec::CorruptRecord;
 use crate::journal::{Event, Subject};
 use crate::ledger::Ledger;
 use crate::query::views::TradeRecord;
 use crate::rejection::Rejection;
-use crate::settlement::day_store::{DayVersion, FetchedDay};
+use crate::settlement::day_store::{DayVersion, EvictedDay, FetchedDay};
 use crate::types::{AccountId, Date};
 
 pub use balances::{AccountBalances, balances_at};
 pub use carry_over::{carry_over_standing, held_for_carry_over};
 pub use entries::{About, AccountEntry, EntryPage, EntryPlace, entries_after};
 pub use moment::{Edge, End, Moment, through};
-pub use statement::{OwnTrades, index_open_day};
+pub use statement::{OwnTrades, index_day};
 pub use trade::{TradeStep, own_trade_steps, trade_events, trade_steps};
 
 /// Gives historical queries access to a ledger and its events. New log entries may be applied
@@ -90,6 +91,15 @@ pub trait Source {
 /// Loads a day if it was evicted to disk. Hold the result while the ledger is locked, so that the
 /// ledger does not read the disk.
 fn fetch<S: Source>(source: &S, date: Date) -> Result<Option<FetchedDay>, S::Error> {
-    let fetched = source.ledger(|ledger| ledger.evicted_day(date)).map(|day| day.fetch());
-    fetched.transpose().map_err(|corrupt| source.damaged(corrupt.to_string()))
+    read_evicted(source, date, EvictedDay::fetch)
+}
+
+/// Calls `read` while the ledger is unlocked, if the day was evicted to disk.
+fn read_evicted<S: Source, T>(
+    source: &S,
+    date: Date,
+    read: impl FnOnce(&EvictedDay) -> Result<T, CorruptRecord>,
+) -> Result<Option<T>, S::Error> {
+    let day = source.ledger(|ledger| ledger.evicted_day(date));
+    day.as_ref().map(read).transpose().map_err(|corrupt| source.damaged(corrupt.to_string()))
 }

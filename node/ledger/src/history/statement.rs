@@ -51,11 +51,11 @@ impl Ledger {
     }
 }
 
-/// Brings the open day's index by account up to date in short steps. Otherwise the first query after
-/// millions of new trades would index all of them while the ledger is locked.
-pub fn index_open_day<S: Source>(source: &S) {
+/// Brings a day's index by account up to date in short steps, if the day is still open. Otherwise
+/// the first query after millions of new trades would index all of them while the ledger is locked.
+pub fn index_day<S: Source>(source: &S, date: Date) {
     let is_complete = |ledger: &Ledger| {
-        let open = ledger.days.values().next_back().filter(|day| day.clearing.is_none());
+        let open = ledger.days.get(&date).filter(|day| day.clearing.is_none());
         open.is_none_or(|day| {
             day.trades.by_account_so_far.extend(&day.trades.slots, TRADES_PER_LOCK)
         })

@@ -197,7 +197,9 @@ impl EvictedDay {
     /// Computes every account's net sales, which the ledger then keeps.
     pub(crate) fn sum_sales(&self) -> Result<(), CorruptRecord> {
         let _held = self.fetch()?;
-        self.day.turnover(AccountId(0));
+        if let DayTrades::Away(away) = &self.day.trades {
+            self.day.evicted_sales(away);
+        }
         Ok(())
     }
 }

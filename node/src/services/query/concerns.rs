@@ -1,6 +1,7 @@
 //! Finds the open proposals whose content concerns an account.
 
 use prost::Message as _;
+use registry_ledger::history::OwnTrades;
 use registry_ledger::{
     AccountId, Date, EntryFilter, FreezeId, Ledger, PledgeId, Proposal, ProposalId, ProvinceCode,
     TradeNumber,
@@ -9,7 +10,9 @@ use registry_proto::registry as proto;
 use registry_proto::registry::ControlledCommand;
 use registry_proto::registry::controlled_command::Command;
 use registry_proto::registry::freeze_target::Target;
+use tonic::Status;
 
+use super::LiveHistory;
 use crate::operations::account_named;
 use crate::services::encode;
 
@@ -19,49 +22,107 @@ const PROPOSALS: usize = 1_000;
 /// proposals are imports of opening balances, which concern no existing account.
 const BYTES: usize = 1 << 20;
 
-/// Returns the open proposals about the account, and whether the scan stopped at a limit.
-pub(super) fn proposals(
-    ledger: &Ledger,
-    account: AccountId,
-) -> (Vec<proto::PendingProposal>, bool) {
-    let (mut found, mut bytes) = (Vec::new(), 0_usize);
-    for (looked_at, open) in ledger.proposals_after(ProposalId(0)).enumerate() {
-        bytes = bytes.saturating_add(open.content.len());
-        if looked_at >= PROPOSALS || bytes > BYTES {
-            return (found, true);
-        }
-        if open.expires_at > ledger.ledger_time() && concerns(ledger, open, account) {
-            found.push(proto::PendingProposal {
-                proposal_id: open.id.0,
-                maker: open.maker.clone(),
-                expires_at_ms: open.expires_at.0,
-                content_sha256: encode::digest(open.content_sha256),
-            });
-        }
-    }
-    (found, false)
+/// The open proposals that may concern an account.
+#[derive(Default)]
+pub(super) struct Candidates {
+    /// Each proposal, and the trade on disk that decides whether it concerns the account.
+    proposals: Vec<(proto::PendingProposal, Option<EvictedTrade>)>,
+    /// Whether the scan stopped at a limit.
+    pub(super) is_cut: bool,
 }
 
-fn concerns(ledger: &Ledger, open: &Proposal, account: AccountId) -> bool {
+/// A trade of a finished day, and the place where the account's trades of that day are stored.
+struct EvictedTrade {
+    number: TradeNumber,
+    own_trades: OwnTrades,
+}
+
+impl Candidates {
+    /// Scans the open proposals. It never reads the disk, because the ledger is locked.
+    pub(super) fn scan(ledger: &Ledger, account: AccountId) -> Self {
+        let (mut found, mut bytes) = (Self::default(), 0_usize);
+        for (looked_at, open) in ledger.proposals_after(ProposalId(0)).enumerate() {
+            bytes = bytes.saturating_add(open.content.len());
+            if looked_at >= PROPOSALS || bytes > BYTES {
+                return Self { is_cut: true, ..found };
+            }
+            if open.expires_at <= ledger.ledger_time() {
+                continue;
+            }
+            // Decoding cannot fail, because the content was validated before it was proposed.
+            let command = ControlledCommand::decode(&open.content[..]).ok().and_then(|c| c.command);
+            let evicted = command.as_ref().and_then(|it| evicted_trade(ledger, it, account));
+            if evicted.is_some() || concerns(ledger, command, account) {
+                found.proposals.push((pending(open), evicted));
+            }
+        }
+        found
+    }
+
+    /// Returns the proposals that concern the account. Call this after unlocking the ledger.
+    pub(super) async fn confirm(
+        self,
+        history: LiveHistory,
+    ) -> Result<Vec<proto::PendingProposal>, Status> {
+        if self.proposals.iter().all(|(_, evicted)| evicted.is_none()) {
+            return Ok(self.proposals.into_iter().map(|(proposal, _)| proposal).collect());
+        }
+        let read = move |source: &LiveHistory| {
+            let mut confirmed = Vec::new();
+            for (proposal, evicted) in self.proposals {
+                if let Some(EvictedTrade { number, own_trades }) = evicted
+                    && own_trades.read(source)?.iter().all(|own| own.trade.number != number)
+                {
+                    continue;
+                }
+                confirmed.push(proposal);
+            }
+            Ok(confirmed)
+        };
+        history.read(read).await
+    }
+}
+
+fn pending(open: &Proposal) -> proto::PendingProposal {
+    proto::PendingProposal {
+        proposal_id: open.id.0,
+        maker: open.maker.clone(),
+        expires_at_ms: open.expires_at.0,
+        content_sha256: encode::digest(open.content_sha256),
+    }
+}
+
+/// Returns the day and number of the trade that a command refers to.
+fn trade_named(command: &Command) -> Option<(Date, TradeNumber)> {
+    let (date, number) = match command {
+        Command::ReserveUse(cover) => (&cover.date, cover.trade_number),
+        Command::TradeReversal(order) => (&order.date, order.trade_number),
+        _ => return None,
+    };
+    Some((Date::parse(date)?, TradeNumber(number)))
+}
+
+fn evicted_trade(ledger: &Ledger, command: &Command, account: AccountId) -> Option<EvictedTrade> {
+    let (date, number) = trade_named(command)?;
+    ledger.evicted_day(date)?;
+    Some(EvictedTrade { number, own_trades: ledger.own_trades(date, account) })
+}
+
+fn concerns(ledger: &Ledger, command: Option<Command>, account: AccountId) -> bool {
     let named = |id: u64| id == u64::from(account.0);
     let pledged = |id: u64| {
         ledger.pledge_parties(PledgeId(id)).is_some_and(|pledge| pledge.pledgor == account)
     };
     let frozen = |id: u64| ledger.freeze(FreezeId(id)).is_some_and(|it| it.account == account);
-    let traded = |date: &str, number: u64| {
-        let trade = Date::parse(date).and_then(|date| ledger.trade(date, TradeNumber(number)));
-        trade.is_some_and(|it| [it.trade.buyer, it.trade.seller].contains(&account))
-    };
-    // Decoding cannot fail, because the content was validated before it was proposed.
-    let command = ControlledCommand::decode(&open.content[..]).ok().and_then(|c| c.command);
+    if let Some((date, number)) = command.as_ref().and_then(trade_named) {
+        let trade = ledger.trade(date, number);
+        return trade.is_some_and(|it| [it.trade.buyer, it.trade.seller].contains(&account));
+    }
     if let Some(id) = command.as_ref().and_then(account_named) {
         return named(id);
     }
-    // The remaining commands name the account in other fields, or refer to its trades, pledges or
-    // freezes.
+    // The remaining commands name the account in other fields, or refer to its pledges or freezes.
     match command {
-        Some(Command::ReserveUse(cover)) => traded(&cover.date, cover.trade_number),
-        Some(Command::TradeReversal(order)) => traded(&order.date, order.trade_number),
         Some(Command::PledgeActivation(asked)) => pledged(asked.pledge_id),
         Some(Command::PledgeEnforcement(asked)) => pledged(asked.pledge_id),
         Some(Command::CourtRelease(asked)) => pledged(asked.pledge_id),

@@ -26,6 +26,7 @@ use registry_proto::registry::{
 };
 use tonic::{Request, Response, Status};
 
+use self::concerns::Candidates;
 use crate::decode::fields;
 use crate::security::{Caller, Scope};
 use crate::services::encode;
@@ -73,26 +74,8 @@ impl QueryService for Queries {
         let caller = Caller::of_account_at_bank(request.extensions(), account, bank)?;
         // A firm must not learn of a proposed freeze from its own overview.
         let sees_proposals = caller.scope == Scope::All;
-        let (stamp, reply) = self
-            .0
-            .read(message.consistency, |ledger| {
-                let asked = asked(ledger, account, bank)?;
-                let found = ledger.overview(asked.account);
-                let found = found.ok_or_else(|| unknown_account(asked.account))?;
-                let mut reply = encode_history::overview(ledger, &found, asked.bank);
-                encumbered::add(ledger, asked.account, asked.bank, &mut reply);
-                if asked.bank.is_none() {
-                    reply.account = Some(holder::account(ledger, &found.account));
-                    waiting::add(ledger, asked.account, &mut reply);
-                }
-                if sees_proposals {
-                    (reply.proposals, reply.proposals_cut) =
-                        concerns::proposals(ledger, asked.account);
-                }
-                Ok(reply)
-            })
-            .await?;
-        Ok(Response::new(GetOverviewReply { stamp: Some(stamp), ..reply }))
+        let answer = |basis| self.overview(basis, account, bank, sees_proposals);
+        self.0.answer(message.consistency, answer).await.map(Response::new)
     }
 
     async fn get_balances_at(
@@ -215,6 +198,33 @@ impl QueryService for Queries {
 }
 
 impl Queries {
+    async fn overview(
+        &self,
+        basis: Basis,
+        account_id: u64,
+        bank: u32,
+        sees_proposals: bool,
+    ) -> Result<GetOverviewReply, Status> {
+        let look = |ledger: &Ledger| {
+            let asked = asked(ledger, account_id, bank)?;
+            let found = ledger.overview(asked.account);
+            let found = found.ok_or_else(|| unknown_account(asked.account))?;
+            let mut reply = encode_history::overview(ledger, &found, asked.bank);
+            encumbered::add(ledger, asked.account, asked.bank, &mut reply);
+            if asked.bank.is_none() {
+                reply.account = Some(holder::account(ledger, &found.account));
+                waiting::add(ledger, asked.account, &mut reply);
+            }
+            Ok((reply, sees_proposals.then(|| Candidates::scan(ledger, asked.account))))
+        };
+        let (stamp, (mut reply, candidates)) = self.0.look(basis, look).await?;
+        if let Some(candidates) = candidates {
+            reply.proposals_cut = candidates.is_cut;
+            reply.proposals = candidates.confirm(LiveHistory::of(&self.0, basis)).await?;
+        }
+        Ok(GetOverviewReply { stamp: Some(stamp), ..reply })
+    }
+
     async fn balances_at(
         &self,
         basis: Basis,

@@ -47,7 +47,7 @@ async fn auctions_of(
         return Ok(proto::ListAuctionsReply { stamp: Some(stamp), auctions: Vec::new() });
     };
     let read = move |source: &LiveHistory| {
-        history::index_open_day(source);
+        history::index_day(source, date);
         let (stamp, notices) = source.stamped(|ledger| {
             let with_trades = |(number, notice): (u32, &AuctionNotice)| {
                 (number, notice.clone(), ledger.own_trades(date, notice.applicant))

@@ -44,7 +44,7 @@ async fn page(
     let (_, (date, account)) = gateway.look(basis, validate).await?;
     let after = request.after_sequence;
     let read = move |source: &LiveHistory| {
-        history::index_open_day(source);
+        history::index_day(source, date);
         let (stamp, trades) = source.stamped(|ledger| ledger.own_trades(date, account));
         let mut statement = Statement::of(date, account, trades.read(source)?);
         statement.lines.retain(|line| line.sequence > after);
