@@ -21,7 +21,6 @@ use crate::settlement::settle;
 use crate::settlement::submit::{self, SubmitOptions, SubmitReport};
 use crate::transport::calls::{role_client, write_calls};
 use crate::transport::connect::Connector;
-use registry_core::ids::new_request_id;
 
 /// Client for calls made with the exchange's identity.
 #[derive(Clone, Debug)]
@@ -69,11 +68,8 @@ impl ExchangeClient {
     /// Any [`ClientError`]. `Unknown` contains the request id to retry with.
     pub async fn settle_trade(
         &self,
-        mut request: SettleTradeRequest,
+        request: SettleTradeRequest,
     ) -> Result<SettleTradeReply, ClientError> {
-        if request.request_id.is_empty() {
-            request.request_id = new_request_id()?;
-        }
         settle::settle_trade(&self.connector, request).await
     }
 

@@ -3,13 +3,17 @@
 
 use futures::future::BoxFuture;
 use prost::Message as _;
+use prost::bytes::Bytes;
 use registry_proto::registry::settle_trades_reply::Outcome;
 use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{SettleTradeReply, SettleTradeRequest, SettleTradesReply};
+use tonic::client::Grpc;
+use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Request, Status};
 
 use crate::error::ClientError;
 use crate::transport::connect::{Connector, Route};
+use crate::transport::encoded::PreEncoded;
 use crate::transport::leader::{Attempt, Call};
 use crate::transport::shared_stream::{Opened, Requests, StreamedRequest, empty, refused};
 use crate::transport::ticket::AttemptChannel;
@@ -18,18 +22,40 @@ use crate::transport::ticket::AttemptChannel;
 /// trade is under 300 bytes.
 const SHARED_BYTES: usize = 4 << 10;
 
+/// The path of the RPC `SettleTrades`.
+const SETTLE_TRADES: &str = "/registry.v1.SettlementService/SettleTrades";
+
+/// An encoded `SettleTradeRequest`.
+#[derive(Clone)]
+pub(crate) struct EncodedTrade(Bytes);
+
+impl From<EncodedTrade> for Bytes {
+    fn from(trade: EncodedTrade) -> Self {
+        trade.0
+    }
+}
+
 pub(crate) async fn settle_trade(
     connector: &Connector,
-    request: SettleTradeRequest,
+    mut request: SettleTradeRequest,
 ) -> Result<SettleTradeReply, ClientError> {
+    if request.request_id.is_empty() {
+        request.request_id = connector.request_ids().draw()?;
+    }
     // An oversized request could break the stream for every caller that shares it.
     if request.encoded_len() > SHARED_BYTES {
         return Box::pin(settle_alone(connector, request)).await;
     }
-    let call = Call::write("settle_trade", &request.request_id);
+    let encoded = EncodedTrade(request.encode_to_vec().into());
+    let call = Call::write("settle_trade", request_id(request));
     let streams = connector.trade_streams();
-    let send = |attempt| streams.ask(attempt, request.clone());
+    let send = |attempt| streams.ask(attempt, encoded.clone());
     connector.call(call, Route::Leader, send).await
+}
+
+/// Frees the rest of the request now, so that the next request can reuse its memory.
+fn request_id(request: SettleTradeRequest) -> String {
+    request.request_id
 }
 
 /// Settles a trade with a unary call instead of the shared stream.
@@ -45,7 +71,7 @@ async fn settle_alone(
     connector.call(call, Route::Leader, send).await
 }
 
-impl StreamedRequest for SettleTradeRequest {
+impl StreamedRequest for EncodedTrade {
     type Item = SettleTradesReply;
     type Reply = SettleTradeReply;
 
@@ -53,7 +79,14 @@ impl StreamedRequest for SettleTradeRequest {
         way: AttemptChannel,
         requests: Request<Requests<Self>>,
     ) -> BoxFuture<'static, Opened<Self>> {
-        Box::pin(async { SettlementServiceClient::new(way).settle_trades(requests).await })
+        Box::pin(async {
+            let mut client = Grpc::new(way);
+            // The generated clients report this failure with the same status.
+            let not_ready = |error| Status::unknown(format!("Service was not ready: {error}"));
+            client.ready().await.map_err(not_ready)?;
+            let path = PathAndQuery::from_static(SETTLE_TRADES);
+            client.streaming(requests, path, PreEncoded::default()).await
+        })
     }
 
     fn reply(item: SettleTradesReply) -> Result<SettleTradeReply, Status> {

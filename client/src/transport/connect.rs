@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
-use registry_proto::registry::SettleTradeRequest;
 use rustls::client::Resumption;
 use tonic::codegen::http::Uri;
 use tonic::metadata::{Ascii, MetadataValue};
@@ -14,7 +13,9 @@ use tonic::transport::{Channel, Endpoint};
 use crate::error::ClientError;
 use crate::identity::{Credentials, Identity};
 use crate::query::verify::Verifications;
+use crate::settlement::settle::EncodedTrade;
 use crate::transport::hedge::SlowNodes;
+use crate::transport::request_ids::RequestIds;
 use crate::transport::shared_stream::SharedStreams;
 use registry_core::dial::{Dialler, NodeConnector};
 
@@ -127,7 +128,8 @@ struct Shared {
     hanging: SlowNodes,
     leader: AtomicUsize,
     reader: AtomicUsize,
-    trade_streams: SharedStreams<SettleTradeRequest>,
+    trade_streams: SharedStreams<EncodedTrade>,
+    request_ids: RequestIds,
     verifications: Verifications,
     /// The highest recovery epoch seen in a response.
     recovery_epoch: AtomicU64,
@@ -138,7 +140,7 @@ struct Shared {
 #[derive(Debug)]
 struct Node {
     address: String,
-    channel: Channel,
+    channel: Arc<Channel>,
 }
 
 /// Which node a call should go to.
@@ -167,6 +169,7 @@ impl Connector {
             hanging: SlowNodes::default(),
             leader: AtomicUsize::new(0),
             trade_streams: SharedStreams::default(),
+            request_ids: RequestIds::default(),
             verifications: Verifications::default(),
             reader: AtomicUsize::new(0),
             recovery_epoch: AtomicU64::new(0),
@@ -325,8 +328,12 @@ impl Connector {
         &self.shared.hanging
     }
 
-    pub(crate) fn trade_streams(&self) -> &SharedStreams<SettleTradeRequest> {
+    pub(crate) fn trade_streams(&self) -> &SharedStreams<EncodedTrade> {
         &self.shared.trade_streams
+    }
+
+    pub(crate) fn request_ids(&self) -> &RequestIds {
+        &self.shared.request_ids
     }
 
     pub(crate) fn verifications(&self) -> &Verifications {
@@ -346,7 +353,7 @@ impl Connector {
     }
 
     /// Returns the node to use for the next attempt.
-    pub(crate) fn pick(&self, route: Route) -> (usize, Channel) {
+    pub(crate) fn pick(&self, route: Route) -> (usize, Arc<Channel>) {
         let guess = self.shared.guess(route).load(Ordering::Relaxed);
         self.nodes(|nodes| {
             let guess = guess % nodes.len();
@@ -366,7 +373,7 @@ impl Connector {
     }
 
     /// Returns the node to send a hedged read to when `node` is slow.
-    pub(crate) fn beside(&self, node: usize) -> Option<(usize, Channel)> {
+    pub(crate) fn beside(&self, node: usize) -> Option<(usize, Arc<Channel>)> {
         self.nodes(|nodes| {
             let other = self.shared.hanging.after(node, nodes.len());
             (other != node).then(|| (other, nodes[other].channel.clone()))
@@ -379,8 +386,8 @@ impl Connector {
             nodes.iter().find(|node| node.address == address).map(|node| node.channel.clone())
         });
         match known {
-            Some(channel) => Ok(channel),
-            None => Ok(self.shared.open(address)?.channel),
+            Some(channel) => Ok(Arc::unwrap_or_clone(channel)),
+            None => Ok(Arc::unwrap_or_clone(self.shared.open(address)?.channel)),
         }
     }
 
@@ -466,7 +473,7 @@ impl Shared {
             endpoint = endpoint.origin(origin.map_err(|error| setup(&error))?);
         }
         let connector = NodeConnector::new(self.dialler.clone(), tls, self.connect_timeout);
-        let channel = endpoint.connect_with_connector_lazy(connector);
+        let channel = Arc::new(endpoint.connect_with_connector_lazy(connector));
         Ok(Node { address: address.to_owned(), channel })
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::future::Future;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -47,8 +47,8 @@ impl Call {
         Self { is_idempotent: true, ..Self::read(name) }
     }
 
-    pub(crate) fn write(name: &'static str, request_id: &str) -> Self {
-        Self { request_id: Some(request_id.to_owned()), ..Self::read(name) }
+    pub(crate) fn write(name: &'static str, request_id: impl Into<String>) -> Self {
+        Self { request_id: Some(request_id.into()), ..Self::read(name) }
     }
 
     /// A write without a request id. It is not retried once it may have been applied, because a
@@ -186,7 +186,7 @@ impl<'a> Attempts<'a> {
         self.deadline.saturating_duration_since(Instant::now())
     }
 
-    fn at(&self, (node, channel): (usize, Channel)) -> Attempt {
+    fn at(&self, (node, channel): (usize, Arc<Channel>)) -> Attempt {
         // A call that is not retried gets all the remaining time.
         let longest = if self.call.once { Duration::MAX } else { self.connector.attempt_timeout() };
         let timeout = self.left().min(longest);

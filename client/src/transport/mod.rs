@@ -2,6 +2,7 @@
 
 pub(crate) mod calls;
 pub(crate) mod connect;
+pub(crate) mod encoded;
 #[cfg(test)]
 pub(crate) mod fake_node;
 #[cfg(test)]
@@ -10,6 +11,7 @@ pub(crate) mod hedge;
 pub(crate) mod leader;
 #[cfg(test)]
 mod leader_tests;
+pub(crate) mod request_ids;
 pub(crate) mod retry;
 pub(crate) mod shared_stream;
 #[cfg(test)]

@@ -43,13 +43,20 @@ impl Ticket {
 /// A channel for one attempt.
 #[derive(Clone, Debug)]
 pub(crate) struct AttemptChannel {
-    channel: Channel,
+    shared: Arc<Channel>,
+    /// This attempt's own clone of the channel. Cloning a channel allocates memory, and an attempt
+    /// on a shared stream never uses its channel, so the clone is made on first use.
+    own: Option<Box<Channel>>,
     ticket: Ticket,
 }
 
 impl AttemptChannel {
-    pub(crate) fn new(channel: Channel) -> Self {
-        Self { channel, ticket: Ticket::default() }
+    pub(crate) fn new(shared: Arc<Channel>) -> Self {
+        Self { shared, own: None, ticket: Ticket::default() }
+    }
+
+    fn channel(&mut self) -> &mut Channel {
+        self.own.get_or_insert_with(|| Box::new(Channel::clone(&self.shared)))
     }
 
     pub(crate) fn ticket(&self) -> &Ticket {
@@ -58,7 +65,7 @@ impl AttemptChannel {
 
     /// Returns the same channel with a new ticket, for a stream that outlives this attempt.
     pub(crate) fn apart(&self) -> Self {
-        Self::new(self.channel.clone())
+        Self::new(Arc::clone(&self.shared))
     }
 }
 
@@ -68,12 +75,12 @@ impl Service<http::Request<Body>> for AttemptChannel {
     type Future = <Channel as Service<http::Request<Body>>>::Future;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
-        self.channel.poll_ready(context)
+        self.channel().poll_ready(context)
     }
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
         let ticket = self.ticket.clone();
-        self.channel.call(request.map(|message| Body::new(Message { message, ticket })))
+        self.channel().call(request.map(|message| Body::new(Message { message, ticket })))
     }
 }
 
