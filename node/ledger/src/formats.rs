@@ -27,6 +27,16 @@ impl TradesHasher {
         self.0.update(trade_bytes(trade));
     }
 
+    /// Adds the next trades, like [`Self::add`]. Hashing many blocks in one call is faster.
+    pub(crate) fn add_all(&mut self, trades: &[Trade]) {
+        const TRADES_PER_CALL: usize = 64;
+        let mut encoded = [[0; TRADE_BYTES]; TRADES_PER_CALL];
+        for some in trades.chunks(TRADES_PER_CALL) {
+            encoded.iter_mut().zip(some).for_each(|(bytes, trade)| *bytes = trade_bytes(trade));
+            self.0.update(encoded.get(..some.len()).unwrap_or_default().as_flattened());
+        }
+    }
+
     /// Returns the hash of the day's trades. The exchange's manifest must state the same hash.
     #[must_use]
     pub fn finish(self) -> [u8; 32] {

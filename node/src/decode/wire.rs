@@ -116,17 +116,25 @@ fn behind<'a, const N: usize>(key: &[u8; N], bytes: &'a [u8]) -> Option<&'a [u8]
 /// branch predictor learns each field's length separately.
 #[inline(always)]
 fn shortest(bytes: &[u8]) -> Option<(u64, &[u8])> {
-    const MOST: usize = 9;
-    // Most numbers fit in one byte.
-    if let [number @ 1..0x80, rest @ ..] = bytes {
-        return Some(((*number).into(), rest));
+    const MAX_BYTES: usize = 9;
+    let low = |byte: u8| u64::from(byte & 0x7f);
+    // Most numbers have at most three bytes. A last byte of 0 would not be minimal.
+    match *bytes {
+        [a @ 1..0x80, ref rest @ ..] => return Some((low(a), rest)),
+        [a @ 0x80..=0xff, b @ 1..0x80, ref rest @ ..] => return Some((low(a) | low(b) << 7, rest)),
+        [a @ 0x80..=0xff, b @ 0x80..=0xff, c @ 1..0x80, ref rest @ ..] => {
+            return Some((low(a) | low(b) << 7 | low(c) << 14, rest));
+        }
+        _ => {}
     }
-    let mut number = 0;
-    for (place, byte) in bytes.iter().take(MOST).enumerate() {
-        number |= u64::from(byte & 0x7f) << (7 * place);
-        if *byte < 0x80 {
-            let is_shortest = *byte > 0;
-            return is_shortest.then(|| (number, &bytes[place + 1..]));
+    // This loop uses no iterator or closure, because the compiler did not inline them here.
+    let (mut number, mut place) = (0, 0);
+    while place < MAX_BYTES && place < bytes.len() {
+        let byte = bytes[place];
+        number |= low(byte) << (7 * place);
+        place += 1;
+        if byte < 0x80 {
+            return if byte == 0 { None } else { Some((number, &bytes[place..])) };
         }
     }
     None

@@ -51,7 +51,12 @@ impl<T> Segmented<T> {
     /// Iterates over the items in an index range, stopping at the end of the list.
     pub(crate) fn range(&self, places: Range<usize>) -> impl Iterator<Item = &T> + Clone {
         let end = places.end.min(self.length);
-        (places.start..end).filter_map(|at| self.get(at))
+        let segments = self.segments.iter().enumerate().take(end.div_ceil(SEGMENT));
+        segments.skip(places.start / SEGMENT).flat_map(move |(number, segment)| {
+            let first = number.saturating_mul(SEGMENT);
+            let to = end.saturating_sub(first).min(segment.len());
+            segment.get(places.start.saturating_sub(first)..to).unwrap_or_default()
+        })
     }
 }
 

@@ -74,7 +74,7 @@ impl Ledger {
     ///
     /// Use this instead of `check_outflow` where a blocked movement is held or skipped, and the
     /// command is not rejected.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn blocker(&self, outflow: Outflow) -> Option<Blocker> {
         self.blocker_at(Stage::Execution, outflow)
     }
@@ -85,7 +85,9 @@ impl Ledger {
 
     /// Returns the first account condition, such as a freeze or a debt, that blocks this outflow at
     /// this stage according to the outflow table. Every outflow check calls this function.
-    #[inline]
+    ///
+    /// It is inlined, so that the checks of every trade are compiled for their own rows of the table.
+    #[inline(always)]
     fn blocker_at(&self, stage: Stage, outflow: Outflow) -> Option<Blocker> {
         let Outflow { account, purpose, asset } = outflow;
         let rules_version = self.rules_version();

@@ -9,7 +9,6 @@ use crate::ledger::Ledger;
 use crate::records::load::corrupt;
 use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES};
 use crate::records::{FORMAT, RecordKey, STATUSES_PER_RECORD, record};
-use crate::settlement::chunk::stored_index;
 use crate::settlement::day::{Batch, ChunkMark, Day, Slot};
 use crate::settlement::trades::{Away, DayTrades, Trades};
 use crate::types::{
@@ -157,6 +156,7 @@ fn write_statuses(writer: &mut Writer, day: &Day, page: u32) -> Option<()> {
     let end = first.saturating_add(usize::try_from(STATUSES_PER_RECORD).ok()?);
     day.trades.slots.get(first)?;
     writer.u8(FORMAT);
+    writer.reserve(end.saturating_sub(first));
     day.trades.slots.range(first..end).for_each(|slot| writer.u8(status_number(slot.status)));
     Some(())
 }
@@ -222,7 +222,7 @@ fn load_batch(day: &mut Day, first: u32, value: &[u8]) -> Result<(), Problem> {
         if kept.numbers.place(trade.number, &kept.slots).is_some() {
             return Err(format!("trade {} comes twice", trade.number.0));
         }
-        kept.numbers.insert(trade.number, stored_index(kept.slots.len()), immediate);
+        kept.numbers.insert(trade.number, &kept.slots, immediate);
         kept.slots.push(Slot { trade, status: TradeStatus::Accepted, immediate });
     }
     Ok(())

@@ -114,7 +114,7 @@ impl Ledger {
         trades.append(&chunk.trades, TradeStatus::Accepted, false);
         trades.chunks.push(mark);
         if let Some(hasher) = &mut trades.hasher {
-            chunk.trades.iter().for_each(|trade| hasher.add(trade));
+            hasher.add_all(&chunk.trades);
         }
         let trades_sha256 = trades.hasher.clone().map(TradesHasher::finish).unwrap_or_default();
         self.apply_tally(chunk.date, tally, 0);
@@ -157,7 +157,7 @@ impl Trades {
         let first = self.slots.len();
         self.by_status.append(first..first.saturating_add(trades.len()), status);
         for trade in trades {
-            self.numbers.insert(trade.number, stored_index(self.slots.len()), immediate);
+            self.numbers.insert(trade.number, &self.slots, immediate);
             self.slots.push(Slot { trade: *trade, status, immediate });
         }
     }

@@ -3,15 +3,20 @@
 use std::collections::BTreeMap;
 
 use crate::collections::segmented::Segmented;
+use crate::settlement::chunk::stored_index;
 use crate::settlement::day::Slot;
 use crate::types::TradeNumber;
+
+/// A late number is inserted into a sorted list if at most this many greater numbers came before it.
+const REORDER_LIMIT: usize = 2_048;
 
 /// Finds a trade's index by its trade number.
 ///
 /// An exchange numbers its trades sequentially, so the numbers normally ascend, both among trades
 /// in chunks and among immediate trades. Each of those two groups is kept in a sorted list, where a
-/// trade costs four bytes and is appended without a search. Only a number that arrives out of order
-/// goes into a tree.
+/// trade costs four bytes and is appended without a search. Concurrent callers overtake each
+/// other, so a number that is only slightly late is inserted into the list too. Only a number that
+/// arrives much later goes into a tree.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NumberIndex {
     stream: Ascending,
@@ -42,12 +47,18 @@ impl NumberIndex {
         number > self.stream.greatest && number > self.immediate.greatest
     }
 
-    /// Adds the number of the trade at index `place`. The number must not be in the index yet.
-    pub(crate) fn insert(&mut self, number: TradeNumber, place: u32, immediate: bool) {
+    /// Adds the number of the trade that will be appended to `slots` next. The number must not be in
+    /// the index yet.
+    pub(crate) fn insert(&mut self, number: TradeNumber, slots: &Segmented<Slot>, immediate: bool) {
+        let place = stored_index(slots.len());
         let chain = if immediate { &mut self.immediate } else { &mut self.stream };
         if number > chain.greatest {
             chain.greatest = number;
             chain.places.push(place);
+        } else if let Err(at) = chain.search(number, slots)
+            && chain.places.len().saturating_sub(at) <= REORDER_LIMIT
+        {
+            chain.places.insert(at, place);
         } else {
             self.late.insert(number, place);
         }
@@ -66,11 +77,22 @@ impl Ascending {
         if number > self.greatest {
             return None;
         }
+        self.places.get(self.search(number, slots).ok()?).copied()
+    }
+
+    /// Searches like [`slice::binary_search`]. It tries the newest trades first, because they are
+    /// wanted most often and are still in the processor's cache.
+    fn search(&self, number: TradeNumber, slots: &Segmented<Slot>) -> Result<usize, usize> {
+        const NEWEST: usize = 256;
         let number_at = |place: &u32| {
             usize::try_from(*place).ok().and_then(|at| slots.get(at)).map(|slot| slot.trade.number)
         };
-        let at = self.places.binary_search_by_key(&Some(number), number_at).ok()?;
-        self.places.get(at).copied()
+        let newest = self.places.len().saturating_sub(NEWEST);
+        let is_new = self.places.get(newest).and_then(number_at) <= Some(number);
+        let first = if is_new { newest } else { 0 };
+        let places = self.places.get(first..).unwrap_or_default();
+        let shifted = |at: usize| at.saturating_add(first);
+        places.binary_search_by_key(&Some(number), number_at).map(shifted).map_err(shifted)
     }
 }
 
@@ -103,10 +125,10 @@ mod tests {
         let numbers = [5, 7, 900, 6, 8, 901, 1, 902, 3, 1_000];
         let mut index = NumberIndex::default();
         let mut slots = Segmented::default();
-        for (place, number) in (0..).zip(numbers) {
+        for number in numbers {
             let immediate = number > 800;
             assert_eq!(index.place(TradeNumber(number), &slots), None);
-            index.insert(TradeNumber(number), place, immediate);
+            index.insert(TradeNumber(number), &slots, immediate);
             slots.push(slot(number, immediate));
         }
         for (place, number) in (0..).zip(numbers) {
@@ -115,5 +137,22 @@ mod tests {
         assert_eq!(index.place(TradeNumber(4), &slots), None);
         assert!(index.is_above_all(TradeNumber(1_001)) && !index.is_above_all(TradeNumber(950)));
         assert_eq!(index.len(), numbers.len());
+    }
+
+    #[test]
+    fn only_a_number_that_is_very_late_goes_into_the_tree() {
+        // The even numbers come in order. Three odd numbers follow, each later than the last.
+        let evens = (1..=3_000).map(|half| 2 * half);
+        let numbers: Vec<u64> = evens.chain([5_991, 4_001, 3]).collect();
+        let (mut index, mut slots) = (NumberIndex::default(), Segmented::default());
+        for number in &numbers {
+            index.insert(TradeNumber(*number), &slots, true);
+            slots.push(slot(*number, true));
+        }
+        assert_eq!(index.late.keys().collect::<Vec<_>>(), [&TradeNumber(3)]);
+        for number in 1..=6_001 {
+            let found = index.place(TradeNumber(number), &slots).map(|place| place as usize);
+            assert_eq!(found, numbers.iter().position(|it| *it == number), "{number}");
+        }
     }
 }
