@@ -1,7 +1,7 @@
-//! Detects whether RocksDB tables can be written with direct I/O, bypassing the page cache.
+//! Direct I/O for RocksDB tables, which bypasses the page cache.
 
 use std::fs::{self, OpenOptions};
-use std::io::Write as _;
+use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
@@ -18,6 +18,29 @@ struct Block([u8; 4096]);
 /// cache.
 pub(super) fn use_where_possible(options: &mut Options, folder: &Path) {
     options.set_use_direct_io_for_flush_and_compaction(is_possible(folder));
+}
+
+/// Passes a file's content to `take` in pieces, and returns its length.
+///
+/// # Errors
+/// Fails if the file cannot be read, which includes file systems without direct I/O.
+pub(super) fn read_all(path: &Path, mut take: impl FnMut(&[u8])) -> io::Result<u64> {
+    const PIECE_BYTES: usize = 1 << 20;
+    let mut file = OpenOptions::new().read(true).custom_flags(libc::O_DIRECT).open(path)?;
+    let mut memory = vec![0; PIECE_BYTES + align_of::<Block>()];
+    let start = memory.as_ptr().addr().wrapping_neg() % align_of::<Block>();
+    let piece = &mut memory[start..start + PIECE_BYTES];
+    let (length, mut done) = (file.metadata()?.len(), 0);
+    // Do not read again at the end, because a direct read must begin at an aligned offset.
+    while done < length {
+        let read = file.read(piece)?;
+        if read == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        take(&piece[..read]);
+        done += read as u64;
+    }
+    Ok(done)
 }
 
 fn is_possible(folder: &Path) -> bool {
@@ -41,7 +64,10 @@ fn is_possible(folder: &Path) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use sha2::{Digest as _, Sha256};
+
     use super::*;
+    use crate::storage::snapshot::{DIRECT_READ_BYTES, sync_and_hash};
 
     #[test]
     fn the_probe_leaves_nothing_and_a_folder_that_cannot_be_is_no_reason_to_fail() {
@@ -54,5 +80,19 @@ mod tests {
         assert!(!is_possible(&file.join("ledger")));
         // The `/proc` file system cannot hold ordinary files.
         assert!(!is_possible(Path::new("/proc/self")));
+    }
+
+    #[test]
+    fn a_large_file_that_ends_inside_a_block_is_hashed_completely() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let path = folder.path().join("table");
+        let content: Vec<u8> = (0..DIRECT_READ_BYTES + 4_099).map(|at| (at % 251) as u8).collect();
+        fs::write(&path, &content).expect("written");
+        let expected = (content.len() as u64, Sha256::digest(&content).into());
+        assert_eq!(sync_and_hash(&path).expect("hashed"), expected);
+
+        let mut read = Vec::new();
+        let result = read_all(&path, |piece| read.extend_from_slice(piece));
+        assert!(!is_possible(folder.path()) || (result.is_ok() && read == content), "{result:?}");
     }
 }

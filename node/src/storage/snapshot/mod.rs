@@ -17,12 +17,15 @@ use sha2::{Digest as _, Sha256};
 
 use super::ledger::records::{check_format, read_through};
 use super::snapshot::arriving::{Arrivals, is_half_arrived};
-use super::{StorageError, io_error, sync_folder};
+use super::{StorageError, direct_io, io_error, sync_folder};
 
 pub(crate) const MANIFEST: &str = "snapshot.manifest";
 pub(super) const STAGING: &str = "staging-";
 /// Format version of the manifest.
 pub(crate) const FORMAT: u32 = 1;
+/// A file of at least this size is hashed with direct I/O. Large tables are not in the page cache,
+/// and reading them through it would take nearly as much CPU time as hashing them.
+pub(super) const DIRECT_READ_BYTES: u64 = 4 << 20;
 
 /// One complete snapshot on this node's disk.
 #[derive(Clone, Debug)]
@@ -308,6 +311,13 @@ pub(super) fn decode_manifest(bytes: &[u8], what: &str) -> Result<SnapshotManife
 pub(super) fn sync_and_hash(path: &Path) -> Result<(u64, [u8; 32]), StorageError> {
     let file = File::open(path).map_err(|e| io_error("open", path, e))?;
     file.sync_all().map_err(|e| io_error("sync", path, e))?;
+    if file.metadata().is_ok_and(|file| file.len() >= DIRECT_READ_BYTES) {
+        let mut hash = Sha256::new();
+        // If the direct read fails, the ordinary read either succeeds or reports the error.
+        if let Ok(length) = direct_io::read_all(path, |piece| hash.update(piece)) {
+            return Ok((length, hash.finalize().into()));
+        }
+    }
     hash(file, path)
 }
 
