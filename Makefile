@@ -148,8 +148,10 @@ bench-guard: setup ## Fails if a trade costs the nodes over 7 % more CPU time th
 	@released=$$(.ci/released "$(or $(BASE),2ef6cba)") && $(MAKE) --no-print-directory build && \
 		$(BIN)/bench --beside "$$released" $(ARGS)
 
-compare: build ## Settles the same trades in PostgreSQL, etcd and TigerBeetle, if they are installed (see docs/internals/performance.md)
-	@$(BIN)/compare $(ARGS)
+compare: setup ## Settles the same trades in PostgreSQL and etcd if they are installed, in TigerBeetle (TIGERBEETLE=<server program>) and in a release (BASE=<commit>)
+	@$(if $(BASE),released=$$(.ci/released "$(BASE)") && $(MAKE) --no-print-directory setup && set -- --released "$$released" &&) \
+		$(CARGO) build --locked --release --workspace --bins $(if $(TIGERBEETLE),--features registry-compare/tigerbeetle) && \
+		$(BIN)/compare $(if $(TIGERBEETLE),--tigerbeetle-server "$(TIGERBEETLE)") "$$@" $(ARGS)
 
 alerts: ## Tests the alert rules for Prometheus
 	@promtool=$$(.ci/setup-promtool) && $$promtool check rules deploy/prometheus/registry.rules.yml && \

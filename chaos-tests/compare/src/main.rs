@@ -16,7 +16,7 @@
 //!   client, which merges them, without TLS, HTTP/2 or a remembered id per trade.
 //!
 //! PostgreSQL and etcd take part if they are installed. TigerBeetle needs its makers' server
-//! program (see the module) and `cargo run --release -p registry-compare --features tigerbeetle`.
+//! program (see the module) and `make compare TIGERBEETLE=<program>`.
 
 mod drive;
 mod etcd;

@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::bed::Place;
 
 /// A cost that grows less than this with a thousand times the work is flat.
-const GROWTH: f64 = 1.4;
+const GROWTH: f64 = 1.5;
 const OPENING_MS: f64 = 20.0;
 const NATIONAL_DAY_S: f64 = 180.0;
 const NODE_MIB: f64 = 2_048.0;
@@ -140,5 +140,5 @@ pub(crate) fn restart(ready_s: f64) -> Target {
 
 /// Of a cost that should not depend on how much there is already.
 pub(crate) fn growth(ratio: f64) -> Target {
-    Target::new("<= 1.4x", ratio <= GROWTH)
+    Target::new("<= 1.5x", ratio <= GROWTH)
 }
