@@ -1,7 +1,7 @@
 //! Chunks sent and answered, each with the time between the two.
 //!
 //! Distance costs chunks memory, not time: sixteen in flight hide 12 ms, as do six delivery
-//! steps. The profile `docs/internals/performance/chunks.svg` is of `perf record -F 299 --call-graph dwarf`.
+//! steps.
 //! RocksDB as the log writes every entry twice; segment files of our own would save 7 % of the
 //! processor time, which is not worth recovery code of our own.
 
