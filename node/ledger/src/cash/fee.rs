@@ -21,6 +21,11 @@ use crate::settlement::price::divide_half_up;
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
 use crate::validation::text;
 
+/// Returns the trading fee on a turnover, rounded half up to the fen. Returns `None` on overflow.
+pub(crate) fn fee_on(turnover_fen: i128, rate: Percent) -> Option<Fen> {
+    divide_half_up(turnover_fen.checked_mul(rate.0.into())?, Percent::WHOLE.0.into()).map(Fen)
+}
+
 impl Ledger {
     pub(crate) fn charge_fee(
         &mut self,
@@ -88,8 +93,7 @@ impl Ledger {
             };
             let turnover =
                 day.turnover(account).checked_sub(self.reversed_turnover(account, *date))?;
-            let parts = turnover.checked_mul(rate.0.into())?;
-            sum.checked_add(Fen(divide_half_up(parts, Percent::WHOLE.0.into())?))
+            sum.checked_add(fee_on(turnover, rate)?)
         })
     }
 

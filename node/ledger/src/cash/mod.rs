@@ -3,7 +3,7 @@
 
 pub(crate) mod bank;
 mod dated_balances;
-mod fee;
+pub(crate) mod fee;
 mod instructions;
 mod locked_proceeds;
 mod payment;

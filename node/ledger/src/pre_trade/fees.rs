@@ -1,14 +1,13 @@
 //! Converts between the value of purchases and their cost including the trading fee.
 
+use crate::cash::fee::fee_on;
 use crate::parameters::Percent;
-use crate::settlement::price::divide_half_up;
 use crate::types::Fen;
 
 /// Returns `value` plus the fee on it, which is rounded half up to the fen. Returns `None` on
 /// overflow.
 pub(super) fn with_fee(value: Fen, rate: Percent) -> Option<Fen> {
-    let parts = i128::from(value.0).checked_mul(rate.0.into())?;
-    value.checked_add(Fen(divide_half_up(parts, Percent::WHOLE.0.into())?))
+    value.checked_add(fee_on(value.0.into(), rate)?)
 }
 
 /// Returns the greatest value of purchases that `money` can pay for together with the fee.
