@@ -332,7 +332,7 @@ async fn a_read_barrier_on_any_node_sees_what_was_answered_before() {
     let leader = cities.leader().await;
     for (bank_id, reader) in (100..160).zip(cities.nodes.values().cycle()) {
         within(answer(leader, open_bank(bank_id))).await.expect("an answer");
-        within(reader.read_barrier()).await.expect("a quorum");
+        within(reader.read_barrier(crate::raft::ReadPriority::Normal)).await.expect("a quorum");
         let known = reader.ledger().read().await.ledger.banks().len();
         assert_eq!(known, bank_id as usize - 99);
     }
@@ -344,7 +344,7 @@ async fn a_ledger_that_is_busy_for_longer_than_an_election_timeout_costs_no_elec
     let leader = cities.leader().await;
     within(answer(leader, open_bank(100))).await.expect("an answer");
     for node in cities.nodes.values() {
-        within(node.read_barrier()).await.expect("a quorum");
+        within(node.read_barrier(crate::raft::ReadPriority::Normal)).await.expect("a quorum");
     }
     let (leader_id, term) = (leader.status().leader_id, leader.status().term);
     // As while an entry of some seconds is applied, on every node at once.
@@ -355,7 +355,9 @@ async fn a_ledger_that_is_busy_for_longer_than_an_election_timeout_costs_no_elec
     let timeout = Duration::from_millis(leader.inner.config.raft.election_timeout_max_ms);
     let began = Instant::now();
     while began.elapsed() < 2 * timeout {
-        within(leader.read_barrier()).await.expect("a quorum although the ledgers are busy");
+        within(leader.read_barrier(crate::raft::ReadPriority::Normal))
+            .await
+            .expect("a quorum although the ledgers are busy");
     }
     assert_eq!((leader.status().leader_id, leader.status().term), (leader_id, term));
 }
@@ -368,7 +370,7 @@ async fn readers_that_wait_together_share_quorum_rounds() {
     let mut readers = JoinSet::new();
     for _ in 0..1_000 {
         let reader = leader.clone();
-        readers.spawn(async move { reader.read_barrier().await });
+        readers.spawn(async move { reader.read_barrier(crate::raft::ReadPriority::Normal).await });
     }
     while let Some(read) = readers.join_next().await {
         read.expect("no panic").expect("a quorum");
@@ -383,7 +385,7 @@ async fn voters_that_elected_another_acknowledge_the_old_leader_no_more() {
     let old = cities.leader().await;
     let old_id = old.inner.config.node.id;
     let vote = old.raft().with_raft_state(|state| *state.vote_ref()).await.expect("it runs");
-    within(old.read_barrier()).await.expect("a quorum");
+    within(old.read_barrier(crate::raft::ReadPriority::Normal)).await.expect("a quorum");
     let to = if old_id == 12 { 13 } else { 12 };
     transfer_leadership(old, &cities.nodes[&to]).await;
     let mut acknowledged_by = BTreeSet::new();
@@ -411,7 +413,7 @@ async fn a_new_leader_changes_no_voters_before_it_has_applied_what_was_decided()
     decided(leader, 1, Controlled::CityLeave(leave)).await;
     assert_eq!(leader.status().voter_sets.len(), 1);
     let next = &cities.nodes[&next];
-    within(next.read_barrier()).await.expect("a quorum");
+    within(next.read_barrier(crate::raft::ReadPriority::Normal)).await.expect("a quorum");
     // It gets the log, and applies nothing more of it for now.
     let busy = next.ledger().read().await;
     decided(leader, 2, Controlled::CityReturn(CityReturn { city, document })).await;
@@ -425,7 +427,7 @@ async fn a_new_leader_changes_no_voters_before_it_has_applied_what_was_decided()
     let city_out = tokio::time::timeout(Duration::from_secs(1), city_out).await;
     assert!(city_out.is_err(), "its record is older than the return of the city");
     drop(busy);
-    within(next.read_barrier()).await.expect("a quorum");
+    within(next.read_barrier(crate::raft::ReadPriority::Normal)).await.expect("a quorum");
     assert!(next.status().membership_as_layout);
 }
 
@@ -477,7 +479,7 @@ async fn without_a_city_nothing_commits_and_the_outcome_is_unknown() {
         "{outcome:?}"
     );
     assert_eq!(leader.ledger().read().await.ledger.banks().len(), 0);
-    let read = within(leader.read_barrier()).await;
+    let read = within(leader.read_barrier(crate::raft::ReadPriority::Normal)).await;
     assert_eq!(read, Err(Unavailable::NoQuorum));
     cities.ports.abort_all();
 }

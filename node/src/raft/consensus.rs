@@ -30,7 +30,7 @@ use super::progress::durability::Durability;
 use super::proofs::checkpoints::Checkpoints;
 use super::proofs::cosigner::Cosigner;
 use super::reads::freshness::Freshness;
-use super::reads::read_gate::ReadGate;
+use super::reads::read_gate::{ReadGate, ReadPriority};
 use super::recovery::survivors::Recovering;
 use super::rules;
 use super::state_machine::Applied;
@@ -198,12 +198,16 @@ impl Consensus {
 
     /// Waits until this node has applied everything that was committed at the time of the call.
     /// Concurrent readers share one quorum round.
-    pub(crate) async fn read_barrier(&self) -> Result<(), Unavailable> {
+    pub(crate) async fn read_barrier(&self, priority: ReadPriority) -> Result<(), Unavailable> {
         self.serves()?;
         // The leader waits for its own quorum round directly. If it used the queue for followers as
         // well, a read could wait for two round intervals.
         let gate = &self.inner.read_gate;
-        let log_index = if self.leads() { gate.leader_round().await } else { gate.round().await }?;
+        let log_index = match priority {
+            ReadPriority::Low => gate.low_priority_round().await,
+            ReadPriority::Normal if self.leads() => gate.leader_round().await,
+            ReadPriority::Normal => gate.round().await,
+        }?;
         #[cfg(feature = "planted")]
         if crate::planted::is(crate::planted::Bug::ReadBeforeApplied) {
             return Ok(());

@@ -9,6 +9,7 @@ use super::consensus::{Consensus, RaftStatus, Unavailable};
 use super::copies::served_copy::StoredCopy;
 use super::membership::directory::Directory;
 use super::proposal::Proposal;
+use super::reads::read_gate::ReadPriority;
 use super::view::LedgerView;
 use crate::storage::Journal;
 
@@ -40,10 +41,13 @@ impl Replica {
     /// copy cannot know of later entries.
     ///
     /// The future is boxed to shorten compile times (see [`erased`](super::erased)).
-    pub(crate) fn read_barrier(&self) -> BoxFuture<'_, Result<(), Unavailable>> {
+    pub(crate) fn read_barrier(
+        &self,
+        priority: ReadPriority,
+    ) -> BoxFuture<'_, Result<(), Unavailable>> {
         Box::pin(async move {
             match self {
-                Self::Member(consensus) => consensus.read_barrier().await,
+                Self::Member(consensus) => consensus.read_barrier(priority).await,
                 Self::Copy(_) => Err(Unavailable::ReadOnlyCopy),
             }
         })

@@ -25,6 +25,9 @@ const CHECKSUM_BYTES: usize = 8;
 /// Size of a row: an account, the offset and length of its trades, and a checksum.
 const ROW_BYTES: usize = 3 * size_of::<u64>() + CHECKSUM_BYTES;
 
+/// A search reads this many remaining rows with one system call.
+const ROWS_PER_READ: u64 = 256;
+
 /// Three numbers that are stored with a checksum. The file's last row is its footer.
 type Row = [u64; 3];
 
@@ -141,28 +144,48 @@ impl DayFile {
     fn checked(&self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; length];
         self.file.read_exact_at(&mut bytes, offset)?;
-        let content = length.saturating_sub(CHECKSUM_BYTES);
-        if bytes[content..] != checksum(self.day, offset, &bytes[..content]) {
-            return Err(damaged(format!("the checksum at offset {offset} is wrong")));
-        }
+        let content = self.content(offset, &bytes)?.len();
         bytes.truncate(content);
         Ok(bytes)
     }
 
-    fn row(&self, offset: u64) -> io::Result<Row> {
-        let bytes = self.checked(offset, ROW_BYTES)?;
-        let (numbers, _) = bytes.as_chunks();
+    /// Verifies bytes that were read at `offset`, and returns them without their checksum.
+    fn content<'a>(&self, offset: u64, bytes: &'a [u8]) -> io::Result<&'a [u8]> {
+        let (content, stored) = bytes.split_at(bytes.len().saturating_sub(CHECKSUM_BYTES));
+        if stored != checksum(self.day, offset, content) {
+            return Err(damaged(format!("the checksum at offset {offset} is wrong")));
+        }
+        Ok(content)
+    }
+
+    fn parse_row(&self, offset: u64, bytes: &[u8]) -> io::Result<Row> {
+        let (numbers, _) = self.content(offset, bytes)?.as_chunks();
         Ok(std::array::from_fn(|at| u64::from_be_bytes(numbers[at])))
+    }
+
+    fn row(&self, offset: u64) -> io::Result<Row> {
+        let mut bytes = [0; ROW_BYTES];
+        self.file.read_exact_at(&mut bytes, offset)?;
+        self.parse_row(offset, &bytes)
     }
 
     /// Finds the account by binary search. Every row on the way is checked, so damage cannot make an
     /// account look as if it had no trades.
     fn trades_of(&self, account: AccountId) -> io::Result<Vec<TradeRecord>> {
         let (mut first, mut end) = (0, self.accounts);
+        let offset_of = |row: u64| self.table_offset + row * ROW_BYTES as u64;
+        // The rows from number `buffered_from` on, once few enough remain.
+        let (mut buffer, mut buffered_from) = (Vec::new(), 0);
         while first < end {
+            if buffer.is_empty() && end - first <= ROWS_PER_READ {
+                (buffer, buffered_from) = (vec![[0; ROW_BYTES]; (end - first) as usize], first);
+                self.file.read_exact_at(buffer.as_flattened_mut(), offset_of(first))?;
+            }
             let middle = first.midpoint(end);
-            let [found, offset, length] =
-                self.row(self.table_offset + middle * ROW_BYTES as u64)?;
+            let [found, offset, length] = match buffer.get((middle - buffered_from) as usize) {
+                Some(bytes) => self.parse_row(offset_of(middle), bytes)?,
+                None => self.row(offset_of(middle))?,
+            };
             match found.cmp(&account.0.into()) {
                 Ordering::Less => first = middle + 1,
                 Ordering::Greater => end = middle,

@@ -21,6 +21,8 @@ use registry_client::proto::{
     ListEventsRequest, Trade,
 };
 use serde::Serialize;
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
 
 use crate::bed::{Bed, DISTANCE};
 use crate::measure::{median, percentile_ms, rounded};
@@ -68,13 +70,18 @@ pub(crate) async fn run(out: &Path, smoke: bool) -> anyhow::Result<Readers> {
 
     bed.registry.open_day(open_day(&today)).await?;
     let leader = bed.cluster.leader().await?;
-    let firms = (1..=READING_FIRMS).map(|account| reader(&bed, account, leader.node_id));
+    let readers = ReaderThread::start()?;
+    let firms = (1..=READING_FIRMS).map(|account| {
+        let _entered = readers.runtime.enter();
+        reader(&bed, account, leader.node_id)
+    });
     let load = Load {
         bed: &bed,
         market,
         today,
         dates,
         firms: firms.collect::<Result<_, _>>()?,
+        readers: readers.runtime.clone(),
         next_trade: 1.into(),
     };
     let (mut alone, mut loaded, mut rates) = (Vec::new(), Vec::new(), Vec::new());
@@ -149,12 +156,29 @@ async fn year_statements_ms(beds: [&Bed; 2], days: usize) -> anyhow::Result<[f64
     Ok(times.map(|mut times| percentile_ms(&mut times, 0.5)))
 }
 
+/// A thread for the firms' clients, so that decoding their responses does not delay the exchange's
+/// client. The thread ends when this value is dropped.
+struct ReaderThread {
+    runtime: Handle,
+    _stop: oneshot::Sender<()>,
+}
+
+impl ReaderThread {
+    fn start() -> anyhow::Result<Self> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let (handle, (stop, stopped)) = (runtime.handle().clone(), oneshot::channel());
+        std::thread::spawn(move || runtime.block_on(stopped));
+        Ok(Self { runtime: handle, _stop: stop })
+    }
+}
+
 struct Load<'a> {
     bed: &'a Bed,
     market: Market,
     today: String,
     dates: Vec<String>,
     firms: Vec<ReadClient>,
+    readers: Handle,
     next_trade: AtomicU64,
 }
 
@@ -178,9 +202,7 @@ impl Load<'_> {
         Ok(percentile_ms(&mut latencies, 0.99))
     }
 
-    /// Returns the exchange's 99th percentile, and how many queries were served meanwhile. The
-    /// readers have their own tasks, so that decoding their responses does not delay the exchange's
-    /// task in this process.
+    /// Returns the exchange's 99th percentile, and how many queries were served meanwhile.
     async fn with_readers(&self, length: Duration) -> anyhow::Result<(f64, u64)> {
         // The nodes limit queries only while they settle trades.
         self.exchange_p99_ms(Duration::from_millis(200)).await?;
@@ -189,7 +211,7 @@ impl Load<'_> {
         for (account, firm) in (1..).zip(&self.firms) {
             for kind in 0..QUERY_KINDS {
                 let (firm, dates) = (firm.clone(), self.dates.clone());
-                readers.push(tokio::spawn(async move {
+                readers.push(self.readers.spawn(async move {
                     let mut served = 0;
                     while Instant::now() < end {
                         let date = &dates[(mix(account + served) % dates.len() as u64) as usize];

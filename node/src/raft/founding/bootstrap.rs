@@ -29,6 +29,7 @@ use crate::config::{Layout, MemberConfig};
 use crate::raft::consensus::Consensus;
 use crate::raft::membership::hello;
 use crate::raft::membership::voters;
+use crate::raft::reads::read_gate::ReadPriority;
 
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 pub(in crate::raft) const STEP_TIMEOUT: Duration = Duration::from_secs(30);
@@ -136,7 +137,11 @@ impl Consensus {
         if resuming && !self.leads() {
             // Either the cluster was bootstrapped earlier, or an interrupted bootstrap has a new
             // leader.
-            let leader_id = self.read_barrier().await.ok().and_then(|()| self.current_leader());
+            let leader_id = self
+                .read_barrier(ReadPriority::Normal)
+                .await
+                .ok()
+                .and_then(|()| self.current_leader());
             if self.has_genesis() {
                 return Err(self.already_bootstrapped());
             }

@@ -26,14 +26,35 @@ const ROUND_TIMEOUT: Duration = Duration::from_secs(3);
 /// Minimum interval between the starts of two quorum rounds for reads, which limits the load on the
 /// voters. The interval is a quarter of the round-trip time between the cities.
 const ROUND_INTERVAL: Duration = Duration::from_millis(3);
+/// Minimum interval between the starts of two quorum rounds for reads of low priority. Each round
+/// costs every voter a request, so rounds at the shorter interval would slow settlement.
+const LOW_PRIORITY_ROUND_INTERVAL: Duration = Duration::from_millis(25);
 const QUEUE: usize = 16_384;
 
 type Reader = oneshot::Sender<Result<u64, Unavailable>>;
+
+/// How soon a read needs its quorum round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ReadPriority {
+    Normal,
+    /// The read may wait for other reads, so that they share a round.
+    Low,
+}
+
+impl ReadPriority {
+    fn round_interval(self) -> Duration {
+        match self {
+            Self::Normal => ROUND_INTERVAL,
+            Self::Low => LOW_PRIORITY_ROUND_INTERVAL,
+        }
+    }
+}
 
 /// A handle to the tasks that confirm the leader with a quorum, for linearizable reads.
 pub(in crate::raft) struct ReadGate {
     readers: mpsc::Sender<Reader>,
     leader_readers: mpsc::Sender<Reader>,
+    low_priority_readers: mpsc::Sender<Reader>,
     rounds: Arc<Rounds>,
 }
 
@@ -46,13 +67,13 @@ pub(in crate::raft) struct Rounds {
 }
 
 impl ReadGate {
-    /// Starts two tasks. The first obtains read indexes for this node's readers. The second runs
-    /// the quorum rounds while this node is the leader.
+    /// Starts three tasks. One runs the quorum rounds while this node is the leader. The other two
+    /// obtain read indexes for this node's readers, one for each priority.
     pub(in crate::raft) fn start(raft: &Raft, peers: &Peers, node_id: u64) -> Self {
         let rounds = Arc::new(Rounds::default());
         let (leader_readers, waiting) = mpsc::channel(QUEUE);
         let (counted, leadership) = (rounds.clone(), Leadership::new(raft, peers, node_id));
-        tokio::spawn(serve(waiting, move || {
+        tokio::spawn(serve(waiting, ReadPriority::Normal, move || {
             let (rounds, leadership) = (counted.clone(), leadership.clone());
             async move {
                 let began = Instant::now();
@@ -63,17 +84,27 @@ impl ReadGate {
                 outcome
             }
         }));
-        let (readers, waiting) = mpsc::channel(QUEUE);
-        let (raft, peers, as_leader) = (raft.clone(), peers.clone(), leader_readers.clone());
-        tokio::spawn(serve(waiting, move || {
-            anywhere(raft.clone(), peers.clone(), as_leader.clone(), node_id)
-        }));
-        Self { readers, leader_readers, rounds }
+        let [readers, low_priority_readers] =
+            [ReadPriority::Normal, ReadPriority::Low].map(|priority| {
+                let (readers, waiting) = mpsc::channel(QUEUE);
+                let (raft, peers, as_leader) =
+                    (raft.clone(), peers.clone(), leader_readers.clone());
+                tokio::spawn(serve(waiting, priority, move || {
+                    anywhere(raft.clone(), peers.clone(), as_leader.clone(), node_id)
+                }));
+                readers
+            });
+        Self { readers, leader_readers, low_priority_readers, rounds }
     }
 
     /// Returns the read index: the log index that this node must apply before it serves the read.
     pub(in crate::raft) async fn round(&self) -> Result<u64, Unavailable> {
         ask(&self.readers).await
+    }
+
+    /// Like `round`, for a read of low priority.
+    pub(in crate::raft) async fn low_priority_round(&self) -> Result<u64, Unavailable> {
+        ask(&self.low_priority_readers).await
     }
 
     /// Like `round`, but fails unless this node is the leader.
@@ -99,20 +130,25 @@ async fn ask(readers: &mpsc::Sender<Reader>) -> Result<u64, Unavailable> {
 ///
 /// All readers that are waiting when a round begins share it. A later reader waits for the next
 /// round, because the current round's read index may be too old for that reader. The next round
-/// begins when no round is in flight, or `ROUND_INTERVAL` after the previous round began.
-async fn serve<F>(mut waiting: mpsc::Receiver<Reader>, round: impl Fn() -> F)
-where
+/// begins one interval after the previous round began. At normal priority, it also begins when no
+/// round is in flight.
+async fn serve<F>(
+    mut waiting: mpsc::Receiver<Reader>,
+    priority: ReadPriority,
+    round: impl Fn() -> F,
+) where
     F: Future<Output = Result<u64, Unavailable>>,
 {
     let mut under_way = FuturesUnordered::new();
     let mut next_at = Instant::now();
     loop {
-        let is_open = under_way.is_empty() || next_at <= Instant::now();
+        let is_idle = under_way.is_empty() && priority == ReadPriority::Normal;
+        let is_open = is_idle || next_at <= Instant::now();
         tokio::select! {
             first = waiting.recv(), if is_open => {
                 let Some(first) = first else { return };
                 let began = Instant::now();
-                next_at = began + ROUND_INTERVAL;
+                next_at = began + priority.round_interval();
                 let mut sharing = vec![first];
                 while let Ok(next) = waiting.try_recv() {
                     sharing.push(next);
@@ -161,7 +197,7 @@ mod tests {
     use parking_lot::Mutex;
     use tokio::sync::{mpsc, oneshot};
 
-    use super::{Unavailable, ask, serve};
+    use super::{Duration, ReadPriority, Unavailable, ask, serve};
 
     type Finish = oneshot::Sender<Result<u64, Unavailable>>;
 
@@ -192,7 +228,7 @@ mod tests {
     async fn a_reader_is_answered_by_a_round_that_began_after_it_asked() {
         let (mut rounds, round) = Rounds::new();
         let (readers, waiting) = mpsc::channel(8);
-        tokio::spawn(serve(waiting, move || {
+        tokio::spawn(serve(waiting, ReadPriority::Normal, move || {
             let round = round();
             async move { round.await.expect("the test ends every round") }
         }));
@@ -209,6 +245,23 @@ mod tests {
         assert!(matches!(early.await, Ok(Ok(5))));
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn a_second_of_reads_with_low_priority_causes_forty_rounds() {
+        let (readers, waiting) = mpsc::channel(1_000);
+        let rounds = Arc::new(Mutex::new(0));
+        let counted = rounds.clone();
+        tokio::spawn(serve(waiting, ReadPriority::Low, move || {
+            *counted.lock() += 1;
+            async { Ok(7) }
+        }));
+        let read = async |ms| {
+            tokio::time::sleep(Duration::from_millis(ms)).await;
+            assert!(matches!(ask(&readers).await, Ok(7)));
+        };
+        futures::future::join_all((0..1_000).map(&read)).await;
+        assert!((40..=41).contains(&*rounds.lock()), "{rounds:?}");
+    }
+
     #[tokio::test]
     async fn readers_that_wait_together_share_one_round() {
         let (mut rounds, round) = Rounds::new();
@@ -220,7 +273,7 @@ mod tests {
                 answer
             })
             .collect();
-        tokio::spawn(serve(waiting, move || {
+        tokio::spawn(serve(waiting, ReadPriority::Normal, move || {
             let round = round();
             async move { round.await.expect("the test ends every round") }
         }));

@@ -169,8 +169,14 @@ impl Source for LiveHistory {
 
     fn event(&self, ordinal: u64) -> Result<Event, HistoryError> {
         self.pace()?;
-        let stored = self.journal().event(ordinal)?;
-        Event::from_bytes(&stored.bytes).map_err(|error| self.damaged(error.to_string()))
+        let journal = self.journal();
+        if let Some(event) = journal.day_events.event(ordinal) {
+            return Ok(event);
+        }
+        let event = Event::from_bytes(&journal.event(ordinal)?.bytes);
+        let event = event.map_err(|error| self.damaged(error.to_string()))?;
+        journal.day_events.offer(&event);
+        Ok(event)
     }
 
     fn recent_event(&self, ordinal: u64) -> Option<Event> {
@@ -180,12 +186,21 @@ impl Source for LiveHistory {
 
     fn about(&self, subject: Subject, after: u64, limit: usize) -> Result<Vec<u64>, HistoryError> {
         self.pace()?;
+        // A day's first event is the event that opened it.
+        if let (Subject::Day(date), 0, 1) = (subject, after, limit)
+            && let Some(opening) = self.journal().day_events.opening(date)
+        {
+            return Ok(vec![opening]);
+        }
         Ok(self.journal().history(subject, after, limit)?)
     }
 
     fn covering(&self, places: Subject) -> Result<Option<u64>, HistoryError> {
         self.pace()?;
-        Ok(self.journal().covering(places)?)
+        match self.journal().day_events.covering(places) {
+            None => Ok(self.journal().covering(places)?),
+            cached => Ok(cached),
+        }
     }
 
     fn damaged(&self, what: String) -> HistoryError {

@@ -83,19 +83,25 @@ impl Gateway {
     }
 
     async fn barrier(&self) -> Result<(), Status> {
-        tokio::time::timeout(self.config.limits.request_timeout(), self.replica.read_barrier())
-            .await
-            .unwrap_or(Err(Unavailable::NoQuorum))
-            .map_err(|reason| self.unavailable(&reason))
+        tokio::time::timeout(
+            self.config.limits.request_timeout(),
+            self.replica.read_barrier(self.scheduler.read_priority()),
+        )
+        .await
+        .unwrap_or(Err(Unavailable::NoQuorum))
+        .map_err(|reason| self.unavailable(&reason))
     }
 
     /// Tries a quorum round, and returns whether this node has applied everything committed before
     /// the call.
     async fn try_quorum_round(&self) -> bool {
         !self.replica.is_cut_off()
-            && tokio::time::timeout(STALE_READ_QUORUM_TIMEOUT, self.replica.read_barrier())
-                .await
-                .is_ok_and(|asked| asked.is_ok())
+            && tokio::time::timeout(
+                STALE_READ_QUORUM_TIMEOUT,
+                self.replica.read_barrier(self.scheduler.read_priority()),
+            )
+            .await
+            .is_ok_and(|asked| asked.is_ok())
     }
 
     /// Reads the ledger once. For `Basis::Quorum`, the caller must have completed the quorum round.

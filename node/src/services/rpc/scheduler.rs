@@ -21,6 +21,7 @@ use tokio::time::{Instant, sleep};
 use tonic::Status;
 use tonic::body::Body;
 
+use crate::raft::ReadPriority;
 use crate::services::quota::Identity;
 
 /// Concurrent scans of all institutions together. Each may need hundreds of megabytes and a core.
@@ -164,6 +165,13 @@ impl QueryScheduler {
         let turn = Turn { budgets, _permits: [own_permit, shared_permit] };
         turn.charge(kind.overhead());
         turn
+    }
+
+    /// Returns the priority of the current call's quorum round. It is low for a participant while
+    /// trades are being settled.
+    pub(in crate::services) fn read_priority(&self) -> ReadPriority {
+        let is_limited = self.ms_per_second > 0 && PARTICIPANT.try_with(|_| ()).is_ok();
+        if is_limited && (self.is_trading)() { ReadPriority::Low } else { ReadPriority::Normal }
     }
 
     fn share_of(&self, caller: &Identity, kind: QueryKind) -> Arc<Share> {

@@ -83,3 +83,14 @@ async fn the_queries_of_a_response_stream_belong_to_the_caller() {
     let Ok(response) = on_behalf_of(firm(17), handler).await;
     assert_eq!(response.into_body().collect().await.expect("a frame").to_bytes(), "firm/17");
 }
+
+#[test]
+fn only_a_participants_read_during_trading_has_low_priority() {
+    let of_firm =
+        |scheduler: &QueryScheduler| PARTICIPANT.sync_scope(firm(1), || scheduler.read_priority());
+    let trading = QueryScheduler::new(100, || true);
+    assert_eq!(of_firm(&trading), ReadPriority::Low);
+    assert_eq!(trading.read_priority(), ReadPriority::Normal);
+    assert_eq!(of_firm(&QueryScheduler::new(100, || false)), ReadPriority::Normal);
+    assert_eq!(of_firm(&QueryScheduler::new(0, || true)), ReadPriority::Normal);
+}

@@ -11,6 +11,7 @@ use registry_ledger::journal::{SealedEvent, Subject};
 use rocksdb::{ColumnFamily, DB, Direction, IteratorMode, ReadOptions, WriteBatch};
 use tokio::sync::watch;
 
+use super::day_events::DayEvents;
 use super::tiles::RecentTiles;
 use crate::storage::StorageError;
 
@@ -36,6 +37,7 @@ pub(crate) struct Journal {
     tail: Arc<Mutex<Tail>>,
     last: watch::Sender<u64>,
     pub(in crate::storage) recent_tiles: Arc<RecentTiles>,
+    pub(crate) day_events: Arc<DayEvents>,
 }
 
 /// Events that are not yet known to be in the database.
@@ -66,8 +68,8 @@ pub(crate) struct StoredEvent {
 
 impl Journal {
     pub(in crate::storage) fn new(db: SharedDb, last: u64) -> Self {
-        let (tail, recent_tiles) = Default::default();
-        Self { db, tail, last: watch::Sender::new(last), recent_tiles }
+        let (tail, recent_tiles, day_events) = Default::default();
+        Self { db, tail, last: watch::Sender::new(last), recent_tiles, day_events }
     }
 
     /// Appends the events that the ledger has just produced and hashed.
@@ -113,6 +115,7 @@ impl Journal {
             return;
         }
         *self.tail.lock() = Tail::default();
+        self.day_events.clear();
         self.last.send_replace(last);
     }
 

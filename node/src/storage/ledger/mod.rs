@@ -1,5 +1,6 @@
 //! The ledger's records, journal and finished days on disk.
 
+mod day_events;
 pub(super) mod journal;
 pub(crate) mod pages;
 pub(crate) mod records;
