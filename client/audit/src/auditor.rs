@@ -7,8 +7,9 @@ use super::cash::dues::Dues;
 use super::cash::fees::Fees;
 use super::cash::payments::Payments;
 use super::cluster::{
-    ACCOUNT_LIFECYCLE, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS,
-    FURTHER_CONTROLS, FURTHER_CORRECTIONS, OUTFLOWS_GATED, PROOFS, RESERVATIONS, RULES_V9,
+    ACCOUNT_LIFECYCLE, COMPLIANCE_FILES, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS,
+    FREEZES_HAVE_TERMS, FURTHER_CONTROLS, FURTHER_CORRECTIONS, OUTFLOWS_GATED, PROOFS,
+    RESERVATIONS, RULES_V9,
 };
 use super::compliance::cut_offs::CutOffs;
 use super::compliance::{self, Compliance, in_force};
@@ -704,6 +705,33 @@ impl Auditor {
             | EventKind::LockedProceedsTaken { .. } => {
                 follows.extend(self.take_control(event, awaited.as_ref())?)
             }
+            EventKind::InstallationsSet { .. }
+            | EventKind::InstallationsVerified { .. }
+            | EventKind::EmissionsDeclared { .. }
+            | EventKind::FactorSet { .. }
+            | EventKind::FileBegun { .. }
+            | EventKind::FilePartUploaded { .. }
+            | EventKind::FileDiscarded { .. }
+            | EventKind::FileApproved { .. }
+            | EventKind::FilePartStarted { .. }
+            | EventKind::FilePartApplied { .. }
+            | EventKind::DeductionOrdered { .. }
+            | EventKind::DeductionWithheld { .. }
+            | EventKind::AllocationFinalized { .. }
+            | EventKind::ComplianceNoticeIssued { .. }
+            | EventKind::ComplianceCertificateIssued { .. }
+            | EventKind::IntensityConsentSet { .. }
+            | EventKind::IntensityCertified { .. }
+            | EventKind::MeasureRecorded { .. }
+            | EventKind::MeasureCertified { .. }
+            | EventKind::UndertakingMade { .. }
+            | EventKind::UndertakingEnded { .. }
+            | EventKind::UndertakingFulfilled { .. }
+            | EventKind::UndertakingPostponed { .. }
+            | EventKind::InsurerNamed { .. }
+            | EventKind::InsurerRemoved { .. }
+            | EventKind::ClaimTakenOver { .. }
+            | EventKind::ProceedsForwarded { .. } => {}
             EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
             EventKind::RepoProposed { .. }
             | EventKind::RepoOpened { .. }
@@ -772,6 +800,33 @@ impl Auditor {
             | EventKind::ReservedAllowancesReleased { .. }
             | EventKind::ReservedMoneyReleased { .. }
             | EventKind::ReservationsEnded { .. } => RESERVATIONS,
+            EventKind::InstallationsSet { .. }
+            | EventKind::InstallationsVerified { .. }
+            | EventKind::EmissionsDeclared { .. }
+            | EventKind::FactorSet { .. }
+            | EventKind::FileBegun { .. }
+            | EventKind::FilePartUploaded { .. }
+            | EventKind::FileDiscarded { .. }
+            | EventKind::FileApproved { .. }
+            | EventKind::FilePartStarted { .. }
+            | EventKind::FilePartApplied { .. }
+            | EventKind::DeductionOrdered { .. }
+            | EventKind::DeductionWithheld { .. }
+            | EventKind::AllocationFinalized { .. }
+            | EventKind::ComplianceNoticeIssued { .. }
+            | EventKind::ComplianceCertificateIssued { .. }
+            | EventKind::IntensityConsentSet { .. }
+            | EventKind::IntensityCertified { .. }
+            | EventKind::MeasureRecorded { .. }
+            | EventKind::MeasureCertified { .. }
+            | EventKind::UndertakingMade { .. }
+            | EventKind::UndertakingEnded { .. }
+            | EventKind::UndertakingFulfilled { .. }
+            | EventKind::UndertakingPostponed { .. }
+            | EventKind::InsurerNamed { .. }
+            | EventKind::InsurerRemoved { .. }
+            | EventKind::ClaimTakenOver { .. }
+            | EventKind::ProceedsForwarded { .. } => COMPLIANCE_FILES,
             EventKind::ProceedsLocked { .. }
             | EventKind::ProceedsUnlocked { .. }
             | EventKind::LockedProceedsTaken { .. } => FURTHER_CONTROLS,

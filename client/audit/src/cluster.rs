@@ -25,7 +25,7 @@ pub(crate) fn needs_approval(change: ClusterChange) -> bool {
 }
 
 /// Newest rules version that this auditor supports.
-pub(crate) const RULES_KNOWN: u32 = 14;
+pub(crate) const RULES_KNOWN: u32 = 15;
 
 /// First rules version with dated parameters, per-year eligible vintages, a limit on
 /// pre-allocation, and surrender by others on a firm's behalf.
@@ -72,6 +72,10 @@ pub(crate) const FURTHER_CONTROLS: u32 = 13;
 
 /// First rules version in which the exchange can reserve assets for orders.
 pub(crate) const RESERVATIONS: u32 = 14;
+
+/// First rules version with compliance files, deductions, declarations of emissions, certificates
+/// of intensity, undertakings to pledge, and insurers of pledges.
+pub(crate) const COMPLIANCE_FILES: u32 = 15;
 
 /// First rules version in which a city that is rejoining the quorum can leave it again.
 const REJOINING_CITY_CAN_LEAVE: u32 = 3;

@@ -3,6 +3,8 @@
 pub(crate) mod bytes;
 pub(crate) mod checkpoint;
 pub(crate) mod code;
+pub(crate) mod compliance_file;
+pub(crate) mod emissions;
 pub(crate) mod event;
 pub(crate) mod export;
 pub(crate) mod export_file;

@@ -47,10 +47,15 @@ pub use auditor::{AuditCounts, Auditor};
 pub use journal::bytes::{DecodeError, Reader, Wire};
 pub use journal::checkpoint::Checkpoint;
 pub use journal::code::{
-    AllocationKind, AuctionSide, Authority, CashPart, CashPot, ClusterChange, Date, FreePart,
-    GoodsPot, HolderKind, InstructionKind, Instrument, OffsetRefusal, ParameterName, PledgeState,
-    PositionPart, RepoState, RestrictionScope, Sector, Shortage, SigningRole, TradeStatus,
-    TradeWay, TransferCause, VoucherState,
+    AllocationKind, AuctionSide, Authority, CashPart, CashPot, ClusterChange, ComplianceStep, Date,
+    EmissionsFlag, FreePart, GoodsPot, HolderKind, InstallationClass, InstructionKind, Instrument,
+    OffsetRefusal, ParameterName, PledgeState, PositionPart, RepoState, RestrictionScope, Sector,
+    Shortage, SigningRole, TradeStatus, TradeWay, TransferCause, VoucherState,
+};
+pub use journal::compliance_file::{FileHeader, FirmRow};
+pub use journal::emissions::{
+    Activity, ClassIntensity, Declaration, Factor, Figure, Installation, InstallationActivity,
+    Intensity, IntensityPeriod, Measure,
 };
 pub use journal::event::{Event, EventKind};
 // Aliases under which existing programs use these types.
@@ -66,7 +71,7 @@ pub use journal::export_file::{FileReport, Statement, audit_file};
 pub use journal::posting::Posting;
 pub use journal::terms::{
     AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties, Movement,
-    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures,
+    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures, UndertakingTerms,
 };
 pub use journal::trade::{TradeLine, TradeRange};
 pub use journal::tree::{Tree, leaf_hash};

@@ -178,6 +178,37 @@ fn fits(event: &Event) -> bool {
         | EventKind::ReservedMoneyReleased { .. }
         | EventKind::ReservationsEnded { .. }
         | EventKind::CarryOverLimitFixed { .. } => postings.is_empty(),
+        EventKind::InstallationsSet { .. }
+        | EventKind::InstallationsVerified { .. }
+        | EventKind::EmissionsDeclared { .. }
+        | EventKind::FactorSet { .. }
+        | EventKind::FileBegun { .. }
+        | EventKind::FilePartUploaded { .. }
+        | EventKind::FileDiscarded { .. }
+        | EventKind::FileApproved { .. }
+        | EventKind::FilePartStarted { .. }
+        | EventKind::FilePartApplied { .. }
+        | EventKind::DeductionOrdered { .. }
+        | EventKind::DeductionWithheld { .. }
+        | EventKind::AllocationFinalized { .. }
+        | EventKind::ComplianceNoticeIssued { .. }
+        | EventKind::ComplianceCertificateIssued { .. }
+        | EventKind::IntensityConsentSet { .. }
+        | EventKind::IntensityCertified { .. }
+        | EventKind::MeasureRecorded { .. }
+        | EventKind::MeasureCertified { .. }
+        | EventKind::UndertakingMade { .. }
+        | EventKind::UndertakingEnded { .. }
+        | EventKind::UndertakingFulfilled { .. }
+        | EventKind::UndertakingPostponed { .. }
+        | EventKind::InsurerNamed { .. }
+        | EventKind::InsurerRemoved { .. } => postings.is_empty(),
+        EventKind::ClaimTakenOver { .. } => {
+            moves(postings, AVAILABLE, Place::Pot(CashPot::Proceeds))
+        }
+        EventKind::ProceedsForwarded { .. } => {
+            moves(postings, Place::Pot(CashPot::Proceeds), AVAILABLE)
+        }
         // The exact postings depend on the books, so the modules that audit these events check
         // them.
         EventKind::TonnesCovered { .. }

@@ -306,6 +306,7 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::TradeReversed { .. }
         | EventKind::LockedProceedsTaken { .. }
         | EventKind::PendingRecallSet { .. }
+        | EventKind::FactorSet { .. }
         | EventKind::InclusiveQuotaGranted { .. } => true,
         EventKind::ClusterChanged { change, .. } => needs_approval(*change),
         // A release ordered by a court has a document and needs a checker. A release by the pledgee
@@ -437,5 +438,32 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::RepoReturnMissed { .. }
         | EventKind::RepoFailed { .. }
         | EventKind::RepoExpired { .. } => false,
+        // The required maker depends on the file's step, so `Files::approve` requires this approval.
+        EventKind::FileApproved { .. } => false,
+        EventKind::InstallationsSet { .. }
+        | EventKind::InstallationsVerified { .. }
+        | EventKind::EmissionsDeclared { .. }
+        | EventKind::FileBegun { .. }
+        | EventKind::FilePartUploaded { .. }
+        | EventKind::FileDiscarded { .. }
+        | EventKind::FilePartStarted { .. }
+        | EventKind::FilePartApplied { .. }
+        | EventKind::DeductionOrdered { .. }
+        | EventKind::DeductionWithheld { .. }
+        | EventKind::AllocationFinalized { .. }
+        | EventKind::ComplianceNoticeIssued { .. }
+        | EventKind::ComplianceCertificateIssued { .. }
+        | EventKind::IntensityConsentSet { .. }
+        | EventKind::IntensityCertified { .. }
+        | EventKind::MeasureRecorded { .. }
+        | EventKind::MeasureCertified { .. }
+        | EventKind::UndertakingMade { .. }
+        | EventKind::UndertakingEnded { .. }
+        | EventKind::UndertakingFulfilled { .. }
+        | EventKind::UndertakingPostponed { .. }
+        | EventKind::InsurerNamed { .. }
+        | EventKind::InsurerRemoved { .. }
+        | EventKind::ClaimTakenOver { .. }
+        | EventKind::ProceedsForwarded { .. } => false,
     }
 }

@@ -399,6 +399,57 @@ codes! {
         /// Aluminium smelting (铝冶炼).
         Aluminium = 4 "aluminium";
     }
+    /// The kind of an installation. It determines the sector, the benchmark and the units.
+    InstallationClass {
+        /// A conventional coal unit above the 300 MW class.
+        CoalLarge = 1 "coal-large";
+        /// A conventional coal unit of the 300 MW class or below.
+        CoalSmall = 2 "coal-small";
+        /// An unconventional coal unit, such as a fluidised bed.
+        CoalUnconventional = 3 "coal-unconventional";
+        /// A gas unit.
+        Gas = 4 "gas";
+        /// A cement clinker line.
+        Clinker = 5 "clinker";
+        /// A steel firm as a whole.
+        Steelworks = 6 "steelworks";
+        /// The sintering process of a steelworks.
+        Sintering = 7 "sintering";
+        /// The ironmaking process of a steelworks.
+        Ironmaking = 8 "ironmaking";
+        /// An aluminium potline.
+        Potline = 9 "potline";
+    }
+    /// A reason to review a declared figure.
+    EmissionsFlag {
+        /// The month was declared more than 40 days after its end.
+        Late = 1 "LATE";
+        /// The output is more than the installation can produce.
+        AboveCapacity = 2 "ABOVE_CAPACITY";
+        /// The emissions per unit of output are unusual.
+        Intensity = 3 "INTENSITY";
+        /// A figure differs from the previous month's figure by a factor of five or more.
+        Jump = 4 "JUMP";
+    }
+    /// The step of the compliance year that a compliance file performs.
+    ComplianceStep {
+        /// The list of emitters, with their installations.
+        Emitters = 1 "EMITTERS";
+        /// Each firm's whole pre-allocation.
+        PreAllocation = 2 "PRE_ALLOCATION";
+        /// Each firm's verified emissions.
+        VerifiedEmissions = 3 "VERIFIED_EMISSIONS";
+        /// Each firm's whole allocation, from which the true-up or the recall follows.
+        FinalAllocation = 4 "FINAL_ALLOCATION";
+        /// Orders to withhold allowances from later allocations.
+        Deductions = 5 "DEDUCTIONS";
+        /// Notices of the firms' obligations.
+        Notices = 6 "NOTICES";
+        /// The province's decisions on surrenders.
+        SurrenderDecisions = 7 "SURRENDER_DECISIONS";
+        /// Confirmations that firms have met their obligations.
+        Certificates = 8 "CERTIFICATES";
+    }
 }
 
 impl TradeStatus {

@@ -6,10 +6,15 @@ use super::code::{
     Instrument, OffsetRefusal, ParameterName, PledgeState, RestrictionScope, Sector, Shortage,
     SigningRole, TradeStatus, TransferCause,
 };
+use super::compliance_file::{FileHeader, FirmRow};
+use super::emissions::{
+    ClassIntensity, Declaration, Factor, Figure, Installation, InstallationActivity,
+    IntensityPeriod, Measure,
+};
 use super::posting::Posting;
 use super::terms::{
     AuctionNotice, CarryOverLimit, DailyLimits, EarlierTotals, FreezeTarget, LockParties,
-    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures,
+    OffsetItem, OtherTonnes, PledgeParties, PledgeTerms, StatementFigures, UndertakingTerms,
 };
 use super::trade::TradeLine;
 use crate::repo::RepoTerms;
@@ -526,4 +531,75 @@ kinds! {
     195 ReservedMoneyReleased { date: Date, account: u64, bank: u64, fen: i64, }
     /// All reservations of these accounts expired or were released.
     196 ReservationsEnded { date: Date, expired: bool, accounts: Vec<u64>, }
+    /// A firm's installations changed. The list is complete.
+    200 InstallationsSet { account: u64, installations: Vec<Installation>, }
+    /// The verified figures of a firm's installations were recorded. They replace earlier figures
+    /// for the year.
+    201 InstallationsVerified { account: u64, year: u64, verified: Vec<InstallationActivity>, }
+    /// A firm declared months of its installations.
+    202 EmissionsDeclared { account: u64, year: u64, declarations: Vec<Declaration>, }
+    /// An emission factor or a benchmark was set.
+    203 FactorSet { factor: Factor, }
+    /// The upload of a compliance file began. The file is identified by this event's number.
+    204 FileBegun { header: FileHeader, }
+    /// Rows of a compliance file were uploaded. They have no effect yet.
+    205 FilePartUploaded { file: u64, part: u32, rows: Vec<FirmRow>, }
+    /// A compliance file was removed before its approval.
+    206 FileDiscarded { file: u64, }
+    /// A compliance file was approved. Later log entries apply its parts.
+    207 FileApproved { file: u64, }
+    /// The events from here to [`EventKind::FilePartApplied`] are the effects of the part's rows.
+    208 FilePartStarted { file: u64, part: u32, }
+    /// A part of a compliance file was applied, except for the `refused` rows. The rows of a part
+    /// are counted from 0.
+    209 FilePartApplied { file: u64, part: u32, refused: Vec<u32>, }
+    /// A deduction from a firm's next allocations was ordered. A negative quantity cancels a part
+    /// of earlier deductions.
+    210 DeductionOrdered { account: u64, tonnes: i64, reason: String, document: String, }
+    /// Allowances were withheld from an allocation for deductions. A negative quantity is to be
+    /// withheld again from later allocations.
+    211 DeductionWithheld { account: u64, instrument: Instrument, tonnes: i64, remaining: i64, }
+    /// A firm's whole allocation of a vintage was set.
+    212 AllocationFinalized { account: u64, instrument: Instrument, tonnes: i64, document: String, }
+    /// A province notified a firm of its obligation.
+    213 ComplianceNoticeIssued {
+        account: u64, year: u64, obligation: i64, deadline: Date, document: String,
+    }
+    /// A province confirmed that a firm has met its obligation.
+    214 ComplianceCertificateIssued {
+        account: u64, year: u64, obligation: i64, in_time: i64, document: String,
+    }
+    /// A firm allowed a bank to get certificates of its emission intensity until a date, or
+    /// withdrew that consent.
+    215 IntensityConsentSet { account: u64, bank: u64, until: Option<Date>, }
+    /// A proof certificate of a firm's emission intensity in a period was issued.
+    216 IntensityCertified {
+        account: u64, uscc: String, name: String, period: IntensityPeriod,
+        classes: Vec<ClassIntensity>,
+    }
+    /// A firm recorded a reduction measure. The measure is identified by this event's number.
+    217 MeasureRecorded { account: u64, measure: Measure, }
+    /// A proof certificate was issued of an installation's verified intensity in a measure's base
+    /// year and in `year`.
+    218 MeasureCertified {
+        account: u64, uscc: String, name: String, measure_id: u64, measure: Measure, year: u64,
+        base_intensity: Figure, intensity: Figure,
+    }
+    /// A firm undertook to pledge a part of a future allocation. The undertaking is identified by
+    /// this event's number.
+    219 UndertakingMade { account: u64, terms: UndertakingTerms, }
+    /// An undertaking ended without an offer.
+    220 UndertakingEnded { undertaking: u64, account: u64, bank: u64, }
+    /// An undertaking became the offer of a pledge. The next event records that offer.
+    221 UndertakingFulfilled { undertaking: u64, account: u64, bank: u64, pledge: u64, }
+    /// An undertaking's offer was rejected with this reason code. The undertaking stays open.
+    222 UndertakingPostponed { undertaking: u64, account: u64, reason: String, }
+    /// The pledgor named the insurer of a pledge.
+    223 InsurerNamed { parties: PledgeParties, insurer: u64, policy: String, }
+    /// The pledgee removed the insurer of a pledge.
+    224 InsurerRemoved { parties: PledgeParties, insurer: u64, }
+    /// The insurer paid the pledgee the outstanding claim, and took the claim over.
+    225 ClaimTakenOver { parties: PledgeParties, insurer: u64, fen: i64, }
+    /// The payment in the previous event was passed on to the insurer that holds the claim.
+    226 ProceedsForwarded { parties: PledgeParties, insurer: u64, fen: i64, }
 }

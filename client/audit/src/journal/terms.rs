@@ -68,6 +68,13 @@ fields! {
         instrument: Instrument, through: Date, listed: (i64, i64), block: (i64, i64),
         auction: (i64, i64), document: String,
     }
+    /// The terms of the pledge that a firm undertakes to offer. The warning price and the disposal
+    /// price are in basis points of the offer's reference price.
+    UndertakingTerms {
+        bank: u64, instrument: Instrument, tonnes: i64, contract: String, principal_fen: i64,
+        ceiling_fen: i64, maturity: Date, loan_to_value_bp: u64, warning_bp: u32, disposal_bp: u32,
+        cure_period_ms: i64,
+    }
     /// A lock and its two parties.
     + Copy LockParties { lock: u64, holder: u64, house: u64, }
 }
