@@ -27,6 +27,8 @@ pub enum Operation {
     AcceptSubstitution = 56,
     /// A bank declares a default.
     DeclareDefault = 58,
+    /// A firm declares its monthly emissions. This request must always be signed.
+    DeclareEmissions = 160,
 }
 
 impl Operation {
@@ -41,6 +43,7 @@ impl Operation {
             Self::ReleasePledge,
             Self::AcceptSubstitution,
             Self::DeclareDefault,
+            Self::DeclareEmissions,
         ];
         all.into_iter().find(|operation| *operation as u32 == number)
     }

@@ -2,9 +2,12 @@
 
 use crate::cash::BankReference;
 use crate::cluster::ClusterCommand;
-use crate::compliance::{CarryOverCommand, ComplianceCommand, OffsetCommand, ProvinceCode};
+use crate::compliance::{
+    CarryOverCommand, ComplianceCommand, FileCommand, OffsetCommand, ProvinceCode,
+};
 use crate::controls::ControlsCommand;
 use crate::controls::maker_checker::Approval;
+use crate::emissions::EmissionsCommand;
 use crate::entry::{Chunk, Entry, Genesis, Manifest, OpeningBooks};
 use crate::freeze::FreezeCommand;
 use crate::holder::HolderCommand;
@@ -12,7 +15,7 @@ use crate::inclusive::InclusiveCommand;
 use crate::ledger::Ledger;
 use crate::lock::LockCommand;
 use crate::parameters::Setting;
-use crate::pledge::PledgeCommand;
+use crate::pledge::{PledgeCommand, PledgeProductCommand};
 use crate::pre_trade::PreTradeCommand;
 use crate::proof::ProofCommand;
 use crate::query::publication::EarlierTotals;
@@ -351,6 +354,12 @@ pub enum Command {
     Controls(ControlsCommand),
     /// A command that reserves or releases assets for orders at the exchange.
     PreTrade(PreTradeCommand),
+    /// A command about a compliance file.
+    File(FileCommand),
+    /// A command about emission figures.
+    Emissions(EmissionsCommand),
+    /// A command about an undertaking to pledge, or about the insurer of a pledge.
+    PledgeProduct(PledgeProductCommand),
 }
 
 impl Command {
@@ -388,6 +397,8 @@ impl Command {
                 | Self::SetEarlierTotals(_)
                 | Self::PayOut { .. }
                 | Self::Controls(_)
+                | Self::File(FileCommand::Approve { .. })
+                | Self::Emissions(EmissionsCommand::SetFactor(_))
         ) || matches!(self, Self::CarryOver(command) if command.needs_checker())
             || matches!(self, Self::Compliance(command) if command.needs_checker())
             || matches!(self, Self::Proof(command) if command.needs_checker())
@@ -529,6 +540,11 @@ impl Ledger {
             Command::Proof(command) => self.execute_proof_command(entry, command),
             Command::Controls(command) => self.execute_controls_command(entry, command),
             Command::PreTrade(command) => self.execute_pre_trade_command(*command),
+            Command::File(command) => self.execute_file_command(&entry.actor, command),
+            Command::Emissions(command) => self.execute_emissions_command(command),
+            Command::PledgeProduct(command) => {
+                self.execute_pledge_product_command(&entry.actor, command)
+            }
             Command::AnnounceAuction { notice, province } => {
                 self.announce_auction(notice, *province)
             }

@@ -9,10 +9,13 @@ use crate::cash::{LockedProceeds, OpenWithdrawals, Payments, Security};
 use crate::cluster::{Restoration, Topology};
 use crate::collections::by_account_and_bank::ByAccountAndBank;
 use crate::collections::segmented::Segmented;
-use crate::compliance::{Book, CarryOverLimit, Compliance, Sector};
+use crate::compliance::{
+    Book, CarryOverLimit, Compliance, ComplianceFile, Deduction, FilePart, ProvinceCode, Sector,
+};
 use crate::controls::maker_checker::Counters;
 use crate::controls::proposals::Proposals;
 use crate::controls::{PersonOf, ReversedTrade};
+use crate::emissions::{Declaration, Factor, Installation, InstallationActivity, Measure};
 use crate::entry::{Entry, Genesis};
 use crate::faults::Faults;
 use crate::freeze::{FreezeExpiries, Freezes};
@@ -24,7 +27,7 @@ use crate::instrument::Instrument;
 use crate::journal::{EventKind, Journal};
 use crate::lock::Lock;
 use crate::parameters::Parameters;
-use crate::pledge::{PledgeNumbers, Pledges};
+use crate::pledge::{Insurance, PledgeNumbers, Pledges, Undertaking};
 use crate::proof::{Certificates, Policies, SigningKeys};
 use crate::query::publication::EarlierTotals;
 use crate::query::totals::PositionTotals;
@@ -127,6 +130,23 @@ pub struct Ledger {
     pub(crate) earlier_issuances: Recorded<BTreeMap<u64, u64>>,
     pub(crate) reserved_allowances: Recorded<BTreeMap<(AccountId, InstrumentCode), Quantity>>,
     pub(crate) reserved_money: Recorded<BTreeMap<(AccountId, BankId), Fen>>,
+    pub(crate) installations: Recorded<BTreeMap<AccountId, Vec<Installation>>>,
+    pub(crate) verified_figures: Recorded<BTreeMap<(AccountId, u32), Vec<InstallationActivity>>>,
+    pub(crate) declarations: Recorded<BTreeMap<(AccountId, u32, u32), Declaration>>,
+    pub(crate) factors: Recorded<BTreeMap<u64, Factor>>,
+    pub(crate) compliance_files: Recorded<BTreeMap<(u32, u64), ComplianceFile>>,
+    pub(crate) file_parts: Recorded<BTreeMap<(u64, u32), FilePart>>,
+    pub(crate) applying_files: Recorded<BTreeMap<u64, (ProvinceCode, u64)>>,
+    pub(crate) deductions: Recorded<BTreeMap<(AccountId, u64), Deduction>>,
+    pub(crate) withheld: Recorded<BTreeMap<(AccountId, InstrumentCode), Quantity>>,
+    pub(crate) final_allocations: Recorded<BTreeMap<(AccountId, InstrumentCode), Quantity>>,
+    pub(crate) issued_documents: Recorded<BTreeMap<(AccountId, u32, u32), u64>>,
+    pub(crate) intensity_consents: Recorded<ByAccountAndBank<Date>>,
+    pub(crate) measures: Recorded<BTreeMap<(AccountId, u64), Measure>>,
+    pub(crate) undertakings: Recorded<BTreeMap<(AccountId, u64), Undertaking>>,
+    pub(crate) due_undertakings: Recorded<BTreeMap<(u64, u64), AccountId>>,
+    pub(crate) insurers: Recorded<BTreeMap<PledgeId, AccountId>>,
+    pub(crate) insurances: Recorded<BTreeMap<(AccountId, PledgeId), Insurance>>,
 
     /// Index from a legal entity's credit code to its account.
     pub(crate) by_uscc: CodeIndex,

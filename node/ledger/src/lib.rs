@@ -33,6 +33,7 @@ mod collections;
 mod command;
 mod compliance;
 mod controls;
+mod emissions;
 mod encoding;
 mod entry;
 mod faults;
@@ -89,12 +90,25 @@ pub use compliance::{
     CarryOverLimit, CarryOverStanding, CarryOverState, InstructionKind, InstructionState,
     ObligationStatus, Offset, OffsetCommand, OffsetInstruction, OffsetItem, OffsetRefusal, Sector,
 };
+pub use compliance::{
+    CheckedRow, ComplianceFile, ComplianceStep, Deduction, FILE_LINES_LIMIT, FileCommand,
+    FileHeader, FilePartView, FileState, FirmIdentity, FirmRow, OPEN_FILES_LIMIT,
+    PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT, RowResult, YearAsOf, YearPosition,
+};
 pub use controls::maker_checker::{
     Approval, MAKERS_PROPOSALS_BYTES_LIMIT, MAKERS_PROPOSALS_LIMIT, OPEN_PROPOSALS_BYTES_LIMIT,
     PROPOSAL_BYTES_LIMIT, PROPOSAL_LIFE_LIMIT_MS, Proposal,
 };
 pub use controls::{
     ControlsCommand, IDENTITIES_PER_PERSON_LIMIT, Reversible, SOLO_TOPUP_WINDOW_LIMIT_MS,
+};
+pub use emissions::{
+    Activity, AllocationPlan, ClassIntensity, DECLARATIONS_PER_REQUEST_LIMIT,
+    DECLARATIONS_PER_YEAR_LIMIT, Declaration, EmissionsCommand, EmissionsFlag, Estimate,
+    FACTOR_ROWS_LIMIT, Factor, Figure, Forecast, ForecastBasis, ForecastInput, ForecastMonth,
+    INSTALLATIONS_LIMIT, Installation, InstallationActivity, InstallationClass, Intensity,
+    IntensityPeriod, MEASURES_LIMIT, Measure, MonthFigures, ShortfallRisk, peak_factor,
+    total_emissions,
 };
 pub use encoding::codec::CorruptRecord;
 pub use entry::{Chunk, Entry, Genesis, Manifest, Member, OpeningBooks, OpeningHolding, Request};
@@ -122,8 +136,9 @@ pub use parameters::{
     YearDays,
 };
 pub use pledge::{
-    CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter, PledgeOffer,
-    PledgePage, PledgeRef, PledgeState, PledgeTerms, PledgeView, Substitution, SubstitutionOffer,
+    CURE_PERIOD_LIMIT_MS, Insurance, OFFER_LIFE_LIMIT_MS, Pledge, PledgeCommand, PledgeFilter,
+    PledgeOffer, PledgePage, PledgeProductCommand, PledgeRef, PledgeState, PledgeTerms, PledgeView,
+    Substitution, SubstitutionOffer, UNDERTAKINGS_LIMIT, UndertakingTerms,
 };
 pub use pre_trade::{
     Asset, FeedPosition, FeedUpdate, InstrumentLimits, PreTradeAccount, PreTradeCommand,
@@ -155,7 +170,7 @@ pub use repo::{
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZES_HAVE_TERMS, ORDERS_CAN_RESERVE, PROOFS, RULES_KNOWN, RULES_V9,
+    FREEZES_HAVE_TERMS, ORDERS_CAN_RESERVE, PROOFS, RULES_KNOWN, RULES_V9, YEAR_FROM_FILES,
 };
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::day_store::{DayStore, DayVersion, EvictedDay, FetchedDay, StoredRecords};

@@ -67,6 +67,10 @@ stored_enum! {
         Recorded = 12 {
             event: u64,
         }
+        /// A firm's months were declared. Their declarations have consecutive numbers.
+        Declared = 13 {
+            first: u32,
+        }
     }
 }
 

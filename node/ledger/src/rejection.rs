@@ -467,4 +467,33 @@ reasons! {
     ReservedForOrders = 300, "RESERVED_FOR_ORDERS";
     /// The release names more than is reserved.
     NotReserved = 301, "NOT_RESERVED";
+
+    /// The province has no such compliance file, or the file has no such part.
+    UnknownFile = 310, "UNKNOWN_FILE";
+    /// The compliance file's state does not allow this.
+    FileState = 311, "FILE_STATE";
+    /// The province has too many compliance files that are not approved.
+    TooManyFiles = 312, "TOO_MANY_FILES";
+    /// A row of the compliance file would be refused.
+    RowsRefused = 313, "ROWS_REFUSED";
+    /// The firm was already given more, or has its final allocation.
+    AlreadyAllocated = 314, "ALREADY_ALLOCATED";
+    /// A deduction is still to be withheld from the firm's allocations.
+    DeductionRemains = 315, "DEDUCTION_REMAINS";
+    /// The firm has no installation of this name.
+    UnknownInstallation = 316, "UNKNOWN_INSTALLATION";
+    /// The declaration does not name the declaration that is in force for its month.
+    MonthDeclared = 317, "MONTH_DECLARED";
+    /// There are no figures from which the intensity can be computed.
+    NoFigures = 318, "NO_FIGURES";
+    /// The firm has no such reduction measure.
+    UnknownMeasure = 319, "UNKNOWN_MEASURE";
+    /// The caller is not a party to such an open undertaking.
+    UnknownUndertaking = 320, "UNKNOWN_UNDERTAKING";
+    /// The pledge has an insurer already.
+    InsurerNamed = 321, "INSURER_NAMED";
+    /// The pledge has no insurer, or has another insurer.
+    NotInsured = 322, "NOT_INSURED";
+    /// The insurer has taken over the pledge's claim.
+    ClaimTakenOver = 323, "CLAIM_TAKEN_OVER";
 }

@@ -46,7 +46,7 @@ use crate::types::InstrumentCode;
 
 /// The newest version of the rules that this release can apply. A node stops when it encounters a
 /// later version, because its results would differ from those of the other nodes.
-pub const RULES_KNOWN: u32 = 14;
+pub const RULES_KNOWN: u32 = 15;
 
 /// The version of the rules with which every new registry starts.
 pub const FIRST_RULES: u32 = 1;
@@ -242,6 +242,10 @@ pub(crate) const IMPORTS_BRING_NO_MONEY: u32 = 13;
 /// Since version 14, the exchange can reserve allowances and money for orders, and other outflows
 /// must leave the reserved amounts in the account.
 pub const ORDERS_CAN_RESERVE: u32 = 14;
+
+/// Version 15 introduced compliance files, deductions, installations with their declarations and
+/// factors, certificates of intensity, undertakings to pledge, and insurers of pledges.
+pub const YEAR_FROM_FILES: u32 = 15;
 
 impl Ledger {
     /// Returns the version of the rules in force. A restored registry keeps the version that was in

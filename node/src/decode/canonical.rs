@@ -13,6 +13,7 @@
 //! - A duration that equals its documented default is omitted.
 //! - Holidays are in ascending order, without duplicates.
 //! - Bank references are normalised.
+//! - Emission figures have no redundant zeros, and a figure of 0 is omitted.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -21,8 +22,8 @@ use prost::Message as _;
 use prost::encoding::{WireType, encode_key, encode_varint};
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, FieldDescriptorProto, FileDescriptorSet};
-use registry_ledger::BankReference;
 use registry_ledger::amount::{format_yuan, parse_yuan};
+use registry_ledger::{BankReference, Figure};
 use registry_proto::registry::TradeChunk;
 
 use super::{fields, inclusive, parameter, repo, settlement, wire};
@@ -34,6 +35,8 @@ enum Compared {
     Plain,
     /// The field is compared as an amount, so 1000, 1000.0 and 01000.00 are equal.
     Yuan,
+    /// The field is compared as an emission figure, so 12.5 and 012.50 are equal.
+    Figure,
     /// The field is a bank's payment reference, which is normalised before it is compared.
     BankReference,
     /// The field is compared as a number. If the field is omitted, it counts as this default value.
@@ -55,6 +58,15 @@ const ENCODED: [(&str, &str); 2] = [
 ];
 /// Repeated fields that the ledger treats as sets.
 const SETS: [&str; 1] = ["registry.v1.SetHolidaysRequest.dates"];
+/// The fields that hold an emission figure.
+const FIGURES: [&str; 6] = [
+    "registry.v1.Activity.emissions",
+    "registry.v1.Activity.output",
+    "registry.v1.Activity.heat",
+    "registry.v1.Activity.hours",
+    "registry.v1.Installation.capacity",
+    "registry.v1.Factor.value",
+];
 const CHUNK: &str = "registry.v1.TradeChunk";
 /// The message that has one field for each command.
 const COMMANDS: &str = "storage.v1.LogCommand";
@@ -141,6 +153,16 @@ impl Messages {
                     let text = wire::text(wire_type, &mut rest).ok()?;
                     yuan(text).map(|text| delimited(number, text.as_bytes()))
                 }
+                Compared::Figure => {
+                    let figure = Figure::parse(wire::text(wire_type, &mut rest).ok()?, "").ok();
+                    figure.map(|it| {
+                        if it == Figure::ZERO {
+                            Vec::new()
+                        } else {
+                            delimited(number, it.to_string().as_bytes())
+                        }
+                    })
+                }
                 Compared::BankReference => {
                     let text = wire::text(wire_type, &mut rest).ok()?;
                     let reference = BankReference::parse(text).ok();
@@ -216,6 +238,7 @@ fn compared(
     }
     match field.r#type() {
         _ if SETS.contains(&name.as_str()) => Compared::Set,
+        _ if FIGURES.contains(&name.as_str()) => Compared::Figure,
         Type::String if field.name().ends_with("_yuan") => Compared::Yuan,
         Type::String if field.name() == "bank_reference" => Compared::BankReference,
         _ => default_of(field.name()).map_or(Compared::Plain, Compared::Default),

@@ -1,5 +1,7 @@
 //! Validates request fields, with one function per kind of field. Every rejection names the field.
 
+use std::ops::RangeInclusive;
+
 use registry_ledger::{
     AccountId, AccountKind, BankId, ComplianceYear, Date, FreePosition, InstrumentCode,
     ProvinceCode, Quantity, Reason, Rejection,
@@ -133,6 +135,53 @@ pub(crate) fn text(text: &str, field: &str, limit: usize) -> Result<String, Reje
 /// Validates one line of text, such as a name, a reference or a reason.
 pub(crate) fn line(text: &str, field: &str) -> Result<String, Rejection> {
     self::text(text, field, LINE_BYTES)
+}
+
+/// Validates an optional line of text.
+pub(crate) fn any_line(text: &str, field: &str) -> Result<String, Rejection> {
+    if text.is_empty() { Ok(String::new()) } else { line(text, field) }
+}
+
+/// Decodes a required message inside a request.
+pub(crate) fn nested<M, T>(
+    message: Option<&M>,
+    field: &str,
+    decode: impl FnOnce(&M) -> Result<T, Rejection>,
+) -> Result<T, Rejection> {
+    let Some(message) = message else { return missing(field) };
+    decode(message).map_err(|refused| inside(field, refused))
+}
+
+/// Decodes a repeated field whose length must be in `lengths`.
+pub(crate) fn list<M, T>(
+    messages: &[M],
+    field: &str,
+    lengths: RangeInclusive<usize>,
+    decode: impl Fn(&M) -> Result<T, Rejection>,
+) -> Result<Vec<T>, Rejection> {
+    if messages.len() < *lengths.start() {
+        return missing(field);
+    }
+    if messages.len() > *lengths.end() {
+        return too_long(field, messages.len(), *lengths.end(), "entries");
+    }
+    let item =
+        |(index, message)| decode(message).map_err(|no| inside(&format!("{field}[{index}]"), no));
+    messages.iter().enumerate().map(item).collect()
+}
+
+/// Decodes a required enum value, given all of the ledger's values and their numbers on the wire.
+pub(crate) fn variant<T: Copy>(
+    value: i32,
+    field: &str,
+    all: impl IntoIterator<Item = T>,
+    number: fn(T) -> i32,
+) -> Result<T, Rejection> {
+    match all.into_iter().find(|it| number(*it) == value) {
+        Some(found) => Ok(found),
+        None if value == 0 => missing(field),
+        None => unknown_value(field, value),
+    }
 }
 
 /// Validates an id or sequence number, which starts at 1. Zero means that the field is missing.

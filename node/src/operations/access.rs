@@ -22,6 +22,7 @@ const EVERY_ROLE: &[(Role, Scope)] = &[
 const MARKET: &[(Role, Scope)] =
     &[REGISTRY, EXCHANGE, BANK, FIRM, AUDITOR, PROVINCE, DISPLAY, CLEARING];
 const COMPLIANCE_READERS: &[(Role, Scope)] = &[REGISTRY, AUDITOR, FIRM_OWN, PROVINCE_OWN];
+const FILE_READERS: &[(Role, Scope)] = &[REGISTRY, AUDITOR, PROVINCE_OWN];
 const HOLDERS: &[(Role, Scope)] = &[REGISTRY, AUDITOR, BANK_OWN, FIRM_OWN];
 const PUBLIC: &[(Role, Scope)] = &[
     REGISTRY, EXCHANGE, BANK, FIRM, OPERATOR, AUDITOR, PROVINCE, PLATFORM, DISPLAY, BRIDGE,
@@ -99,6 +100,19 @@ const OTHER_CALLS: &[Rule] = &[
     client("registry.v1.ComplianceService/ListCarryOvers", &[REGISTRY, AUDITOR, FIRM_OWN]),
     client("registry.v1.ComplianceService/ListCancellations", EVERY_ROLE),
     client("registry.v1.ComplianceService/ListReorganisations", PUBLIC),
+    client("registry.v1.EmissionsService/PreviewDeclarations", &[FIRM_OWN]),
+    client("registry.v1.EmissionsService/ListDeclarations", COMPLIANCE_READERS),
+    client("registry.v1.EmissionsService/ListEmitters", COMPLIANCE_READERS),
+    client("registry.v1.EmissionsService/ListForecasts", COMPLIANCE_READERS),
+    client("registry.v1.EmissionsService/ListFactors", PUBLIC),
+    client("registry.v1.ComplianceFileService/GetFile", FILE_READERS),
+    client("registry.v1.ComplianceFileService/ListFiles", FILE_READERS),
+    client("registry.v1.ComplianceFileService/GetFilePart", FILE_READERS),
+    client("registry.v1.ComplianceFileService/GetComplianceReport", FILE_READERS),
+    client("registry.v1.GreenFinanceService/ListIntensityConsents", HOLDERS),
+    client("registry.v1.GreenFinanceService/ListMeasures", COMPLIANCE_READERS),
+    client("registry.v1.GreenFinanceService/ListUndertakings", HOLDERS),
+    client("registry.v1.GreenFinanceService/ListInsuredPledges", &[REGISTRY, AUDITOR, FIRM_OWN]),
     client("registry.v1.ParameterService/ListParameters", PUBLIC),
     client("registry.v1.AuctionService/ListAuctions", DAY_READERS),
     client(

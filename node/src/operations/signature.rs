@@ -25,6 +25,7 @@ pub(super) fn read(
         Wire::AcceptPledge(request) | Wire::AcceptSubstitution(request) => request.encode_to_vec(),
         Wire::ReleasePledge(request) => request.encode_to_vec(),
         Wire::DeclareDefault(request) => request.encode_to_vec(),
+        Wire::DeclareEmissions(request) => request.encode_to_vec(),
         _ => {
             return Err(malformed(
                 "this call does not accept a signature; send the request unsigned",

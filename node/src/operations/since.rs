@@ -65,6 +65,7 @@ const LATER: &[Later] = &[
     Later { of: "registry.v1.FreezeTarget", numbers: &[4], since: 13 },
     Later { of: "registry.v1.OfficerOrder", numbers: &[12], since: 13 },
     Later { of: "registry.v1.SecurityTaking", numbers: &[4], since: 13 },
+    Later { of: "registry.v1.FirmOrder", numbers: &[13, 14, 15], since: 15 },
 ];
 
 /// Returns the table of operations for a message whose fields are commands, and an empty table for

@@ -9,8 +9,9 @@ use super::request::request;
 use super::rows::{Operation, caller_of, controlled, decoded, operations, party, rpc, since};
 use super::{control, request as asked};
 use crate::decode::{
-    account, carry_over, cash, cluster, compliance, correction, freeze, holder, inclusive,
-    instrument, lock, offset, parameter, pledge, pre_trade, proof, repo, settlement, trading,
+    account, carry_over, cash, cluster, compliance, compliance_file, correction, emissions, freeze,
+    holder, inclusive, instrument, lock, offset, parameter, pledge, pledge_product, pre_trade,
+    proof, repo, settlement, trading,
 };
 use crate::security::policy::{
     BANK, BANK_OWN, BRIDGE, CLEARING_OWN, EXCHANGE, EXCHANGE_OWN, FIRM, FIRM_OWN, OPERATOR,
@@ -188,6 +189,39 @@ operations! {
         155 CertifyStatement: asked::statement, by &[REGISTRY, FIRM_OWN],
             of account |asked| asked.request.as_ref().map_or(0, |it| it.account_id),
             with request, since 11;
+        // The ledger checks that a bank has the firm's intensity consent.
+        156 CertifyIntensity: emissions::certify_intensity, by &[REGISTRY, BANK, FIRM_OWN],
+            of account |asked| asked.account_id, since 15;
+        157 CertifyMeasure: emissions::certify_measure, by &[REGISTRY, BANK, FIRM_OWN],
+            of account |asked| asked.account_id, since 15;
+    }
+    EmissionsService {
+        160 DeclareEmissions: emissions::declare, by &[FIRM_OWN],
+            of account |asked| asked.account_id, takes long, since 15;
+    }
+    ComplianceFileService {
+        161 BeginFile: compliance_file::begin, by &[REGISTRY, PROVINCE_OWN],
+            of province |asked| compliance_file::province_of(asked.header.as_ref()), since 15;
+        162 UploadFilePart: compliance_file::upload, by &[REGISTRY, PROVINCE_OWN],
+            of province |asked| asked.province, takes long, since 15;
+        163 DiscardFile: compliance_file::discard, by &[REGISTRY, PROVINCE_OWN],
+            of province |asked| asked.province, takes long, since 15;
+    }
+    // The ledger checks that the caller is a party to the undertaking or the pledge.
+    GreenFinanceService {
+        170 SetIntensityConsent: emissions::consent, by &[FIRM_OWN],
+            of account |asked| asked.account_id, since 15;
+        171 RecordMeasure: emissions::measure, by &[FIRM_OWN],
+            of account |asked| asked.account_id, since 15;
+        172 MakeUndertaking: pledge_product::make_undertaking, by &[FIRM_OWN],
+            of account |asked| asked.account_id, since 15;
+        173 EndUndertaking: pledge_product::end_undertaking, by &[BANK, FIRM_OWN],
+            of account |asked| asked.account_id, since 15;
+        174 SetInsurer: pledge_product::set_insurer, by &[BANK, FIRM], since 15;
+        175 TakeOverClaim: pledge_product::take_over_claim, by &[FIRM_OWN],
+            of account |asked| asked.account_id, since 15;
+        176 WaiveClaim: pledge_product::waive_claim, by &[FIRM_OWN],
+            of account |asked| asked.account_id, since 15;
     }
     ClusterService {
         140 AdmitNode: asked::newcomer, by &[OPERATOR], with request;
@@ -256,4 +290,7 @@ controlled! {
     79 FrozenMoneyPayment: freeze::payment, since 13;
     80 TradeReversal: correction::trade_reversal, since 13;
     81 PendingRecall: correction::pending_recall, about account |order| order.account_id, since 13;
+    82 FileApproval: compliance_file::approval,
+        of province |order| compliance_file::province_of(order.header.as_ref()), since 15;
+    83 Factor: emissions::factor, since 15;
 }

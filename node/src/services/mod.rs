@@ -10,7 +10,9 @@ mod cluster;
 mod compliance;
 mod controls;
 pub(crate) mod diagnosis;
+mod emissions;
 mod encode;
+mod green_finance;
 mod holder;
 mod inclusive;
 mod instrument;
@@ -40,10 +42,13 @@ use registry_proto::registry::backup_service_server::BackupServiceServer;
 use registry_proto::registry::carry_over_service_server::CarryOverServiceServer;
 use registry_proto::registry::cash_service_server::CashServiceServer;
 use registry_proto::registry::cluster_service_server::ClusterServiceServer;
+use registry_proto::registry::compliance_file_service_server::ComplianceFileServiceServer;
 use registry_proto::registry::compliance_service_server::ComplianceServiceServer;
 use registry_proto::registry::consent_service_server::ConsentServiceServer;
 use registry_proto::registry::control_service_server::ControlServiceServer;
+use registry_proto::registry::emissions_service_server::EmissionsServiceServer;
 use registry_proto::registry::event_service_server::EventServiceServer;
+use registry_proto::registry::green_finance_service_server::GreenFinanceServiceServer;
 use registry_proto::registry::inclusive_service_server::InclusiveServiceServer;
 use registry_proto::registry::instrument_service_server::InstrumentServiceServer;
 use registry_proto::registry::lock_service_server::LockServiceServer;
@@ -100,6 +105,9 @@ const SERVICES: &[&str] = &[
     "registry.v1.PreTradeService",
     "registry.v1.PublicationService",
     "registry.v1.ProofService",
+    "registry.v1.ComplianceFileService",
+    "registry.v1.EmissionsService",
+    "registry.v1.GreenFinanceService",
 ];
 
 /// HTTP/2 flow-control windows, per stream and per connection, for the exchange, officers, auditors
@@ -286,6 +294,10 @@ fn routes(
         PublicationServiceServer::new(query::publication::Publications(gateway.clone()));
     let pre_trade = PreTradeServiceServer::new(pre_trade::PreTrade(gateway.clone()));
     let proofs = ProofServiceServer::new(proof::Proofs(gateway.clone()));
+    let files = ComplianceFileServiceServer::new(compliance::files::Files(gateway.clone()));
+    let emissions = EmissionsServiceServer::new(emissions::Emissions(gateway.clone()));
+    let green_finance =
+        GreenFinanceServiceServer::new(green_finance::GreenFinance(gateway.clone()));
     let routes = Routes::new(accounts.max_decoding_message_size(limit))
         .add_service(cash.max_decoding_message_size(limit))
         .add_service(instruments.max_decoding_message_size(limit))
@@ -309,6 +321,9 @@ fn routes(
         .add_service(publications.max_decoding_message_size(limit))
         .add_service(pre_trade.max_decoding_message_size(limit))
         .add_service(proofs.max_decoding_message_size(limit))
+        .add_service(files.max_decoding_message_size(limit))
+        .add_service(emissions.max_decoding_message_size(limit))
+        .add_service(green_finance.max_decoding_message_size(limit))
         .add_service(repos.max_decoding_message_size(limit));
     Ok(rpc::reflection::add_to(routes)?)
 }

@@ -105,7 +105,7 @@ impl Ledger {
 
     /// Checks that a firm's pre-allocation stays within the allowed share of its latest verified
     /// emissions. A firm that has no verified emissions for an earlier year is not limited.
-    fn check_pre_allocation(
+    pub(super) fn check_pre_allocation(
         &self,
         account: AccountId,
         instrument: InstrumentCode,
@@ -140,6 +140,9 @@ impl Ledger {
 
     pub(super) fn note_allocation(&mut self, allocation: Allocation) -> Allocation {
         self.put(record::Allocation(allocation.number), allocation.clone());
+        if allocation.kind != AllocationKind::Recall {
+            self.wake_undertakings(allocation.account, allocation.instrument);
+        }
         allocation
     }
 }

@@ -13,9 +13,11 @@ mod carry_over_application;
 mod carry_over_limit;
 mod carry_over_types;
 mod command;
+mod deduction;
 mod emissions;
 mod entrusted;
 mod excess;
+mod files;
 mod help;
 mod invariants;
 mod late_delivery;
@@ -25,6 +27,7 @@ mod offset;
 mod offset_instruction;
 mod offset_types;
 mod pending_recall;
+mod position;
 mod province;
 mod public_index;
 mod public_totals;
@@ -32,6 +35,7 @@ mod punctuality;
 mod queries;
 mod receipt;
 mod records;
+mod report;
 mod sectors;
 mod standing;
 mod surrender;
@@ -55,6 +59,13 @@ pub use carry_over_types::{
     CarryOverLimit, CarryOverState, Sector,
 };
 pub use command::ComplianceCommand;
+pub use deduction::Deduction;
+pub(crate) use files::FilePart;
+pub use files::{
+    CheckedRow, ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileCommand, FileHeader,
+    FilePartView, FileState, FirmRow, OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT,
+    RowResult,
+};
 pub use help::HELP_ASKED_LIMIT;
 pub(crate) use net_sales::NetSales;
 pub(crate) use obligation_index::ObligationTotals;
@@ -62,8 +73,10 @@ pub use offset_types::{
     InstructionKind, InstructionState, Offset, OffsetCommand, OffsetInstruction, OffsetItem,
     OffsetRefusal,
 };
+pub use position::YearPosition;
 pub use public_totals::PublicFigures;
 pub use receipt::ComplianceReceipt;
+pub use report::{FirmIdentity, YearAsOf};
 pub use standing::{ObligationStatus, YearStanding};
 pub use types::{
     Allocation, AllocationKind, Cancellation, CarryOver, ComplianceYear, Emissions, EntryFilter,
@@ -153,6 +166,7 @@ impl Ledger {
                 self.assign_province(*account, *province, document)
             }
             Command::Allocate { province, account, instrument, kind, quantity, document } => {
+                self.require_no_deduction(*account)?;
                 self.allocate(*province, *account, *instrument, *kind, *quantity, document)
             }
             Command::Recall { account, instrument, quantity, document } => {

@@ -85,7 +85,7 @@ impl Ledger {
     }
 
     /// Returns the province of an emitter's account, and rejects any other kind of account.
-    pub(super) fn province_of_firm(
+    pub(crate) fn province_of_firm(
         &self,
         account: AccountId,
         field: &str,

@@ -85,13 +85,8 @@ impl Ledger {
         number: u64,
     ) -> Result<Receipt, Rejection> {
         let (open, holding) = self.pending_surrender(province, number)?;
-        let Surrender { account, year, instrument, quantity, .. } = open;
-        let line = self.compliance.years.get(&(year, account)).copied().unwrap_or_default();
-        // Check the quantity against the obligation again, because the emissions may have been
-        // corrected since the application.
-        let share = self.surrender_terms(year).ccer_share;
-        let decided = self.decided_means(account, year, line.surrendered)?;
-        check_within(&line, decided, share, instrument, quantity, "surrender_id")?;
+        let Surrender { account, instrument, quantity, .. } = open;
+        self.check_still_owed(&open)?;
         if let Some(offset) = self.offset_of(&open) {
             return Ok(self.decide_offset(&open, offset, None));
         }
@@ -112,6 +107,16 @@ impl Ledger {
         };
         self.record(what, postings);
         Ok(self.surrender_receipt(surrender, account))
+    }
+
+    /// Checks an application against the obligation again before it is approved, because the
+    /// emissions may have been corrected since.
+    pub(super) fn check_still_owed(&self, open: &Surrender) -> Result<(), Rejection> {
+        let Surrender { account, year, instrument, quantity, .. } = *open;
+        let line = self.compliance.years.get(&(year, account)).copied().unwrap_or_default();
+        let share = self.surrender_terms(year).ccer_share;
+        let decided = self.decided_means(account, year, line.surrendered)?;
+        check_within(&line, decided, share, instrument, quantity, "surrender_id")
     }
 
     pub(super) fn decline_surrender(
@@ -268,7 +273,7 @@ impl Ledger {
 
     /// Returns a surrender application that awaits this province's decision, and the holding from
     /// which its units come. Another province's application is reported as unknown.
-    fn pending_surrender(
+    pub(super) fn pending_surrender(
         &self,
         province: ProvinceCode,
         number: u64,

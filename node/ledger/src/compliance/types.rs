@@ -47,10 +47,27 @@ impl ComplianceYear {
         self.0
     }
 
+    pub(crate) fn previous(self) -> Option<Self> {
+        Self::from_year(self.0.checked_sub(1)?.into())
+    }
+
+    /// Returns the instrument of the allowances that are allocated for this year.
+    #[must_use]
+    pub fn vintage(self) -> InstrumentCode {
+        // Every compliance year is a valid vintage.
+        InstrumentCode::parse(&format!("CEA-{self}")).unwrap_or(InstrumentCode::CCER)
+    }
+
     /// Returns the vintages that can be surrendered for this compliance year under rules older than
     /// version 7.
     pub(crate) fn era(self) -> Vintages {
         if self.0 < 2025 { Vintages(2019, 2024) } else { Vintages(2025, 2099) }
+    }
+}
+
+impl From<ComplianceYear> for u32 {
+    fn from(year: ComplianceYear) -> Self {
+        year.0.into()
     }
 }
 

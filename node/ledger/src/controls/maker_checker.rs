@@ -263,6 +263,8 @@ impl Ledger {
         self.expire_vouchers();
         self.expire_freezes(EXPIRED_PER_ENTRY);
         self.process_due_repos();
+        self.apply_next_file_part();
+        self.process_due_undertakings();
         Ok(Receipt::Done)
     }
 
@@ -271,7 +273,8 @@ impl Ledger {
     pub fn next_due(&self) -> Option<LedgerTime> {
         let (proposals, pledges) = (self.proposals.next_end(), self.pledges.next_end());
         let ends = [proposals, pledges, self.next_voucher_due(), self.next_repo_due()];
-        ends.into_iter().flatten().chain(self.next_freeze_due()).min()
+        let others = [self.next_freeze_due(), self.next_file_due(), self.next_undertaking_due()];
+        ends.into_iter().chain(others).flatten().min()
     }
 
     /// Iterates over the open proposals with ids above `after`, in order.

@@ -153,6 +153,7 @@ impl Ledger {
             // `holder/representatives.rs` decides when these commands need a second person.
             | Command::RequestWithdrawal { .. }
             | Command::Pledge(_)
+            | Command::PledgeProduct(_)
             | Command::Repo(_)
             | Command::Lock(_)
             | Command::Offset(_)
@@ -181,6 +182,8 @@ impl Ledger {
             | Command::FinalizeDay(_)
             | Command::SettleTrade { .. }
             | Command::PreTrade(_)
+            | Command::File(_)
+            | Command::Emissions(_)
             | Command::ExpireDue
             | Command::ConfirmWithdrawal { .. }
             | Command::RejectWithdrawal { .. }

@@ -95,6 +95,12 @@ impl Ledger {
         if self.locks_after(Some(account), 0, usize::MAX).iter().any(|lock| lock.quantity.0 > 0) {
             return Some(format!("tonnes are still locked for account {id}"));
         }
+        if self.undertakings_of(account).next().is_some() {
+            return Some(format!("account {id} has an open undertaking to pledge; end it first"));
+        }
+        if self.holds_insured_claim(account) {
+            return Some(format!("account {id} holds the claim of an open pledge"));
+        }
         let own_of = |province| self.province(province).account == Some(account);
         if self.province_of(account).is_some_and(own_of) {
             return Some(format!("account {id} is a province's own"));

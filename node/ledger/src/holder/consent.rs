@@ -22,6 +22,23 @@ impl Ledger {
         until: Option<Date>,
     ) -> Result<Receipt, Rejection> {
         self.require_rules(RULES_V9)?;
+        self.check_consent(account, bank, until)?;
+
+        match until {
+            Some(until) => self.put(record::Consent(account, bank), until),
+            None => self.remove(record::Consent(account, bank)),
+        }
+        self.record(EventKind::ConsentSet { account, bank, until }, Vec::new());
+        Ok(MarketReceipt::Consent { account, bank, until }.into())
+    }
+
+    /// Validates the parties and the last day of a consent.
+    pub(crate) fn check_consent(
+        &self,
+        account: AccountId,
+        bank: BankId,
+        until: Option<Date>,
+    ) -> Result<(), Rejection> {
         self.known_balances(account, "account_id")?;
         self.known_bank(bank, "bank_id")?;
         let today = day_number(self.today());
@@ -31,13 +48,7 @@ impl Ledger {
                 format!("a consent ends today, or at most {CONSENT_LIMIT_DAYS} days from today");
             return Err(Rejection::new(Reason::OutOfRange, "until_date", message));
         }
-
-        match until {
-            Some(until) => self.put(record::Consent(account, bank), until),
-            None => self.remove(record::Consent(account, bank)),
-        }
-        self.record(EventKind::ConsentSet { account, bank, until }, Vec::new());
-        Ok(MarketReceipt::Consent { account, bank, until }.into())
+        Ok(())
     }
 
     /// Iterates over the consents that firms have given to banks and not withdrawn, in order of

@@ -5,7 +5,9 @@
 //! are entered in a public register.
 
 use crate::command::Command;
-use crate::compliance::{ComplianceCommand, ComplianceYear, ProvinceCode, TransferCause};
+use crate::compliance::{
+    ComplianceCommand, ComplianceStep, ComplianceYear, FileCommand, ProvinceCode, TransferCause,
+};
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -103,6 +105,8 @@ impl Ledger {
         } else if let Command::Compliance(ComplianceCommand::Transfer { succession, .. }) = command
         {
             succession.province
+        } else if let Command::File(FileCommand::Approve { header, .. }) = command {
+            (header.step == ComplianceStep::SurrenderDecisions).then_some(header.province)
         } else {
             None
         };

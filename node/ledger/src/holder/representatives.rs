@@ -14,7 +14,7 @@ use crate::entry::Entry;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::lock::LockCommand;
-use crate::pledge::PledgeCommand;
+use crate::pledge::{PledgeCommand, PledgeProductCommand};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoCommand;
@@ -283,6 +283,16 @@ impl Ledger {
             }
             Command::Pledge(PledgeCommand::PayClaim { pledge, amount, .. }) => {
                 money(pledgor(pledge)?, *amount)
+            }
+            Command::PledgeProduct(PledgeProductCommand::MakeUndertaking { account, terms }) => {
+                tonnes(own(*account)?, terms.quantity)
+            }
+            Command::PledgeProduct(PledgeProductCommand::TakeOverClaim {
+                insurer, amount, ..
+            }) => money(own(*insurer)?, *amount),
+            Command::PledgeProduct(PledgeProductCommand::WaiveClaim { insurer, pledge }) => {
+                let pledge = self.insured_pledge(own(*insurer)?, *pledge).ok()?;
+                money(*insurer, pledge.claim.checked_sub(pledge.proceeds)?)
             }
             Command::Repo(RepoCommand::Propose { terms, .. }) => {
                 // The repo's interest counts against the account's daily limit on money. Otherwise

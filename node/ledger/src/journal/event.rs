@@ -2,8 +2,12 @@
 
 use crate::cluster::ClusterChange;
 use crate::compliance::{
-    AllocationKind, CarryOverLimit, ComplianceYear, InstructionKind, OffsetItem, OffsetRefusal,
-    ProvinceCode, Sector, TransferCause,
+    AllocationKind, CarryOverLimit, ComplianceYear, FileHeader, FirmRow, InstructionKind,
+    OffsetItem, OffsetRefusal, ProvinceCode, Sector, TransferCause,
+};
+use crate::emissions::{
+    ClassIntensity, Declaration, Factor, Figure, Installation, InstallationActivity,
+    IntensityPeriod, Measure,
 };
 use crate::encoding::codec::{CorruptRecord, Problem, Reader, Writer};
 use crate::encoding::stored::{Stored, stored_enum};
@@ -13,7 +17,7 @@ use crate::inclusive::{Grams, InclusiveAccountId, PlatformId, VoucherId};
 use crate::journal::posting::Posting;
 use crate::journal::salt::SALT_BYTES;
 use crate::parameters::ParameterName;
-use crate::pledge::{PledgeRef, PledgeState, PledgeTerms, Substitution};
+use crate::pledge::{PledgeRef, PledgeState, PledgeTerms, Substitution, UndertakingTerms};
 use crate::proof::{SigningRole, StatementFigures};
 use crate::query::publication::EarlierTotals;
 use crate::repo::{RepoId, RepoShortage, RepoTerms};
@@ -1267,6 +1271,170 @@ stored_enum! {
             expired: bool,
             /// At most 1,000 accounts, in order. Further accounts follow in further events.
             accounts: Vec<AccountId>,
+        }
+        /// A firm's installations changed. The list is complete.
+        InstallationsSet = 200 {
+            account: AccountId,
+            installations: Vec<Installation>,
+        }
+        /// The verified figures of a firm's installations were recorded for a year.
+        InstallationsVerified = 201 {
+            account: AccountId,
+            year: ComplianceYear,
+            verified: Vec<InstallationActivity>,
+        }
+        /// A firm declared months of its installations.
+        EmissionsDeclared = 202 {
+            account: AccountId,
+            year: ComplianceYear,
+            declarations: Vec<Declaration>,
+        }
+        /// Two officers set a factor.
+        FactorSet = 203 {
+            factor: Factor,
+        }
+        /// The upload of a compliance file began. The file's id is the number of this event.
+        FileBegun = 204 {
+            header: FileHeader,
+        }
+        /// Rows of a compliance file were uploaded. They have no effect yet.
+        FilePartUploaded = 205 {
+            file: u64,
+            part: u32,
+            rows: Vec<FirmRow>,
+        }
+        /// A compliance file was removed before its approval.
+        FileDiscarded = 206 {
+            file: u64,
+        }
+        /// A compliance file was approved. Later log entries apply its parts.
+        FileApproved = 207 {
+            file: u64,
+        }
+        /// The events from here to `FilePartApplied` are the effects of the part's rows.
+        FilePartStarted = 208 {
+            file: u64,
+            part: u32,
+        }
+        /// A part was applied, except for the `refused` rows, which are counted from 0.
+        FilePartApplied = 209 {
+            file: u64,
+            part: u32,
+            refused: Vec<u32>,
+        }
+        /// A deduction was ordered. A negative quantity cancels a part of earlier deductions.
+        DeductionOrdered = 210 {
+            account: AccountId,
+            quantity: Quantity,
+            reason: String,
+            document: String,
+        }
+        /// Allowances were withheld from an allocation. A negative quantity goes back on record.
+        DeductionWithheld = 211 {
+            account: AccountId,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+            remaining: Quantity,
+        }
+        /// A firm's whole allocation of a vintage was set.
+        AllocationFinalized = 212 {
+            account: AccountId,
+            instrument: InstrumentCode,
+            quantity: Quantity,
+            document: String,
+        }
+        /// A firm's province notified it of its obligation.
+        ComplianceNoticeIssued = 213 {
+            account: AccountId,
+            year: ComplianceYear,
+            obligation: Quantity,
+            deadline: Date,
+            document: String,
+        }
+        /// A firm's province confirmed that the firm has met its obligation.
+        ComplianceCertificateIssued = 214 {
+            account: AccountId,
+            year: ComplianceYear,
+            obligation: Quantity,
+            in_time: Quantity,
+            document: String,
+        }
+        /// A firm gave a bank its intensity consent, or withdrew that consent.
+        IntensityConsentSet = 215 {
+            account: AccountId,
+            bank: BankId,
+            until: Option<Date>,
+        }
+        /// Certifies a firm's emission intensity in a period.
+        IntensityCertified = 216 {
+            account: AccountId,
+            uscc: String,
+            name: String,
+            period: IntensityPeriod,
+            classes: Vec<ClassIntensity>,
+        }
+        /// A firm recorded a reduction measure. Its id is the number of this event.
+        MeasureRecorded = 217 {
+            account: AccountId,
+            measure: Box<Measure>,
+        }
+        /// Certifies an installation's verified intensity in a measure's base year and in `year`.
+        MeasureCertified = 218 {
+            account: AccountId,
+            uscc: String,
+            name: String,
+            id: u64,
+            measure: Box<Measure>,
+            year: ComplianceYear,
+            base_intensity: Figure,
+            intensity: Figure,
+        }
+        /// A firm undertook to pledge. The undertaking's id is the number of this event.
+        UndertakingMade = 219 {
+            account: AccountId,
+            terms: Box<UndertakingTerms>,
+        }
+        /// An undertaking ended without an offer.
+        UndertakingEnded = 220 {
+            undertaking: u64,
+            account: AccountId,
+            bank: BankId,
+        }
+        /// An undertaking became the offer of this pledge, whose event follows.
+        UndertakingFulfilled = 221 {
+            undertaking: u64,
+            account: AccountId,
+            bank: BankId,
+            pledge: PledgeId,
+        }
+        /// An undertaking's offer was rejected with this reason code. The undertaking stays open.
+        UndertakingPostponed = 222 {
+            undertaking: u64,
+            account: AccountId,
+            reason: String,
+        }
+        /// The pledgor named the insurer of a pledge.
+        InsurerNamed = 223 {
+            pledge: PledgeRef,
+            insurer: AccountId,
+            policy: String,
+        }
+        /// The pledgee removed the insurer of a pledge.
+        InsurerRemoved = 224 {
+            pledge: PledgeRef,
+            insurer: AccountId,
+        }
+        /// The insurer paid the pledgee the outstanding claim, and took the claim over.
+        ClaimTakenOver = 225 {
+            pledge: PledgeRef,
+            insurer: AccountId,
+            amount: Fen,
+        }
+        /// The proceeds of the previous event went to the insurer that holds the claim.
+        ProceedsForwarded = 226 {
+            pledge: PledgeRef,
+            insurer: AccountId,
+            amount: Fen,
         }
     }
 }

@@ -132,6 +132,38 @@ impl EventKind {
             // This event is not indexed under its accounts, because each holder would see which
             // other accounts had orders.
             Self::ReservationsEnded { date, .. } => vec![Subject::Day(date)],
+            Self::InstallationsSet { account, .. }
+            | Self::InstallationsVerified { account, .. }
+            | Self::EmissionsDeclared { account, .. }
+            | Self::DeductionOrdered { account, .. }
+            | Self::DeductionWithheld { account, .. }
+            | Self::AllocationFinalized { account, .. }
+            | Self::ComplianceNoticeIssued { account, .. }
+            | Self::ComplianceCertificateIssued { account, .. }
+            | Self::MeasureRecorded { account, .. }
+            | Self::UndertakingPostponed { account, .. } => vec![Subject::Account(account)],
+            Self::IntensityConsentSet { account, bank, .. }
+            | Self::UndertakingEnded { account, bank, .. }
+            | Self::UndertakingFulfilled { account, bank, .. } => {
+                vec![Subject::Account(account), Subject::Bank(bank)]
+            }
+            Self::UndertakingMade { account, ref terms } => {
+                vec![Subject::Account(account), Subject::Bank(terms.bank)]
+            }
+            Self::InsurerNamed { pledge, insurer, .. }
+            | Self::InsurerRemoved { pledge, insurer }
+            | Self::ClaimTakenOver { pledge, insurer, .. }
+            | Self::ProceedsForwarded { pledge, insurer, .. } => {
+                pledge.subjects().into_iter().chain([Subject::Account(insurer)]).collect()
+            }
+            // A file's rows name many firms, so no firm may see these events.
+            Self::FileBegun { .. }
+            | Self::FilePartUploaded { .. }
+            | Self::FileDiscarded { .. }
+            | Self::FileApproved { .. }
+            | Self::FilePartStarted { .. }
+            | Self::FilePartApplied { .. }
+            | Self::FactorSet { .. } => Vec::new(),
             Self::TradeReversed { date, .. } => vec![Subject::Day(date)],
             Self::UsableUntilSet { instrument, .. } => vec![Subject::Instrument(instrument)],
             Self::AccountOpened { account, .. }
@@ -265,6 +297,8 @@ impl EventKind {
             | Self::CancellationCertified { .. }
             | Self::SurrenderCertified { .. }
             | Self::StatementCertified { .. }
+            | Self::IntensityCertified { .. }
+            | Self::MeasureCertified { .. }
             | Self::PolicySet { .. }
             | Self::PolicyHandedOver { .. }
             | Self::SigningKeyRegistered { .. }

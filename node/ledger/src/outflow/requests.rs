@@ -12,7 +12,7 @@ use crate::freeze::FreezeCommand;
 use crate::holder::{HolderCommand, is_of_firm};
 use crate::ledger::Ledger;
 use crate::lock::LockCommand;
-use crate::pledge::PledgeCommand;
+use crate::pledge::{PledgeCommand, PledgeProductCommand};
 use crate::pre_trade::PreTradeCommand;
 use crate::rejection::Rejection;
 use crate::repo::{RepoCommand, RepoState};
@@ -44,6 +44,7 @@ impl Ledger {
                 self.request(Outflow::of_move(*account, *instrument, *from, *quantity))
             }
             Command::Pledge(command) => self.check_pledge_request(actor, command),
+            Command::PledgeProduct(command) => self.check_pledge_product_request(actor, command),
             Command::Repo(command) => self.check_repo_request(command),
             Command::Compliance(command) => self.check_compliance_request(command),
             Command::Lock(LockCommand::Offer { account, .. }) => {
@@ -83,7 +84,14 @@ impl Ledger {
                 Purpose::Delivery,
             ]),
             Command::AnnounceAuction { .. } => checked_by_rule(&[Purpose::AuthorityAuction]),
-            Command::ExpireDue => checked_by_rule(&[Purpose::RepoReturn]),
+            // This command also applies compliance files. It checks the offer of a due undertaking
+            // with this function.
+            Command::ExpireDue => checked_by_rule(&[
+                Purpose::RepoReturn,
+                Purpose::Allocation,
+                Purpose::Recall,
+                Purpose::SurrenderApproval,
+            ]),
             Command::CarryOver(
                 CarryOverCommand::Apply { .. } | CarryOverCommand::Process { .. },
             ) => checked_by_rule(&[Purpose::CarryOver]),
@@ -117,6 +125,8 @@ impl Ledger {
 
             // These commands take nothing from an account.
             Command::Genesis(_)
+            | Command::File(_)
+            | Command::Emissions(_)
             | Command::OpenAccount { .. }
             | Command::ChangeAccount { .. }
             | Command::LoadAccounts { .. }
@@ -223,6 +233,33 @@ impl Ledger {
             | PledgeCommand::TakeProceeds { .. } => None,
         };
         outflow.map_or(Ok(()), |outflow| self.request(outflow))
+    }
+
+    /// As for a pledge, the check is skipped if the caller is not the account's own firm.
+    fn check_pledge_product_request(
+        &self,
+        actor: &str,
+        command: &PledgeProductCommand,
+    ) -> Result<(), Rejection> {
+        let outflow = match command {
+            PledgeProductCommand::MakeUndertaking { account, .. } => {
+                Some(Outflow::new(*account, Purpose::Undertaking))
+            }
+            PledgeProductCommand::TakeOverClaim { insurer, pledge, amount } => {
+                let pledge = self.insured_pledge(*insurer, *pledge).ok();
+                pledge.map(|it| {
+                    Outflow::new(*insurer, Purpose::PledgeClaimPayment)
+                        .of_money(it.pledgee, *amount)
+                })
+            }
+            PledgeProductCommand::WaiveClaim { insurer, .. } => {
+                Some(Outflow::new(*insurer, Purpose::ClaimWaiver))
+            }
+            PledgeProductCommand::EndUndertaking { .. }
+            | PledgeProductCommand::NameInsurer { .. }
+            | PledgeProductCommand::RemoveInsurer { .. } => None,
+        };
+        outflow.filter(|it| is_of_firm(actor, it.account)).map_or(Ok(()), |it| self.request(it))
     }
 
     fn check_repo_request(&self, command: &RepoCommand) -> Result<(), Rejection> {

@@ -16,7 +16,7 @@ use crate::rules::{
     ACCOUNT_LIFECYCLE, AUTHORITIES_SELL_BY_AUCTION, FINANCIAL_CONTROLS, FIRST_RULES,
     FREEZE_BINDS_PROVINCES, ORDERS_CAN_RESERVE, RECALLS_CAN_BE_PENDING,
     RESTRICTIONS_BIND_EVERY_STEP, RULES_V9, TRADES_BIND_EVERY_PAYMENT,
-    TRADES_BIND_IMMEDIATE_TRADES, TRADES_CAN_BE_REVERSED,
+    TRADES_BIND_IMMEDIATE_TRADES, TRADES_CAN_BE_REVERSED, YEAR_FROM_FILES,
 };
 
 /// A condition of an account that can block an outflow.
@@ -178,6 +178,21 @@ purposes! {
     /// A step that makes a pledge offer binding: the bank's acceptance, or the registry's
     /// activation.
     PledgeAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];
+    /// An undertaking to pledge a future allocation. It takes nothing, and the offer that it becomes
+    /// is checked again as a `PledgeOffer`.
+    Undertaking: [
+        on_request(Restriction(&[Units]), YEAR_FROM_FILES),
+        on_request(Freeze, YEAR_FROM_FILES),
+        Cell { since: YEAR_FROM_FILES, ..DEBT },
+        on_request(PendingRecall, YEAR_FROM_FILES),
+    ];
+    /// An insurer gives up a claim that it has taken over, and with it the collateral.
+    ClaimWaiver: [
+        on_request(Restriction(&[Cash]), YEAR_FROM_FILES),
+        on_request(Freeze, YEAR_FROM_FILES),
+        Cell { since: YEAR_FROM_FILES, ..DEBT },
+    ];
+    /// The payment of a pledgee's claim by the pledgor or by the insurer.
     PledgeClaimPayment: [TRADES, ORDERS, restriction(&[Cash]), FREEZE, DEBT];
     LockOffer: [restriction(&[Units]), FREEZE, DEBT, RECALL];
     LockAcceptance: [FREEZE, UNITS_ON_EXECUTION, DEBT_ON_EXECUTION, RECALL_ON_EXECUTION];

@@ -147,6 +147,7 @@ impl Ledger {
             EventKind::ProceedsPaid { pledge: of, amount: share, disposed: done },
             postings,
         );
+        self.forward_proceeds(of, share);
         Ok(receipt)
     }
 

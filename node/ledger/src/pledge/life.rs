@@ -86,6 +86,7 @@ impl Ledger {
         part: Option<Quantity>,
     ) -> Result<Receipt, Rejection> {
         require_pledgee(actor, &*self.known_pledge(id)?)?;
+        self.require_claim_with_pledgee(id)?;
         let pledge = &*self.pledge_in(id, version, self.releasable())?;
         require_no_stay(pledge)?;
         let quantity = part.unwrap_or(pledge.quantity);

@@ -11,19 +11,26 @@ mod command;
 mod cover;
 mod enforcement;
 mod goods;
+mod insurance;
 mod life;
 mod margin_price;
 mod offer;
 mod payment;
+mod products;
 mod queries;
 mod records;
 mod state;
+mod undertaking;
 mod watch;
 
 pub use command::{PledgeCommand, PledgeOffer, SubstitutionOffer};
 pub use cover::PledgeView;
+pub use insurance::Insurance;
 pub use offer::{CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS};
+pub use products::PledgeProductCommand;
 pub use queries::PledgePage;
 pub use state::{Pledge, PledgeFilter, PledgeRef, PledgeState, PledgeTerms, Substitution};
+pub use undertaking::{UNDERTAKINGS_LIMIT, UndertakingTerms};
 
 pub(crate) use state::{PledgeNumbers, Pledges};
+pub(crate) use undertaking::Undertaking;

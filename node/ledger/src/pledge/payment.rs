@@ -54,6 +54,7 @@ impl Ledger {
             into_control_account(of.pledgee, CashControl::Proceeds, amount),
         ];
         self.record(EventKind::ClaimPaid { pledge: of, amount, left }, postings);
+        self.forward_proceeds(of, amount);
         if left == Fen(0) {
             self.release_collateral(id, quantity, Quantity(0), String::new());
         }

@@ -7,6 +7,7 @@
 use sha2::{Digest as _, Sha256};
 
 use crate::compliance::{ComplianceYear, EntryFilter, SurrenderState};
+use crate::emissions::IntensityPeriod;
 use crate::encoding::codec::Writer;
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::holder::{firm_of, is_of_firm};
@@ -37,6 +38,10 @@ pub enum CertificateSubject {
     /// An account's statement for a period. The ledger stores no history, so the leader computes
     /// the figures from the events.
     Statement { account: AccountId, figures: Box<StatementFigures> },
+    /// A firm's emission intensity in a period.
+    Intensity { account: AccountId, period: IntensityPeriod },
+    /// The verified change in an installation's intensity since a reduction measure.
+    Measure { account: AccountId, measure: u64, year: ComplianceYear },
 }
 
 /// An account's totals for the period from the start of `from` to the end of `to`, in Beijing.
@@ -92,6 +97,8 @@ impl CertificateSubject {
             Self::Cancellation { number, .. } => (154, *number),
             Self::Surrender { number, .. } => (155, *number),
             Self::Statement { account, .. } => (156, account.0.into()),
+            Self::Intensity { account, .. } => (216, account.0.into()),
+            Self::Measure { measure, .. } => (218, *measure),
         }
     }
 }
@@ -113,6 +120,12 @@ impl Ledger {
             }
             CertificateSubject::Surrender { account, number } => {
                 self.surrender_certificate(*account, *number)?
+            }
+            CertificateSubject::Intensity { account, period } => {
+                self.intensity_certificate(actor, *account, *period)?
+            }
+            CertificateSubject::Measure { account, measure, year } => {
+                self.measure_certificate(actor, *account, *measure, *year)?
             }
             CertificateSubject::Statement { account, figures } => {
                 let (account, (uscc, name)) = (*account, self.code_and_name(*account)?);
@@ -136,7 +149,7 @@ impl Ledger {
         Ok(self.recorded(what))
     }
 
-    fn code_and_name(&self, id: AccountId) -> Result<(String, String), Rejection> {
+    pub(crate) fn code_and_name(&self, id: AccountId) -> Result<(String, String), Rejection> {
         let found = self.account_at(id).map(|it| (it.uscc_text(), it.name.to_string()));
         found.ok_or_else(|| {
             Rejection::new(Reason::UnknownAccount, "account_id", format!("no account {}", id.0))

@@ -5,6 +5,7 @@
 
 use super::ProofCommand;
 use crate::command::Command;
+use crate::emissions::EmissionsCommand;
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::entry::Entry;
 use crate::journal::EventKind;
@@ -114,7 +115,7 @@ impl Ledger {
         self.demands.get(&(role as u32)).copied()
     }
 
-    pub(super) fn register_key(
+    pub(crate) fn register_key(
         &mut self,
         holder: &str,
         key: [u8; 32],
@@ -176,6 +177,11 @@ impl Ledger {
         let actor = &entry.actor;
         let Some(signed) = entry.request.as_ref().and_then(|request| request.signed.as_ref())
         else {
+            if matches!(entry.command, Command::Emissions(EmissionsCommand::Declare { .. })) {
+                let message = "every declaration must be signed; send it again with a signature of a \
+                               registered key";
+                return Err(Rejection::new(Reason::SignatureNeeded, SIGNATURE, message));
+            }
             let role = SigningRole::of_actor(actor).filter(|_| needs_signature(&entry.command));
             return match role.and_then(|role| self.signatures_demanded(role)) {
                 Some(from) if from <= self.today() => {

@@ -32,6 +32,7 @@ use crate::compliance::{self, Book, Compliance};
 use crate::controls::maker_checker::Counters;
 use crate::controls::proposals::Proposals;
 use crate::controls::{PersonOf, ReversedTrade};
+use crate::emissions;
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::Stored;
 use crate::entry;
@@ -44,7 +45,7 @@ use crate::journal::Tree;
 use crate::ledger::Ledger;
 use crate::lock;
 use crate::parameters::Parameters;
-use crate::pledge::{PledgeNumbers, Pledges};
+use crate::pledge::{self, PledgeNumbers, Pledges};
 use crate::proof::{Certificates, Policies, SigningKeys};
 use crate::query::publication;
 use crate::records::FORMAT;
@@ -202,6 +203,43 @@ records! {
     /// The money that the exchange has reserved for an account's orders, without the trading fee.
     76 ReservedMoney(account: AccountId, bank: BankId)
         in reserved_money: BTreeMap<(AccountId, BankId), Fen>;
+    77 Installations(account: AccountId)
+        in installations: BTreeMap<AccountId, Vec<emissions::Installation>>;
+    /// The verified figures of a firm's installations.
+    78 VerifiedFigures(account: AccountId, year: u32)
+        in verified_figures: BTreeMap<(AccountId, u32), Vec<emissions::InstallationActivity>>;
+    79 Declaration(account: AccountId, year: u32, number: u32)
+        in declarations: BTreeMap<(AccountId, u32, u32), emissions::Declaration>;
+    /// A factor that officers set, keyed by the event that set it.
+    80 Factor(event: u64) in factors: BTreeMap<u64, emissions::Factor>;
+    81 ComplianceFile(province: u32, id: u64)
+        in compliance_files: BTreeMap<(u32, u64), compliance::ComplianceFile>;
+    82 FilePart(file: u64, part: u32) in file_parts: BTreeMap<(u64, u32), compliance::FilePart>;
+    /// The province and id of a file that is being applied, keyed by the event that approved it.
+    83 ApplyingFile(event: u64) in applying_files: BTreeMap<u64, (compliance::ProvinceCode, u64)>;
+    84 Deduction(account: AccountId, event: u64)
+        in deductions: BTreeMap<(AccountId, u64), compliance::Deduction>;
+    /// What was withheld from a firm's allocation of a vintage for deductions.
+    85 Withheld(account: AccountId, instrument: InstrumentCode)
+        in withheld: BTreeMap<(AccountId, InstrumentCode), Quantity>;
+    86 FinalAllocation(account: AccountId, instrument: InstrumentCode)
+        in final_allocations: BTreeMap<(AccountId, InstrumentCode), Quantity>;
+    /// The entry of verified emissions for which a notice or a certificate was last issued.
+    87 IssuedDocument(account: AccountId, year: u32, step: u32)
+        in issued_documents: BTreeMap<(AccountId, u32, u32), u64>;
+    /// The last day on which a bank may get certificates of a firm's intensity.
+    88 IntensityConsent(account: AccountId, bank: BankId)
+        in intensity_consents: ByAccountAndBank<Date>;
+    89 Measure(account: AccountId, id: u64)
+        in measures: BTreeMap<(AccountId, u64), emissions::Measure>;
+    /// An open undertaking to pledge.
+    90 Undertaking(account: AccountId, id: u64)
+        in undertakings: BTreeMap<(AccountId, u64), pledge::Undertaking>;
+    /// The account of an undertaking whose offer is due at this ledger time.
+    91 DueUndertaking(time: u64, id: u64) in due_undertakings: BTreeMap<(u64, u64), AccountId>;
+    92 Insurer(pledge: PledgeId) in insurers: BTreeMap<PledgeId, AccountId>;
+    93 Insurance(insurer: AccountId, pledge: PledgeId)
+        in insurances: BTreeMap<(AccountId, PledgeId), pledge::Insurance>;
 }
 
 macro_rules! changed_by_hand {

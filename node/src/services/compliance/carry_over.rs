@@ -141,12 +141,7 @@ pub(in crate::services) async fn check_holdings(
 
 pub(in crate::services) fn limit(limit: &CarryOverLimit) -> proto::CarryOverLimit {
     let figures = limit.figures;
-    let sector = match figures.sector {
-        Sector::Power => proto::Sector::Power,
-        Sector::Steel => proto::Sector::Steel,
-        Sector::Cement => proto::Sector::Cement,
-        Sector::Aluminium => proto::Sector::Aluminium,
-    };
+    let sector = sector(figures.sector);
     proto::CarryOverLimit {
         figures: Some(proto::CarryOverFigures {
             account_id: figures.account.on_wire(),
@@ -182,5 +177,14 @@ pub(in crate::services) fn application(
         applied_at_ms: entry.applied_at.0,
         decided_at_ms: entry.decided_at.map_or(0, |time| time.0),
         reason: entry.reason.clone(),
+    }
+}
+
+pub(in crate::services) fn sector(sector: Sector) -> proto::Sector {
+    match sector {
+        Sector::Power => proto::Sector::Power,
+        Sector::Steel => proto::Sector::Steel,
+        Sector::Cement => proto::Sector::Cement,
+        Sector::Aluminium => proto::Sector::Aluminium,
     }
 }

@@ -2,7 +2,9 @@
 
 pub(super) mod carry_over;
 pub(super) mod document;
+pub(super) mod files;
 pub(super) mod offset;
+mod report;
 
 use registry_ledger::{
     AccountId, ComplianceReceipt, EntryFilter, Holding, InstrumentCode, Ledger, Rejection,

@@ -19,7 +19,7 @@ use tonic::{Request, Response, Status};
 
 use crate::operations::{self, ProposalAuthority};
 use crate::security::{AccessError, Caller, Role, Scope};
-use crate::services::compliance::carry_over;
+use crate::services::compliance::{carry_over, files};
 use crate::services::controls::{parameter, reversal};
 use crate::services::encode::{self, obligations, pledges, topology};
 use crate::services::query::publication;
@@ -73,6 +73,9 @@ impl ControlService for Control {
         match decoded {
             Some(Content::CarryOverLimits(order)) => {
                 carry_over::check_holdings(&self.0, order).await?
+            }
+            Some(Content::FileApproval(order)) => {
+                files::check_before_approval(&self.0, &order).await?
             }
             Some(Content::Reversal(order)) => reversal::check_original(&self.0, order).await?,
             _ => {}
@@ -256,6 +259,7 @@ fn approved_of_market(receipt: MarketReceipt) -> Result<Approved, Status> {
         | MarketReceipt::Instruction { .. }
         | MarketReceipt::Application { .. }
         | MarketReceipt::Consent { .. }
+        | MarketReceipt::Declared { .. }
         | MarketReceipt::TonnesReturned { .. }
         | MarketReceipt::FeesCharged { .. } => return Err(unexpected(&receipt.into())),
     })

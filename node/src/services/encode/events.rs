@@ -337,6 +337,53 @@ events! {
         operation: operation, request: request, request_sha256: request_sha256, public_key: key,
         signature: signature
     };
+    InstallationsSet { account_id: account, installations: installations };
+    InstallationsVerified { account_id: account, year: year, verified: verified };
+    EmissionsDeclared { account_id: account, year: year, declarations: declarations };
+    FactorSet { factor: factor };
+    FileBegun { header: header };
+    FilePartUploaded { file_id: file, part: part, rows: rows };
+    FileDiscarded { file_id: file };
+    FileApproved { file_id: file };
+    FilePartStarted { file_id: file, part: part };
+    FilePartApplied { file_id: file, part: part, refused_rows: refused };
+    DeductionOrdered {
+        account_id: account, quantity_tco2e: quantity, reason: reason, document: document
+    };
+    DeductionWithheld {
+        account_id: account, instrument: instrument, quantity_tco2e: quantity,
+        remaining_tco2e: remaining
+    };
+    AllocationFinalized {
+        account_id: account, instrument: instrument, quantity_tco2e: quantity, document: document
+    };
+    ComplianceNoticeIssued {
+        account_id: account, year: year, obligation_tco2e: obligation, deadline_date: deadline,
+        document: document
+    };
+    ComplianceCertificateIssued {
+        account_id: account, year: year, obligation_tco2e: obligation, in_time_tco2e: in_time,
+        document: document
+    };
+    IntensityConsentSet { account_id: account, bank_id: bank, until_date: until };
+    IntensityCertified {
+        account_id: account, uscc: uscc, name: name, period: period, classes: classes
+    };
+    MeasureRecorded { account_id: account, measure: measure };
+    MeasureCertified {
+        account_id: account, uscc: uscc, name: name, measure_id: id, measure: measure, year: year,
+        base_intensity: base_intensity, intensity: intensity
+    };
+    UndertakingMade { account_id: account, terms: terms };
+    UndertakingEnded { undertaking_id: undertaking, account_id: account, bank_id: bank };
+    UndertakingFulfilled {
+        undertaking_id: undertaking, account_id: account, bank_id: bank, pledge_id: pledge
+    };
+    UndertakingPostponed { undertaking_id: undertaking, account_id: account, reason: reason };
+    InsurerNamed { pledge: pledge, insurer_account_id: insurer, policy: policy };
+    InsurerRemoved { pledge: pledge, insurer_account_id: insurer };
+    ClaimTakenOver { pledge: pledge, insurer_account_id: insurer, amount_yuan: amount };
+    ProceedsForwarded { pledge: pledge, insurer_account_id: insurer, amount_yuan: amount };
     ClusterChanged {
         change: change, node_id: node_id, city: city, recovery_epoch: recovery_epoch, note: note
     };

@@ -1,5 +1,6 @@
 //! Converts ledger types to proto messages.
 
+mod emissions;
 pub(super) mod events;
 pub(super) mod obligations;
 pub(super) mod pledges;

@@ -34,6 +34,8 @@ macro_rules! on_wire {
     )+};
 }
 
+pub(super) use on_wire;
+
 on_wire! {
     bool => bool: |value| *value;
     u32 => u32: |number| *number;

@@ -27,15 +27,7 @@ impl ConsentService for Consents {
         &self,
         request: Request<proto::ListConsentsRequest>,
     ) -> Result<Response<proto::ListConsentsReply>, Status> {
-        let asked = *request.get_ref();
-        let _caller =
-            Caller::of_account_at_bank(request.extensions(), asked.account_id, asked.bank_id)?;
-        let account = |own: &Vec<proto::Consent>| own.first().map_or(0, |it| it.account_id);
-        let look = |ledger: &Ledger, limit| by_account(ledger, asked, limit);
-        let page = self.0.page(asked.consistency, asked.page_size, account, look).await?;
-        let Page { stamp, entries, next_after: next_after_account_id } = page;
-        let consents = entries.concat();
-        Ok(Response::new(proto::ListConsentsReply { stamp, consents, next_after_account_id }))
+        list(&self.0, request, ConsentKind::Obligations).await
     }
 
     async fn get_consented_obligations(
@@ -60,10 +52,34 @@ impl ConsentService for Consents {
     }
 }
 
+/// What a consent lets a bank see.
+#[derive(Clone, Copy)]
+pub(in crate::services) enum ConsentKind {
+    Obligations,
+    Intensity,
+}
+
+pub(in crate::services) async fn list(
+    gateway: &Gateway,
+    request: Request<proto::ListConsentsRequest>,
+    kind: ConsentKind,
+) -> Result<Response<proto::ListConsentsReply>, Status> {
+    let asked = *request.get_ref();
+    let _caller =
+        Caller::of_account_at_bank(request.extensions(), asked.account_id, asked.bank_id)?;
+    let account = |own: &Vec<proto::Consent>| own.first().map_or(0, |it| it.account_id);
+    let look = |ledger: &Ledger, limit| by_account(ledger, asked, kind, limit);
+    let page = gateway.page(asked.consistency, asked.page_size, account, look).await?;
+    let Page { stamp, entries, next_after: next_after_account_id } = page;
+    let consents = entries.concat();
+    Ok(Response::new(proto::ListConsentsReply { stamp, consents, next_after_account_id }))
+}
+
 /// Returns the consents of up to `limit` accounts, grouped by account.
 fn by_account(
     ledger: &Ledger,
     asked: proto::ListConsentsRequest,
+    kind: ConsentKind,
     limit: usize,
 ) -> Result<Vec<Vec<proto::Consent>>, Rejection> {
     let only = fields::any_account(asked.account_id, "account_id")?;
@@ -71,12 +87,25 @@ fn by_account(
     // A number that is too large for a bank matches no consent.
     let bank =
         (asked.bank_id != 0).then(|| BankId(u16::try_from(asked.bank_id).unwrap_or(u16::MAX)));
-    let later = ledger.consents_after(bank, AccountId(u32::try_from(after).unwrap_or(u32::MAX)));
+    let after = AccountId(u32::try_from(after).unwrap_or(u32::MAX));
+    let later: Box<dyn Iterator<Item = _>> = match kind {
+        ConsentKind::Obligations => Box::new(ledger.consents_after(bank, after)),
+        ConsentKind::Intensity => Box::new(ledger.intensity_consents_after(bank, after)),
+    };
     let wanted = later.take_while(|(account, ..)| only.is_none_or(|only| only == *account));
-    let mut accounts: Vec<Vec<proto::Consent>> = Vec::new();
-    for (account, bank, until) in wanted {
-        let next = consent(account, bank, Some(until));
-        if let Some(own) = accounts.last_mut().filter(|own| own[0].account_id == next.account_id) {
+    let consents = wanted.map(|(account, bank, until)| consent(account, bank, Some(until)));
+    Ok(group_by_account(consents, |it| it.account_id, limit))
+}
+
+/// Groups items that are in order of account, and stops after `limit` accounts.
+pub(in crate::services) fn group_by_account<T>(
+    items: impl Iterator<Item = T>,
+    account: fn(&T) -> u64,
+    limit: usize,
+) -> Vec<Vec<T>> {
+    let mut accounts: Vec<Vec<T>> = Vec::new();
+    for next in items {
+        if let Some(own) = accounts.last_mut().filter(|own| account(&own[0]) == account(&next)) {
             own.push(next);
         } else if accounts.len() < limit {
             accounts.push(vec![next]);
@@ -84,7 +113,7 @@ fn by_account(
             break;
         }
     }
-    Ok(accounts)
+    accounts
 }
 
 pub(in crate::services) fn consent(

@@ -79,6 +79,20 @@ impl ProofService for Proofs {
         self.certify(request, Command::CertifySurrender).await
     }
 
+    async fn certify_intensity(
+        &self,
+        request: Request<proto::CertifyIntensityRequest>,
+    ) -> Reply<proto::CertifyReply> {
+        self.certify(request, Command::CertifyIntensity).await
+    }
+
+    async fn certify_measure(
+        &self,
+        request: Request<proto::CertifyMeasureRequest>,
+    ) -> Reply<proto::CertifyReply> {
+        self.certify(request, Command::CertifyMeasure).await
+    }
+
     async fn certify_statement(
         &self,
         request: Request<proto::CertifyStatementRequest>,

@@ -268,6 +268,10 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::UnknownAuction
         | Reason::UnknownApplication
         | Reason::UnknownLock
+        | Reason::UnknownFile
+        | Reason::UnknownInstallation
+        | Reason::UnknownMeasure
+        | Reason::UnknownUndertaking
         | Reason::UnknownCancellation
         | Reason::UnknownKey
         | Reason::UnknownFreeze => Code::NotFound,
@@ -359,6 +363,16 @@ pub(crate) fn code(reason: Reason) -> Code {
         | Reason::RecallPending
         | Reason::ReservedForOrders
         | Reason::NotReserved
+        | Reason::FileState
+        | Reason::TooManyFiles
+        | Reason::RowsRefused
+        | Reason::AlreadyAllocated
+        | Reason::DeductionRemains
+        | Reason::MonthDeclared
+        | Reason::NoFigures
+        | Reason::InsurerNamed
+        | Reason::NotInsured
+        | Reason::ClaimTakenOver
         | Reason::InconsistentState
         | Reason::NotReversible
         | Reason::WrongDeciders

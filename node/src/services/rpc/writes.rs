@@ -125,6 +125,8 @@ market_replies! {
     };
     LockReply: Lock { lock } => { lock: Some(lock::lock(lock)) };
     ReservationReply: Recorded { event } => { event: *event };
+    RecordedReply: Recorded { event } => { event: *event };
+    FileReply: Recorded { event } => { file_id: *event };
     SetConsentReply: Consent { account, bank, until } => {
         consent: Some(consent::consent(*account, *bank, *until))
     };

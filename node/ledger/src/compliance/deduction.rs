@@ -1,0 +1,116 @@
+//! Deductions (核减): allowances that a province withholds from a firm's next allocations.
+//!
+//! A deduction comes off the pre-allocation first, and the rest off the true-up. What is left stays
+//! on record for later years. Withheld allowances stay in the province's account.
+
+use super::QUANTITY;
+use crate::encoding::stored::stored_struct;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::types::{AccountId, InstrumentCode, Quantity};
+use crate::validation::text::comparable;
+
+/// Maximum number of deduction orders for one firm.
+const DEDUCTIONS_LIMIT: usize = 200;
+
+/// An order to withhold allowances from a firm's next allocations.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Deduction {
+    /// Negative if the order cancels a part of earlier orders.
+    pub quantity: Quantity,
+    pub reason: String,
+    pub document: String,
+}
+
+stored_struct!(Deduction: quantity, reason, document);
+
+impl Ledger {
+    /// Iterates over a firm's deduction orders with the numbers of their events, oldest first.
+    pub fn deductions_of(&self, account: AccountId) -> impl Iterator<Item = (u64, &Deduction)> {
+        self.deductions.range((account, 0)..=(account, u64::MAX)).map(|((_, id), it)| (*id, it))
+    }
+
+    /// Returns what is still to be withheld from a firm's allocations.
+    #[must_use]
+    pub fn deduction_remaining(&self, account: AccountId) -> Quantity {
+        let ordered =
+            self.deductions_of(account).map(|(_, it)| it.quantity.0).fold(0, i64::saturating_add);
+        let withheld = self.instruments.keys().map(|code| self.withheld(account, *code).0);
+        Quantity(withheld.fold(ordered, i64::saturating_sub))
+    }
+
+    /// Returns what was withheld from a firm's allocation of one vintage.
+    pub(super) fn withheld(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
+        self.withheld.get(&(account, instrument)).copied().unwrap_or_default()
+    }
+
+    /// Validates an order. Returns `false` if exactly this order is recorded already.
+    pub(super) fn check_deduction(
+        &self,
+        account: AccountId,
+        order: &Deduction,
+    ) -> Result<bool, Rejection> {
+        let document = comparable(&order.document);
+        match self.deductions_of(account).find(|(_, it)| comparable(&it.document) == document) {
+            Some((_, earlier)) if earlier.quantity == order.quantity => return Ok(false),
+            Some((event, earlier)) => {
+                let message = format!(
+                    "event {event} already ordered a deduction of {} t under this document; a \
+                     change needs its own document",
+                    earlier.quantity.0
+                );
+                return Err(Rejection::new(Reason::DocumentUsed, "document", message));
+            }
+            None => {}
+        }
+        let remaining = self.deduction_remaining(account).0;
+        if remaining.saturating_add(order.quantity.0) < 0 {
+            let message =
+                format!("only {remaining} t of deductions remain, so no more can be cancelled");
+            return Err(Rejection::new(Reason::OutOfRange, QUANTITY, message));
+        }
+        if self.deductions_of(account).count() >= DEDUCTIONS_LIMIT {
+            let message = format!("a firm can have at most {DEDUCTIONS_LIMIT} deduction orders");
+            return Err(Rejection::new(Reason::TooLong, QUANTITY, message));
+        }
+        Ok(true)
+    }
+
+    pub(super) fn order_deduction(&mut self, account: AccountId, order: Deduction) {
+        self.put(record::Deduction(account, self.next_event()), order.clone());
+        let Deduction { quantity, reason, document } = order;
+        self.record(
+            EventKind::DeductionOrdered { account, quantity, reason, document },
+            Vec::new(),
+        );
+    }
+
+    /// Withholds `quantity` from an allocation. A negative quantity goes back on record.
+    pub(super) fn withhold(
+        &mut self,
+        account: AccountId,
+        instrument: InstrumentCode,
+        quantity: Quantity,
+    ) {
+        let total = Quantity(self.withheld(account, instrument).0.saturating_add(quantity.0));
+        self.put(record::Withheld(account, instrument), total);
+        let remaining = self.deduction_remaining(account);
+        self.record(
+            EventKind::DeductionWithheld { account, instrument, quantity, remaining },
+            Vec::new(),
+        );
+    }
+
+    /// Rejects a single allocation that would bypass a firm's deductions.
+    pub(super) fn require_no_deduction(&self, account: AccountId) -> Result<(), Rejection> {
+        let Quantity(remaining @ 1..) = self.deduction_remaining(account) else { return Ok(()) };
+        let message = format!(
+            "{remaining} t are still to be deducted from the allocations of account {}; allocate \
+             with a compliance file, which withholds them",
+            account.0
+        );
+        Err(Rejection::new(Reason::DeductionRemains, "account_id", message))
+    }
+}

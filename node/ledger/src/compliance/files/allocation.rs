@@ -1,0 +1,196 @@
+//! Pre-allocation and final allocation. A row states a firm's whole allocation, and the ledger books
+//! the difference from what the firm was given before.
+
+use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
+use crate::compliance::{AllocationKind, ComplianceYear, QUANTITY, minus, plus};
+use crate::emissions::{AllocationPlan, sector_emissions};
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::types::{AccountId, InstrumentCode, Quantity};
+
+impl Ledger {
+    pub(super) fn check_pre_allocation_row(
+        &self,
+        header: &FileHeader,
+        row: &FirmRow,
+        account: AccountId,
+    ) -> Result<RowResult, Rejection> {
+        let vintage = header.year.vintage();
+        let refuse = |message| Err(Rejection::new(Reason::AlreadyAllocated, QUANTITY, message));
+        if self.final_allocations.contains_key(&(account, vintage)) {
+            return refuse(format!("account {} has its final allocation of {vintage}", account.0));
+        }
+        let (_, given) = self.kept_and_given(account, vintage)?;
+        if row.quantity < given {
+            return refuse(format!(
+                "account {} was already given {} t of {vintage}; only the final allocation can lower that",
+                account.0, given.0
+            ));
+        }
+        let more = minus(row.quantity, given)?;
+        if more.0 > 0 {
+            // The limit applies before deductions.
+            self.check_pre_allocation(
+                account,
+                vintage,
+                plus(more, self.withheld(account, vintage))?,
+            )?;
+        }
+        let result = self.check_addition(header, account, AllocationKind::PreAllocation, more)?;
+        Ok(RowResult { recomputed: self.planned_pre_allocation(account, header.year), ..result })
+    }
+
+    pub(super) fn check_final_allocation(
+        &self,
+        header: &FileHeader,
+        row: &FirmRow,
+        account: AccountId,
+        plan: &AllocationPlan,
+    ) -> Result<RowResult, Rejection> {
+        let vintage = header.year.vintage();
+        self.owed_line(account, header.year)?;
+        let (kept, given) = self.kept_and_given(account, vintage)?;
+        let mut result = match row.quantity >= given {
+            true => self.check_addition(
+                header,
+                account,
+                AllocationKind::TrueUp,
+                minus(row.quantity, given)?,
+            )?,
+            false => self.check_reduction(header, account, minus(given, row.quantity)?, kept)?,
+        };
+        let earlier = self.final_allocations.get(&(account, vintage));
+        result.changes |= earlier != Some(&row.quantity);
+        result.corrects = result.changes && earlier.is_some();
+        let verified = self.verified_figures(account, header.year);
+        if !verified.is_empty() {
+            match plan.allocation(verified) {
+                Ok(planned) => result.recomputed = Some(planned),
+                Err(missing) => result.missing_factors = missing,
+            }
+        }
+        Ok(result)
+    }
+
+    /// Returns what a firm may keep of what it has received, and that quantity together with the
+    /// withheld deductions. The second figure is the allocation so far.
+    fn kept_and_given(
+        &self,
+        account: AccountId,
+        vintage: InstrumentCode,
+    ) -> Result<(Quantity, Quantity), Rejection> {
+        self.known_instrument(vintage, "year")?;
+        let kept = minus(self.received(account, vintage), self.pending_recall(account, vintage))?;
+        // Officers can recall allowances that a firm bought. That does not increase its allocation.
+        let kept = kept.max(Quantity(0));
+        Ok((kept, plus(kept, self.withheld(account, vintage))?))
+    }
+
+    fn pending_recall(&self, account: AccountId, vintage: InstrumentCode) -> Quantity {
+        self.pending_recalls.get(&(account, vintage)).copied().unwrap_or_default()
+    }
+
+    /// Divides a further allocation into what is withheld for deductions and what the firm receives.
+    fn check_addition(
+        &self,
+        header: &FileHeader,
+        account: AccountId,
+        kind: AllocationKind,
+        more: Quantity,
+    ) -> Result<RowResult, Rejection> {
+        let (vintage, remaining) = (header.year.vintage(), self.deduction_remaining(account));
+        let withheld = remaining.min(more);
+        let allocated = minus(more, withheld)?;
+        if allocated.0 > 0 {
+            let own = self.own_account(header.province)?;
+            self.check_outflow(Outflow::new(own, Purpose::Allocation), "province")?;
+            self.registered(own, vintage, allocated)?;
+            self.check_new_allocation(account, vintage, kind, &header.document)?;
+        }
+        let deduction_remaining = minus(remaining, withheld)?;
+        Ok(RowResult {
+            allocated,
+            withheld,
+            deduction_remaining,
+            ..RowResult::of(account, more.0 > 0)
+        })
+    }
+
+    /// Divides an excess into a recall, a pending recall, and deductions that go back on record. A
+    /// firm never gives back more than the `kept` allowances that it really received.
+    fn check_reduction(
+        &self,
+        header: &FileHeader,
+        account: AccountId,
+        excess: Quantity,
+        kept: Quantity,
+    ) -> Result<RowResult, Rejection> {
+        let (vintage, owed) = (header.year.vintage(), excess.min(kept));
+        let recalled = owed.min(self.holding_of(account, vintage).registered);
+        if recalled.0 > 0 {
+            self.check_new_allocation(account, vintage, AllocationKind::Recall, &header.document)?;
+        }
+        let withheld = minus(owed, excess)?;
+        Ok(RowResult {
+            recalled,
+            recall_pending: minus(owed, recalled)?,
+            withheld,
+            deduction_remaining: minus(self.deduction_remaining(account), withheld)?,
+            ..RowResult::of(account, true)
+        })
+    }
+
+    /// Returns each sector's share of the firm's latest verified emissions before `year`.
+    fn planned_pre_allocation(&self, account: AccountId, year: ComplianceYear) -> Option<Quantity> {
+        let latest = self.obligations_of(account).into_iter().rfind(|it| it.year < year)?;
+        let share = |sectors: &[_], tonnes: Quantity| {
+            self.pre_allocation_share(year, sectors).of(tonnes.0.into())
+        };
+        let planned = match self.verified_figures(account, latest.year) {
+            [] => share(self.sectors_of(account), latest.verified),
+            figures => {
+                sector_emissions(figures).map(|(sector, tonnes)| share(&[sector], tonnes)).sum()
+            }
+        };
+        i64::try_from(planned).ok().map(Quantity)
+    }
+
+    pub(super) fn apply_allocation(
+        &mut self,
+        header: &FileHeader,
+        row: &FirmRow,
+        account: AccountId,
+        result: &RowResult,
+    ) -> Result<(), Rejection> {
+        let (instrument, document) = (header.year.vintage(), &header.document);
+        let is_final = header.step == ComplianceStep::FinalAllocation;
+        let pending = plus(self.pending_recall(account, instrument), result.recall_pending)?;
+        if result.allocated.0 > 0 {
+            let kind =
+                if is_final { AllocationKind::TrueUp } else { AllocationKind::PreAllocation };
+            self.allocate(header.province, account, instrument, kind, result.allocated, document)?;
+        }
+        if result.recalled.0 > 0 {
+            self.recall(account, instrument, result.recalled, document)?;
+        }
+        // The recall above also counted towards an earlier pending recall, which is still owed.
+        if pending != self.pending_recall(account, instrument) {
+            self.set_pending_recall(account, instrument, pending, document)?;
+        }
+        if result.withheld.0 != 0 {
+            self.withhold(account, instrument, result.withheld);
+        }
+        if is_final {
+            let (quantity, document) = (row.quantity, document.clone());
+            self.put(record::FinalAllocation(account, instrument), quantity);
+            self.record(
+                EventKind::AllocationFinalized { account, instrument, quantity, document },
+                Vec::new(),
+            );
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,286 @@
+//! Beginning, uploading, discarding and approving a compliance file.
+
+use sha2::{Digest as _, Sha256};
+
+use super::{
+    ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileHeader, FilePart, FileState, FirmRow,
+    OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT,
+};
+use crate::compliance::{ProvinceCode, QUANTITY};
+use crate::emissions::INSTALLATIONS_LIMIT;
+use crate::encoding::codec::Writer;
+use crate::encoding::stored::Stored as _;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::market_receipt::MarketReceipt;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::types::Quantity;
+use crate::uscc;
+use crate::validation::text;
+
+const FILE: &str = "file_id";
+/// A row's quantity must be below this, which is more than the whole country emits in a year.
+const QUANTITY_LIMIT: i64 = 100_000_000_000;
+
+fn receipt(file: u64) -> Receipt {
+    MarketReceipt::Recorded { event: file }.into()
+}
+
+impl Ledger {
+    pub(super) fn begin_file(
+        &mut self,
+        actor: &str,
+        header: &FileHeader,
+    ) -> Result<Receipt, Rejection> {
+        text::check_line(&header.document, "document")?;
+        if !(1..=FILE_LINES_LIMIT).contains(&header.row_count) {
+            let message = format!("a file has 1 to {FILE_LINES_LIMIT} rows");
+            return Err(Rejection::new(Reason::OutOfRange, "row_count", message));
+        }
+        let own = || self.files_after(header.province, 0);
+        // A file with refused rows may be sent again, once their causes are removed.
+        let same = own().rfind(|it| it.header == *header);
+        if let Some(file) = same.filter(|it| it.state != FileState::Applied || it.refused_rows == 0)
+        {
+            return Ok(receipt(file.id));
+        }
+        if own().filter(|it| it.is_open()).count() >= OPEN_FILES_LIMIT {
+            let message = format!(
+                "province {} has {OPEN_FILES_LIMIT} files that are not approved; have one approved, \
+                 or discard one",
+                header.province
+            );
+            return Err(Rejection::new(Reason::TooManyFiles, "province", message));
+        }
+
+        let file = ComplianceFile {
+            id: self.next_event(),
+            header: header.clone(),
+            state: FileState::Uploading,
+            uploaded_parts: 0,
+            uploaded_rows: 0,
+            lines: 0,
+            rows_sha256: [0; 32],
+            applied_parts: 0,
+            refused_rows: 0,
+            uploader: actor.to_owned(),
+            begun_at: self.now(),
+        };
+        self.put(file.key(), file);
+        Ok(self.record_decision(EventKind::FileBegun { header: header.clone() }, Vec::new()))
+    }
+
+    pub(super) fn upload_part(
+        &mut self,
+        province: ProvinceCode,
+        id: u64,
+        part: u32,
+        rows: &[FirmRow],
+    ) -> Result<Receipt, Rejection> {
+        let mut file = self.compliance_file(province, id)?.clone();
+        if self.file_parts.get(&(id, part)).is_some_and(|stored| stored.rows == rows) {
+            return Ok(receipt(id));
+        }
+        let next = file.uploaded_parts.saturating_add(1);
+        if file.state != FileState::Uploading || part != next {
+            let message = format!(
+                "file {id} has {} parts with {} of its {} rows; only the next part can be added",
+                file.uploaded_parts, file.uploaded_rows, file.header.row_count
+            );
+            return Err(Rejection::new(Reason::FileState, "part", message));
+        }
+        file.count_rows(rows)?;
+        let mut previous =
+            self.file_parts.get(&(id, file.uploaded_parts)).and_then(|it| it.rows.last());
+        for (index, row) in rows.iter().enumerate() {
+            let checked = row.check(file.header.step).and_then(|()| row.check_follows(previous));
+            checked.map_err(|refused| refused.inside(&format!("rows[{index}]")))?;
+            previous = Some(row);
+        }
+
+        let (rows, mut encoded) = (rows.to_vec(), Writer::new());
+        rows.write(&mut encoded);
+        file.rows_sha256 = Sha256::new_with_prefix(file.rows_sha256)
+            .chain_update(encoded.finish())
+            .finalize()
+            .into();
+        file.uploaded_parts = part;
+        if file.uploaded_rows == file.header.row_count {
+            file.state = FileState::Uploaded;
+        }
+        self.put(file.key(), file);
+        self.put(record::FilePart(id, part), FilePart { rows: rows.clone(), results: Vec::new() });
+        self.record(EventKind::FilePartUploaded { file: id, part, rows }, Vec::new());
+        Ok(receipt(id))
+    }
+
+    pub(super) fn discard_file(
+        &mut self,
+        province: ProvinceCode,
+        id: u64,
+    ) -> Result<Receipt, Rejection> {
+        let file = self.compliance_file(province, id)?;
+        if !file.is_open() {
+            let message = format!("file {id} is approved, and cannot be discarded");
+            return Err(Rejection::new(Reason::FileState, FILE, message));
+        }
+        let (key, parts) = (file.key(), file.uploaded_parts);
+
+        self.remove(key);
+        (1..=parts).for_each(|part| self.remove(record::FilePart(id, part)));
+        self.record(EventKind::FileDiscarded { file: id }, Vec::new());
+        Ok(receipt(id))
+    }
+
+    pub(super) fn approve_file(
+        &mut self,
+        id: u64,
+        header: &FileHeader,
+        rows_sha256: &[u8; 32],
+    ) -> Result<Receipt, Rejection> {
+        let file = self.compliance_file(header.province, id)?;
+        if file.state != FileState::Uploaded {
+            let message = match file.is_open() {
+                true => format!("file {id} is not uploaded completely; upload the rest first"),
+                false => format!("file {id} was approved already"),
+            };
+            return Err(Rejection::new(Reason::FileState, FILE, message));
+        }
+        if file.header != *header || file.rows_sha256 != *rows_sha256 {
+            let message =
+                format!("the proposal does not describe file {id}; propose the file again");
+            return Err(Rejection::new(Reason::ContentMismatch, FILE, message));
+        }
+
+        self.change(file.key(), |file| file.state = FileState::Applying);
+        self.put(record::ApplyingFile(self.next_event()), (header.province, id));
+        Ok(self.record_decision(EventKind::FileApproved { file: id }, Vec::new()))
+    }
+}
+
+impl ComplianceFile {
+    pub(super) fn key(&self) -> record::ComplianceFile {
+        record::ComplianceFile(self.header.province.code().into(), self.id)
+    }
+
+    fn is_open(&self) -> bool {
+        matches!(self.state, FileState::Uploading | FileState::Uploaded)
+    }
+
+    /// Adds a part's rows to the file's counts, and rejects a part that exceeds a limit.
+    fn count_rows(&mut self, rows: &[FirmRow]) -> Result<(), Rejection> {
+        let installations =
+            |row: &FirmRow| row.installations.len().saturating_add(row.verified.len());
+        let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+        let lines: usize = rows.iter().map(|row| installations(row).max(1)).sum();
+        self.uploaded_rows = self.uploaded_rows.saturating_add(count(rows.len()));
+        self.lines = self.lines.saturating_add(count(lines));
+        let refuse = |reason, message: String| Err(Rejection::new(reason, "rows", message));
+        if rows.is_empty() {
+            return refuse(Reason::FieldMissing, "rows is missing".to_owned());
+        }
+        if rows.len() > PART_ROWS_LIMIT
+            || rows.iter().map(installations).sum::<usize>() > PART_INSTALLATIONS_LIMIT
+            || rows.iter().any(|row| installations(row) > INSTALLATIONS_LIMIT)
+        {
+            let message = format!(
+                "a part has at most {PART_ROWS_LIMIT} rows and {PART_INSTALLATIONS_LIMIT} \
+                 installations, and a row at most {INSTALLATIONS_LIMIT} installations"
+            );
+            return refuse(Reason::TooLong, message);
+        }
+        if self.uploaded_rows > self.header.row_count || self.lines > FILE_LINES_LIMIT {
+            let message = format!(
+                "the file has {} rows, and at most {FILE_LINES_LIMIT} lines; this part exceeds that",
+                self.header.row_count
+            );
+            return refuse(Reason::TooLong, message);
+        }
+        Ok(())
+    }
+}
+
+impl FirmRow {
+    /// Checks that the row has the fields that its step needs, and no others.
+    fn check(&self, step: ComplianceStep) -> Result<(), Rejection> {
+        uscc::check(&self.uscc)?;
+        let mut unused = Self { line: 0, uscc: String::new(), ..self.clone() };
+        let mut smallest = 0;
+        match step {
+            ComplianceStep::Emitters => {
+                text::check_line(&self.name, "name")?;
+                self.check_representative()?;
+                (unused.name, unused.installations) = Default::default();
+                (unused.signing_key, unused.representative) = Default::default();
+            }
+            ComplianceStep::VerifiedEmissions => {
+                require(self.report_sha256.is_some(), "report_sha256")?;
+                (unused.report_sha256, unused.verified) = Default::default();
+            }
+            ComplianceStep::Deductions => {
+                require(self.quantity.0 != 0, QUANTITY)?;
+                text::check_line(&self.reason, "reason")?;
+                (smallest, unused.reason) = (-QUANTITY_LIMIT, String::new());
+            }
+            ComplianceStep::SurrenderDecisions => {
+                require(self.surrender != 0, "surrender_id")?;
+                if !self.reason.is_empty() {
+                    text::check_line(&self.reason, "reason")?;
+                }
+                (unused.surrender, unused.reason) = Default::default();
+            }
+            ComplianceStep::PreAllocation
+            | ComplianceStep::FinalAllocation
+            | ComplianceStep::Notices
+            | ComplianceStep::Certificates => {}
+        }
+        if !(smallest..QUANTITY_LIMIT).contains(&self.quantity.0) {
+            let message =
+                format!("{QUANTITY} must be at least {smallest} and below {QUANTITY_LIMIT}");
+            return Err(Rejection::new(Reason::OutOfRange, QUANTITY, message));
+        }
+        if step != ComplianceStep::Emitters {
+            unused.quantity = Quantity(0);
+        }
+        if unused != Self::default() {
+            let message = "the row has a field that the file's step does not use";
+            return Err(Rejection::new(Reason::Malformed, "uscc", message));
+        }
+        Ok(())
+    }
+
+    fn check_representative(&self) -> Result<(), Rejection> {
+        if self.representative.is_empty() {
+            return Ok(());
+        }
+        require(self.signing_key.is_some(), "signing_key")?;
+        let is_plain =
+            self.representative.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-');
+        if is_plain && self.representative.len() <= 64 {
+            return Ok(());
+        }
+        let message =
+            "representative must be the end of a TLS certificate's name, such as li for firm/17-li";
+        Err(Rejection::new(Reason::Malformed, "representative", message))
+    }
+
+    /// Checks the order of the rows. It ensures that no firm appears twice, so that each row can be
+    /// checked on its own.
+    fn check_follows(&self, previous: Option<&Self>) -> Result<(), Rejection> {
+        if previous.is_none_or(|it| (&it.uscc, it.surrender) < (&self.uscc, self.surrender)) {
+            return Ok(());
+        }
+        let message =
+            format!("{} is out of order or appears twice; sort the rows by credit code", self.uscc);
+        Err(Rejection::new(Reason::Malformed, "uscc", message))
+    }
+}
+
+fn require(is_given: bool, field: &str) -> Result<(), Rejection> {
+    match is_given {
+        true => Ok(()),
+        false => Err(Rejection::new(Reason::FieldMissing, field, format!("{field} is missing"))),
+    }
+}

@@ -1,0 +1,112 @@
+//! The figures of the reports that a province and the ministry file.
+
+use std::ops::Bound::{Excluded, Unbounded};
+
+use super::types::left_of;
+use super::{
+    AllocationKind, ComplianceYear, EntryFilter, ProvinceCode, Sector, SurrenderQuantities,
+    SurrenderState,
+};
+use crate::calendar::beijing_day_end;
+use crate::ledger::Ledger;
+use crate::rejection::Rejection;
+use crate::types::{AccountId, Date, Quantity};
+
+/// Identifies a firm in a list.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FirmIdentity {
+    pub account: AccountId,
+    pub uscc: String,
+    pub name: String,
+    pub province: ProvinceCode,
+    pub sectors: Vec<Sector>,
+}
+
+/// A firm's allocation and surrender for one year, at the end of a date.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct YearAsOf {
+    pub pre_allocated: Quantity,
+    pub true_up: Quantity,
+    pub recalled: Quantity,
+    pub obligation: Option<Quantity>,
+    pub surrendered: SurrenderQuantities,
+    pub shortfall: Quantity,
+    /// The shortfall if the year's deadline had passed, and otherwise 0.
+    pub arrears: Quantity,
+}
+
+impl Ledger {
+    /// Returns up to `limit` firms after the account `after`, in order. Closed accounts are included.
+    ///
+    /// # Errors
+    /// Rejects if `filter` names an account that is not a firm, or not a firm of its province.
+    pub fn firms_after(
+        &self,
+        filter: EntryFilter,
+        after: AccountId,
+        limit: usize,
+    ) -> Result<Vec<FirmIdentity>, Rejection> {
+        let later = (Excluded(after), Unbounded);
+        let accounts: Box<dyn Iterator<Item = AccountId>> = match (filter.account, filter.province)
+        {
+            (Some(account), province) => {
+                match province {
+                    Some(province) => self.check_own_firm(province, account)?,
+                    None => self.province_of_firm(account, "account_id").map(drop)?,
+                }
+                Box::new((account > after).then_some(account).into_iter())
+            }
+            (None, Some(province)) => {
+                let firms = self.compliance.firms.get(&province).into_iter();
+                Box::new(firms.flat_map(move |firms| firms.range(later)).copied())
+            }
+            (None, None) => {
+                let assigned = self.compliance.provinces.range(later).map(|(account, _)| *account);
+                Box::new(assigned.filter(|account| !self.provincial_accounts.contains(account)))
+            }
+        };
+        let identity = |account| {
+            let (uscc, name) = self.code_and_name(account).ok()?;
+            let (province, sectors) =
+                (self.province_of(account)?, self.sectors_of(account).to_vec());
+            Some(FirmIdentity { account, uscc, name, province, sectors })
+        };
+        Ok(accounts.filter_map(identity).take(limit).collect())
+    }
+
+    /// Returns a firm's figures for a year and its vintage, as they were at the end of `date`.
+    #[must_use]
+    pub fn year_as_of(&self, account: AccountId, year: ComplianceYear, date: Date) -> YearAsOf {
+        let (own, end) =
+            (EntryFilter { account: Some(account), province: None }, beijing_day_end(date));
+        let add = |sum: &mut Quantity, more: Quantity| sum.0 = sum.0.saturating_add(more.0);
+        let mut figures = YearAsOf::default();
+        let vintage = year.vintage();
+        for entry in self.allocations_after(own, 0, usize::MAX) {
+            if entry.instrument == vintage && entry.decided_at < end {
+                let sum = match entry.kind {
+                    AllocationKind::PreAllocation => &mut figures.pre_allocated,
+                    AllocationKind::TrueUp => &mut figures.true_up,
+                    AllocationKind::Recall => &mut figures.recalled,
+                };
+                add(sum, entry.quantity);
+            }
+        }
+        for entry in self.surrenders_after(own, 0, usize::MAX) {
+            let is_approved = (entry.account, entry.year, entry.state)
+                == (account, year, SurrenderState::Approved);
+            if is_approved && entry.decided_at.is_some_and(|at| at < end) {
+                add(figures.surrendered.part_mut(entry.instrument), entry.quantity);
+            }
+        }
+        let mut emissions = self.emissions_after(own, 0, usize::MAX).into_iter().rev();
+        figures.obligation =
+            emissions.find(|it| it.year == year && it.recorded_at < end).map(|it| it.verified);
+        figures.shortfall =
+            left_of(figures.obligation.unwrap_or_default(), figures.surrendered.total());
+        if self.surrender_terms_on(year, date).is_late {
+            figures.arrears = figures.shortfall;
+        }
+        figures
+    }
+}

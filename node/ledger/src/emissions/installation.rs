@@ -1,0 +1,202 @@
+//! A firm's generating units, lines and processes, and what they emit and produce.
+
+use super::Figure;
+use crate::compliance::{ComplianceYear, Sector};
+use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::ledger::Ledger;
+use crate::rejection::{Reason, Rejection};
+use crate::types::AccountId;
+use crate::validation::text::{self, comparable};
+
+/// Maximum number of installations of one firm, including retired installations.
+pub const INSTALLATIONS_LIMIT: usize = 100;
+
+/// The kind of an installation. It determines the sector, the benchmark and the units.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum InstallationClass {
+    /// A conventional coal unit above the 300 MW class.
+    CoalLarge = 1,
+    /// A conventional coal unit of the 300 MW class or below.
+    CoalSmall = 2,
+    /// An unconventional coal unit, such as a fluidised bed.
+    CoalUnconventional = 3,
+    Gas = 4,
+    Clinker = 5,
+    /// A steel firm as a whole.
+    Steelworks = 6,
+    /// A process inside a steelworks.
+    Sintering = 7,
+    /// A process inside a steelworks.
+    Ironmaking = 8,
+    Potline = 9,
+}
+
+stored_numbers!(InstallationClass, "class of installation":
+    CoalLarge = 1, CoalSmall = 2, CoalUnconventional = 3, Gas = 4, Clinker = 5, Steelworks = 6,
+    Sintering = 7, Ironmaking = 8, Potline = 9);
+
+impl InstallationClass {
+    pub const ALL: [Self; 9] = [
+        Self::CoalLarge,
+        Self::CoalSmall,
+        Self::CoalUnconventional,
+        Self::Gas,
+        Self::Clinker,
+        Self::Steelworks,
+        Self::Sintering,
+        Self::Ironmaking,
+        Self::Potline,
+    ];
+
+    #[must_use]
+    pub fn sector(self) -> Sector {
+        match self {
+            Self::CoalLarge | Self::CoalSmall | Self::CoalUnconventional | Self::Gas => {
+                Sector::Power
+            }
+            Self::Clinker => Sector::Cement,
+            Self::Steelworks | Self::Sintering | Self::Ironmaking => Sector::Steel,
+            Self::Potline => Sector::Aluminium,
+        }
+    }
+
+    /// Returns whether this is a process, whose emissions are already part of its steelworks'.
+    pub(super) fn is_process(self) -> bool {
+        matches!(self, Self::Sintering | Self::Ironmaking)
+    }
+
+    pub(super) fn is_conventional_coal(self) -> bool {
+        matches!(self, Self::CoalLarge | Self::CoalSmall)
+    }
+}
+
+/// A generating unit, a line or a process.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Installation {
+    /// The firm's own name for it. Names that differ only in spaces, width or case are the same.
+    pub name: String,
+    pub class: InstallationClass,
+    /// MW for a generating unit, and otherwise tonnes of output a year.
+    pub capacity: Figure,
+    /// Whether it no longer runs, so that no further months are expected.
+    pub is_retired: bool,
+}
+
+/// What an installation emitted and produced in a period.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Activity {
+    /// Tonnes of CO2 equivalent.
+    pub emissions: Figure,
+    /// MWh generated, or tonnes of the product.
+    pub output: Figure,
+    /// GJ of heat supplied.
+    pub heat: Figure,
+    /// Running hours.
+    pub hours: Figure,
+    /// The reason why the allocation equals the emissions. It is empty if the benchmark applies.
+    pub exemption: String,
+}
+
+/// An installation's activity, with the class and capacity that it had at that time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InstallationActivity {
+    pub installation: String,
+    pub class: InstallationClass,
+    pub capacity: Figure,
+    pub activity: Activity,
+}
+
+stored_struct!(Installation: name, class, capacity, is_retired);
+stored_struct!(Activity: emissions, output, heat, hours, exemption);
+stored_struct!(InstallationActivity: installation, class, capacity, activity);
+
+impl Activity {
+    /// Adds the activity of another period. The sum is exempt only if both periods are, or if this
+    /// activity is empty.
+    pub(super) fn add(&mut self, other: &Self) {
+        if *self == Self::default() || other.exemption.is_empty() {
+            self.exemption.clone_from(&other.exemption);
+        }
+        self.emissions = self.emissions + other.emissions;
+        self.output = self.output + other.output;
+        self.heat = self.heat + other.heat;
+        self.hours = self.hours + other.hours;
+    }
+}
+
+impl Installation {
+    pub(crate) fn check(&self) -> Result<(), Rejection> {
+        text::check_line(&self.name, "installation")?;
+        if self.capacity > Figure::ZERO {
+            return Ok(());
+        }
+        let message = format!("the capacity of {} must be greater than 0", self.name);
+        Err(Rejection::new(Reason::NotPositive, "capacity", message))
+    }
+
+    /// Validates this installation's activity in a period of `period_hours`.
+    pub(crate) fn with_activity(
+        &self,
+        activity: &Activity,
+        period_hours: Figure,
+    ) -> Result<InstallationActivity, Rejection> {
+        let Self { name, class, capacity, .. } = self.clone();
+        if !activity.exemption.is_empty() {
+            text::check_line(&activity.exemption, "exemption")?;
+        }
+        if activity.hours > period_hours {
+            let message =
+                format!("{name} cannot run for more than the period's {period_hours} hours");
+            return Err(Rejection::new(Reason::OutOfRange, "hours", message));
+        }
+        let has_run = activity.output > Figure::ZERO;
+        if class.is_conventional_coal() && has_run && activity.hours == Figure::ZERO {
+            let message = format!("the peak factor of {name} needs its running hours");
+            return Err(Rejection::new(Reason::FieldMissing, "hours", message));
+        }
+        if class.sector() != Sector::Power && activity.heat > Figure::ZERO {
+            let message = format!("{name} is not a generating unit; leave the heat empty");
+            return Err(Rejection::new(Reason::OutOfRange, "heat", message));
+        }
+        Ok(InstallationActivity { installation: name, class, capacity, activity: activity.clone() })
+    }
+}
+
+impl Ledger {
+    /// Returns a firm's installations in the order in which they were registered.
+    #[must_use]
+    pub fn installations_of(&self, account: AccountId) -> &[Installation] {
+        self.installations.get(&account).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the verified figures of a firm's installations for a year, if any are recorded.
+    #[must_use]
+    pub fn verified_figures(
+        &self,
+        account: AccountId,
+        year: ComplianceYear,
+    ) -> &[InstallationActivity] {
+        self.verified_figures.get(&(account, year.into())).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn known_installation(
+        &self,
+        account: AccountId,
+        name: &str,
+    ) -> Result<&Installation, Rejection> {
+        text::check_line(name, "installation")?;
+        let all = self.installations_of(account);
+        let similar = || {
+            let wanted = comparable(name);
+            all.iter().find(|it| comparable(&it.name) == wanted)
+        };
+        all.iter().find(|it| it.name == name).or_else(similar).ok_or_else(|| {
+            let message = format!(
+                "account {} has no installation {name}; check the name, or have the province add \
+                 it to its list of emitters",
+                account.0
+            );
+            Rejection::new(Reason::UnknownInstallation, "installation", message)
+        })
+    }
+}

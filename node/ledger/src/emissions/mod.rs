@@ -1,0 +1,91 @@
+//! Installations, their declared and verified figures, the allocation plan and the forecast.
+//!
+//! Everything here is a check or a forecast. Nothing in this module changes an obligation or a
+//! balance. `docs/market/emissions.md` explains the formulas.
+
+mod declaration;
+mod default_factors;
+mod estimate;
+mod factors;
+mod figure;
+mod flags;
+mod forecast;
+mod installation;
+mod intensity;
+mod measure;
+mod peak_factor;
+mod plan;
+
+pub use declaration::{
+    DECLARATIONS_PER_REQUEST_LIMIT, DECLARATIONS_PER_YEAR_LIMIT, Declaration, MonthFigures,
+};
+pub use factors::{FACTOR_ROWS_LIMIT, Factor};
+pub use figure::Figure;
+pub use flags::EmissionsFlag;
+pub use forecast::{
+    Estimate, Forecast, ForecastBasis, ForecastInput, ForecastMonth, ShortfallRisk,
+};
+pub use installation::{
+    Activity, INSTALLATIONS_LIMIT, Installation, InstallationActivity, InstallationClass,
+};
+pub use intensity::{ClassIntensity, Intensity, IntensityPeriod};
+pub use measure::{MEASURES_LIMIT, Measure};
+pub use peak_factor::peak_factor;
+pub use plan::{AllocationPlan, total_emissions};
+
+pub(crate) use flags::has_unusual_intensity;
+pub(crate) use plan::sector_emissions;
+
+use crate::compliance::ComplianceYear;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::rejection::Rejection;
+use crate::rules::YEAR_FROM_FILES;
+use crate::types::{AccountId, BankId, Date};
+
+/// A command about emission figures.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum EmissionsCommand {
+    /// Records a firm's declarations atomically. It must be signed.
+    Declare {
+        account: AccountId,
+        year: ComplianceYear,
+        /// Hash of the detailed file, which stays with the firm.
+        file_sha256: [u8; 32],
+        months: Vec<MonthFigures>,
+    },
+    /// Sets a factor for some years. Needs a checker.
+    SetFactor(Factor),
+    /// A firm allows a bank to get certificates of its intensity until a date, or withdraws that
+    /// consent.
+    SetIntensityConsent { account: AccountId, bank: BankId, until: Option<Date> },
+    /// Records a reduction measure.
+    RecordMeasure { account: AccountId, measure: Measure },
+}
+
+impl Ledger {
+    /// # Errors
+    /// Rejects with `RULES_VERSION` if the rules in force are older than version 15.
+    pub fn require_year_from_files(&self) -> Result<(), Rejection> {
+        self.require_rules(YEAR_FROM_FILES)
+    }
+
+    pub(crate) fn execute_emissions_command(
+        &mut self,
+        command: &EmissionsCommand,
+    ) -> Result<Receipt, Rejection> {
+        self.require_year_from_files()?;
+        match command {
+            EmissionsCommand::Declare { account, year, file_sha256, months } => {
+                self.declare(*account, *year, file_sha256, months)
+            }
+            EmissionsCommand::SetFactor(factor) => self.set_factor(factor),
+            EmissionsCommand::SetIntensityConsent { account, bank, until } => {
+                self.set_intensity_consent(*account, *bank, *until)
+            }
+            EmissionsCommand::RecordMeasure { account, measure } => {
+                self.record_measure(*account, measure)
+            }
+        }
+    }
+}

@@ -1,0 +1,274 @@
+//! Undertakings to pledge a part of a future allocation.
+//!
+//! An undertaking secures nothing. After its vintage is allocated, the next `ExpireDue` command turns
+//! it into an ordinary offer, which must pass every check of an offer.
+
+use super::{CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, PledgeCommand, PledgeOffer, PledgeTerms};
+use crate::command::Command;
+use crate::encoding::stored::stored_struct;
+use crate::holder::account::positive_quantity;
+use crate::journal::EventKind;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::types::{
+    AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
+    Quantity,
+};
+use crate::validation::text;
+
+/// Maximum number of one firm's open undertakings.
+pub const UNDERTAKINGS_LIMIT: usize = 16;
+const DAY_MS: i64 = 24 * 3_600 * 1_000;
+/// After an allocation, a rejected offer is tried once a day, this many times in all. A new vintage
+/// often has no closing price at first.
+const ATTEMPTS: u32 = 30;
+/// Maximum number of offers that one log entry tries.
+const ATTEMPTS_PER_ENTRY: usize = 100;
+
+/// The terms of the pledge that a firm undertakes to offer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UndertakingTerms {
+    pub bank: BankId,
+    pub instrument: InstrumentCode,
+    pub quantity: Quantity,
+    pub contract: String,
+    pub principal: Fen,
+    /// The maximum secured amount.
+    pub ceiling: Fen,
+    pub maturity: Date,
+    pub loan_to_value_bp: u32,
+    /// The warning price, in basis points of the offer's reference price.
+    pub warning_bp: u32,
+    /// The disposal price, in basis points of the offer's reference price.
+    pub disposal_bp: u32,
+    pub cure_period_ms: i64,
+}
+
+/// An open undertaking.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Undertaking {
+    terms: UndertakingTerms,
+    /// The time of the next attempt to make the offer, and how many attempts remain. It is `None`
+    /// while the undertaking waits for an allocation.
+    due: Option<(u64, u32)>,
+}
+
+stored_struct!(UndertakingTerms:
+    bank, instrument, quantity, contract, principal, ceiling, maturity, loan_to_value_bp, warning_bp,
+    disposal_bp, cure_period_ms);
+stored_struct!(Undertaking: terms, due);
+
+impl UndertakingTerms {
+    fn check(&self, today: Date) -> Result<(), Rejection> {
+        positive_quantity(self.quantity, "quantity_tco2e")?;
+        text::check_line(&self.contract, "contract")?;
+        let is_share = |bp: u32, most: u32| (1..=most).contains(&bp);
+        let conditions = [
+            (self.instrument.vintage().is_some(), "instrument", "must be a vintage of allowances"),
+            (self.principal.0 > 0, "principal_yuan", "must be greater than 0"),
+            (self.ceiling >= self.principal, "max_secured_yuan", "must be at least the principal"),
+            (self.maturity > today, "maturity_date", "must be later than today"),
+            (is_share(self.loan_to_value_bp, 10_000), "loan_to_value_bp", "must be 1 to 10,000"),
+            (is_share(self.warning_bp, 10_000), "warning_bp", "must be 1 to 10,000"),
+            (is_share(self.disposal_bp, self.warning_bp), "disposal_bp", "must be 1 to warning_bp"),
+            (
+                (DAY_MS..=CURE_PERIOD_LIMIT_MS).contains(&self.cure_period_ms),
+                "cure_period_ms",
+                "must be 1 to 90 days",
+            ),
+        ];
+        match conditions.into_iter().find(|(holds, ..)| !holds) {
+            None => Ok(()),
+            Some((_, field, rule)) => {
+                Err(Rejection::new(Reason::OutOfRange, field, format!("{field} {rule}")))
+            }
+        }
+    }
+}
+
+impl Ledger {
+    /// Iterates over the open undertakings of the accounts from `first` on, in order of account and
+    /// id.
+    pub fn undertakings_from(
+        &self,
+        first: AccountId,
+    ) -> impl Iterator<Item = (AccountId, u64, &UndertakingTerms)> {
+        self.undertakings.range((first, 0)..).map(|((account, id), it)| (*account, *id, &it.terms))
+    }
+
+    pub(crate) fn undertakings_of(
+        &self,
+        account: AccountId,
+    ) -> impl Iterator<Item = (u64, &UndertakingTerms)> {
+        self.undertakings_from(account)
+            .take_while(move |it| it.0 == account)
+            .map(|(_, id, terms)| (id, terms))
+    }
+
+    pub(super) fn make_undertaking(
+        &mut self,
+        actor: &str,
+        account: AccountId,
+        terms: &UndertakingTerms,
+    ) -> Result<Receipt, Rejection> {
+        self.require_firm(actor, account)?;
+        self.province_of_firm(account, "account_id")?;
+        self.known_bank(terms.bank, "terms.bank_id")?;
+        terms.check(self.today()).map_err(|refused| refused.inside("terms"))?;
+        if self.final_allocations.contains_key(&(account, terms.instrument)) {
+            let message = format!(
+                "account {} has its final allocation of {}; offer an ordinary pledge",
+                account.0, terms.instrument
+            );
+            return Err(Rejection::new(Reason::AlreadyAllocated, "terms.instrument", message));
+        }
+        if self.undertakings_of(account).count() >= UNDERTAKINGS_LIMIT {
+            let message =
+                format!("a firm has at most {UNDERTAKINGS_LIMIT} open undertakings; end one first");
+            return Err(Rejection::new(Reason::TooLong, "account_id", message));
+        }
+
+        let open = Undertaking { terms: terms.clone(), due: None };
+        self.put(record::Undertaking(account, self.next_event()), open);
+        let terms = Box::new(terms.clone());
+        Ok(self.record_decision(EventKind::UndertakingMade { account, terms }, Vec::new()))
+    }
+
+    /// Either party may end an undertaking, just as either may decline the offer that it becomes.
+    pub(super) fn end_undertaking(
+        &mut self,
+        actor: &str,
+        account: AccountId,
+        id: u64,
+    ) -> Result<Receipt, Rejection> {
+        let is_party = |bank: &BankId| {
+            self.require_firm(actor, account).is_ok() || actor == format!("bank/{}", bank.0)
+        };
+        let Some(bank) =
+            self.undertakings.get(&(account, id)).map(|it| it.terms.bank).filter(is_party)
+        else {
+            let message = format!(
+                "{actor} is not a party to an open undertaking {id} of account {}",
+                account.0
+            );
+            return Err(Rejection::new(Reason::UnknownUndertaking, "undertaking_id", message));
+        };
+
+        self.remove_undertaking(account, id);
+        Ok(self.record_decision(
+            EventKind::UndertakingEnded { undertaking: id, account, bank },
+            Vec::new(),
+        ))
+    }
+
+    /// Makes a firm's undertakings for a vintage due, because it has just been allocated that vintage.
+    pub(crate) fn wake_undertakings(&mut self, account: AccountId, instrument: InstrumentCode) {
+        let own = self.undertakings_of(account).filter(|(_, terms)| terms.instrument == instrument);
+        for id in own.map(|(id, _)| id).collect::<Vec<_>>() {
+            self.schedule_undertaking(account, id, Some((self.now().0.cast_unsigned(), ATTEMPTS)));
+        }
+    }
+
+    pub(crate) fn next_undertaking_due(&self) -> Option<LedgerTime> {
+        self.due_undertakings.keys().next().map(|(at, _)| LedgerTime(at.cast_signed()))
+    }
+
+    pub(crate) fn process_due_undertakings(&mut self) {
+        let due = self.due_undertakings.range(..=(self.now().0.cast_unsigned(), u64::MAX));
+        let due: Vec<_> =
+            due.take(ATTEMPTS_PER_ENTRY).map(|((_, id), account)| (*account, *id)).collect();
+        for (account, id) in due {
+            let Some(Undertaking { terms, due }) = self.undertakings.get(&(account, id)).cloned()
+            else {
+                return self.report_missing(record::Undertaking(account, id));
+            };
+            if terms.maturity <= self.today() {
+                self.remove_undertaking(account, id);
+                self.record(
+                    EventKind::UndertakingEnded { undertaking: id, account, bank: terms.bank },
+                    Vec::new(),
+                );
+            } else if let Err(refused) = self.fulfil_undertaking(account, id, &terms) {
+                let left =
+                    due.and_then(|(_, attempts)| attempts.checked_sub(1)).filter(|it| *it > 0);
+                let tomorrow = self.now().0.saturating_add(DAY_MS).cast_unsigned();
+                self.schedule_undertaking(account, id, left.map(|left| (tomorrow, left)));
+                let reason = refused.reason.code().to_owned();
+                self.record(
+                    EventKind::UndertakingPostponed { undertaking: id, account, reason },
+                    Vec::new(),
+                );
+            }
+        }
+    }
+
+    fn fulfil_undertaking(
+        &mut self,
+        account: AccountId,
+        id: u64,
+        terms: &UndertakingTerms,
+    ) -> Result<(), Rejection> {
+        let (firm, offer) = (format!("firm/{}", account.0), self.offer_of(account, terms)?);
+        self.check_requested_outflows(
+            &firm,
+            &Command::Pledge(PledgeCommand::Propose(Box::new(offer.clone()))),
+        )?;
+        let pledge = PledgeId(self.pledge_numbers.pledges.saturating_add(1));
+        self.record(
+            EventKind::UndertakingFulfilled { undertaking: id, account, bank: terms.bank, pledge },
+            Vec::new(),
+        );
+        // A rejected offer records nothing, so the last event is still the one above.
+        self.propose_pledge(&firm, &offer).inspect_err(|_| self.unrecord())?;
+        self.remove_undertaking(account, id);
+        Ok(())
+    }
+
+    /// Builds the offer at the vintage's last close. The two prices are rounded down to a fen.
+    fn offer_of(
+        &self,
+        pledgor: AccountId,
+        terms: &UndertakingTerms,
+    ) -> Result<PledgeOffer, Rejection> {
+        let instrument = self.known_instrument(terms.instrument, "instrument")?;
+        let share = |bp: u32| Price(instrument.last_close.0.saturating_mul(bp.into()) / 10_000);
+        Ok(PledgeOffer {
+            pledgor,
+            pledgee: terms.bank,
+            instrument: terms.instrument,
+            quantity: terms.quantity,
+            from: FreePosition::Registered,
+            terms: PledgeTerms {
+                contract: terms.contract.clone(),
+                principal: terms.principal,
+                maturity: terms.maturity,
+                reference_price: instrument.last_close,
+                // Without a close, the offer is rejected with `PRICE_STALE`.
+                reference_date: instrument.last_close_date.unwrap_or(self.today()),
+                loan_to_value_bp: terms.loan_to_value_bp,
+                warning_price: share(terms.warning_bp),
+                disposal_price: share(terms.disposal_bp),
+                cure_period_ms: terms.cure_period_ms,
+            },
+            ceiling: Some(terms.ceiling),
+            time_to_live_ms: OFFER_LIFE_LIMIT_MS,
+        })
+    }
+
+    fn schedule_undertaking(&mut self, account: AccountId, id: u64, due: Option<(u64, u32)>) {
+        if let Some((at, _)) = self.undertakings.get(&(account, id)).and_then(|it| it.due) {
+            self.remove(record::DueUndertaking(at, id));
+        }
+        if let Some((at, _)) = due {
+            self.put(record::DueUndertaking(at, id), account);
+        }
+        self.change(record::Undertaking(account, id), |it| it.due = due);
+    }
+
+    fn remove_undertaking(&mut self, account: AccountId, id: u64) {
+        self.schedule_undertaking(account, id, None);
+        self.remove(record::Undertaking(account, id));
+    }
+}
