@@ -3,7 +3,7 @@
 //! A deduction comes off the pre-allocation first, and the rest off the true-up. What is left stays
 //! on record for later years. Withheld allowances stay in the province's account.
 
-use super::QUANTITY;
+use super::{ProvinceCode, QUANTITY};
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -104,8 +104,14 @@ impl Ledger {
     }
 
     /// Rejects a single allocation that would bypass a firm's deductions.
-    pub(super) fn require_no_deduction(&self, account: AccountId) -> Result<(), Rejection> {
+    pub(super) fn require_no_deduction(
+        &self,
+        province: ProvinceCode,
+        account: AccountId,
+    ) -> Result<(), Rejection> {
         let Quantity(remaining @ 1..) = self.deduction_remaining(account) else { return Ok(()) };
+        // Another province must not learn of the deduction.
+        self.check_own_firm(province, account)?;
         let message = format!(
             "{remaining} t are still to be deducted from the allocations of account {}; allocate \
              with a compliance file, which withholds them",

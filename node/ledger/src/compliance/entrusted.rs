@@ -47,6 +47,9 @@ impl Ledger {
         text::check_line(document, "document")?;
         let quantity = withheld.min(owed);
         let surplus = minus(withheld, quantity)?;
+        if surplus.0 > 0 {
+            self.require_no_deduction(province, account)?;
+        }
         let takes = self.known_balances(account, "account_id")?.holding(instrument);
         let less = Holding { registered: minus(gives.registered, withheld)?, ..gives };
         let more = Holding { registered: plus(takes.registered, surplus)?, ..takes };

@@ -166,7 +166,7 @@ impl Ledger {
                 self.assign_province(*account, *province, document)
             }
             Command::Allocate { province, account, instrument, kind, quantity, document } => {
-                self.require_no_deduction(*account)?;
+                self.require_no_deduction(*province, *account)?;
                 self.allocate(*province, *account, *instrument, *kind, *quantity, document)
             }
             Command::Recall { account, instrument, quantity, document } => {

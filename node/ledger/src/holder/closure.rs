@@ -98,6 +98,11 @@ impl Ledger {
         if self.undertakings_of(account).next().is_some() {
             return Some(format!("account {id} has an open undertaking to pledge; end it first"));
         }
+        if self.deduction_remaining(account).0 > 0 {
+            return Some(format!(
+                "account {id} has a deduction on record; its province must cancel it first"
+            ));
+        }
         if self.holds_insured_claim(account) {
             return Some(format!("account {id} holds the claim of an open pledge"));
         }

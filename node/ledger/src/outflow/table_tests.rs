@@ -61,6 +61,10 @@ fn names(purpose: Purpose) -> [&'static str; 2] {
         Purpose::PledgeAcceptance => {
             ["Accepting collateral, or activating a pledge", "接受质押物，或使质押生效"]
         }
+        Purpose::Undertaking => {
+            ["Undertaking to pledge a future allocation", "承诺质押未来分配的配额"]
+        }
+        Purpose::ClaimWaiver => ["Waiving a claim as its insurer", "保险人放弃已受让的债权"],
         Purpose::PledgeClaimPayment => ["Paying a pledgee's claim", "清偿质押债权"],
         Purpose::LockOffer => ["Offering a lock", "提出锁定"],
         Purpose::LockAcceptance => ["Accepting a lock", "接受锁定"],

@@ -4,6 +4,7 @@
 //! it into an ordinary offer, which must pass every check of an offer.
 
 use super::{CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, PledgeCommand, PledgeOffer, PledgeTerms};
+use crate::calendar::beijing_midnight;
 use crate::command::Command;
 use crate::encoding::stored::stored_struct;
 use crate::holder::account::positive_quantity;
@@ -50,9 +51,9 @@ pub struct UndertakingTerms {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Undertaking {
     terms: UndertakingTerms,
-    /// The time of the next attempt to make the offer, and how many attempts remain. It is `None`
-    /// while the undertaking waits for an allocation.
-    due: Option<(u64, u32)>,
+    /// The time of the next attempt to make the offer, and how many attempts remain. While the
+    /// undertaking waits for an allocation, this is the start of its maturity date and 0.
+    due: (u64, u32),
 }
 
 stored_struct!(UndertakingTerms:
@@ -61,6 +62,11 @@ stored_struct!(UndertakingTerms:
 stored_struct!(Undertaking: terms, due);
 
 impl UndertakingTerms {
+    /// Returns the time at which the undertaking ends, which is the start of the maturity date.
+    fn end(&self) -> u64 {
+        beijing_midnight(self.maturity).0.cast_unsigned()
+    }
+
     fn check(&self, today: Date) -> Result<(), Rejection> {
         positive_quantity(self.quantity, "quantity_tco2e")?;
         text::check_line(&self.contract, "contract")?;
@@ -130,8 +136,9 @@ impl Ledger {
             return Err(Rejection::new(Reason::TooLong, "account_id", message));
         }
 
-        let open = Undertaking { terms: terms.clone(), due: None };
-        self.put(record::Undertaking(account, self.next_event()), open);
+        let (id, due) = (self.next_event(), (terms.end(), 0));
+        self.put(record::Undertaking(account, id), Undertaking { terms: terms.clone(), due });
+        self.schedule_undertaking(account, id, Some(due));
         let terms = Box::new(terms.clone());
         Ok(self.record_decision(EventKind::UndertakingMade { account, terms }, Vec::new()))
     }
@@ -191,10 +198,10 @@ impl Ledger {
                     Vec::new(),
                 );
             } else if let Err(refused) = self.fulfil_undertaking(account, id, &terms) {
-                let left =
-                    due.and_then(|(_, attempts)| attempts.checked_sub(1)).filter(|it| *it > 0);
+                let left = due.1.saturating_sub(1);
                 let tomorrow = self.now().0.saturating_add(DAY_MS).cast_unsigned();
-                self.schedule_undertaking(account, id, left.map(|left| (tomorrow, left)));
+                let next = if left > 0 { tomorrow.min(terms.end()) } else { terms.end() };
+                self.schedule_undertaking(account, id, Some((next, left)));
                 let reason = refused.reason.code().to_owned();
                 self.record(
                     EventKind::UndertakingPostponed { undertaking: id, account, reason },
@@ -257,14 +264,15 @@ impl Ledger {
         })
     }
 
+    /// Sets when an undertaking is next due. `None` only removes it from the schedule.
     fn schedule_undertaking(&mut self, account: AccountId, id: u64, due: Option<(u64, u32)>) {
-        if let Some((at, _)) = self.undertakings.get(&(account, id)).and_then(|it| it.due) {
+        if let Some((at, _)) = self.undertakings.get(&(account, id)).map(|it| it.due) {
             self.remove(record::DueUndertaking(at, id));
         }
-        if let Some((at, _)) = due {
-            self.put(record::DueUndertaking(at, id), account);
+        if let Some(due) = due {
+            self.put(record::DueUndertaking(due.0, id), account);
+            self.change(record::Undertaking(account, id), |it| it.due = due);
         }
-        self.change(record::Undertaking(account, id), |it| it.due = due);
     }
 
     fn remove_undertaking(&mut self, account: AccountId, id: u64) {
