@@ -113,6 +113,7 @@ pub(crate) fn unknown(request_id: &str, asked: &AdviceContext) -> String {
                 .to_owned()
         }
         Task::Deliver => "repeat the command; nothing is delivered twice".to_owned(),
+        Task::File => crate::commands::year::submit::RESUME_ADVICE.to_owned(),
         Task::Import => crate::commands::cash::bank_import::RESUME_ADVICE.to_owned(),
         _ if request_id.is_empty() || asked.task.is_read() => {
             "before you repeat the command, check with `cluster status` whether it took effect"
@@ -403,7 +404,7 @@ fn about_accounts(reason: &str, asked: &AdviceContext) -> Option<&'static str> {
 
 fn malformed(task: Task, refused: RejectionPoint) -> &'static str {
     match (task, refused) {
-        (Task::Read | Task::Prices | Task::Deliver | Task::Import, _) => {
+        (Task::Read | Task::Prices | Task::Deliver | Task::Import | Task::File, _) => {
             "correct the field that the error names"
         }
         (Task::Submit | Task::Load | Task::SettleDay, RejectionPoint::BeforeTheLog) => {

@@ -19,6 +19,11 @@ use crate::commands::controls::audit::Audit;
 use crate::commands::controls::control::ControlCommand;
 use crate::commands::controls::exceptions::Exceptions;
 use crate::commands::controls::parameter::ParameterCommand;
+use crate::commands::emissions::EmissionsCommand;
+use crate::commands::green_finance::insurer::InsurerCommand;
+use crate::commands::green_finance::intensity_consent::IntensityConsentCommand;
+use crate::commands::green_finance::measure::MeasureCommand;
+use crate::commands::green_finance::undertaking::UndertakingCommand;
 use crate::commands::holder::account::AccountCommand;
 use crate::commands::holder::bank_consent::ConsentCommand;
 use crate::commands::inbox::Inbox;
@@ -48,6 +53,7 @@ use crate::commands::settlement::day::DayCommand;
 use crate::commands::settlement::generate::{GenerateDay, GeneratePopulation};
 use crate::commands::settlement::load::LoadPopulation;
 use crate::commands::settlement::settle_day::SettleDay;
+use crate::commands::year::YearCommand;
 use crate::console::Console;
 use crate::context::Connection;
 use crate::language::Language;
@@ -222,6 +228,18 @@ pub(crate) enum Command {
     /// Manage allocations, emissions and surrenders (registry, province, firm).
     #[command(subcommand)]
     Compliance(ComplianceCommand),
+    /// Run a compliance year from files, and report on it (province, registry).
+    ///
+    /// Each step of the year is one file with one approval. The steps are the list of emitters, the
+    /// pre-allocation, the verified emissions, the final allocation, deductions, notices, surrender
+    /// decisions and certificates.
+    #[command(subcommand)]
+    Year(YearCommand),
+    /// Declare monthly emissions, and forecast shortfalls (firm, province).
+    ///
+    /// Declarations and forecasts are a check and an early warning. They never change an obligation.
+    #[command(subcommand)]
+    Emissions(EmissionsCommand),
     /// Show and set price bands, trading hours, deadlines and other parameters.
     #[command(subcommand)]
     Parameter(ParameterCommand),
@@ -239,7 +257,7 @@ pub(crate) enum Command {
     /// Show the journal's hash, export the journal, and publish the public log.
     #[command(subcommand)]
     Journal(JournalCommand),
-    /// Issue proof certificates: compliance, cancellation, surrender, statement.
+    /// Issue proof certificates, such as of compliance or of emission intensity.
     ///
     /// Anyone can verify a proof certificate. For a pledge, use `pledge certificate`.
     #[command(subcommand)]
@@ -342,6 +360,36 @@ pub(crate) enum Command {
     /// Let a bank see a firm's emissions and shortfall (firm, bank).
     #[command(subcommand)]
     Consent(ConsentCommand),
+    /// Let a bank get certificates of a firm's emission intensity (firm, bank).
+    ///
+    /// This consent serves loans whose terms depend on emissions. It is separate from `consent`:
+    /// neither consent includes the other.
+    ///
+    /// Declared figures are the firm's own, and are not verified. The interest on a loan is a
+    /// matter between the bank and the firm.
+    #[command(subcommand)]
+    IntensityConsent(IntensityConsentCommand),
+    /// Record and list reduction measures, such as green patents (firm).
+    ///
+    /// A measure never creates allowances. Its certificate does not prove that the measure caused
+    /// the change in intensity.
+    #[command(subcommand)]
+    Measure(MeasureCommand),
+    /// Undertake to pledge a part of a future allocation (firm, bank).
+    ///
+    /// An undertaking secures nothing before its pledge is active. Until then, either party can end
+    /// it.
+    #[command(subcommand)]
+    Undertaking(UndertakingCommand),
+    /// Name a pledge's insurer, or take over a claim (firm, bank, insurer).
+    ///
+    /// An insurer has an account of the kind `institution`, and a firm's TLS certificate for that
+    /// account.
+    ///
+    /// The legal nature of this insurance is unsettled. The registry does not check or enforce the
+    /// insurance policy.
+    #[command(subcommand)]
+    Insurer(InsurerCommand),
     /// Generate a file of sample firms for trials, without contacting a node.
     ///
     /// The names are invented, and the credit codes are valid.

@@ -12,6 +12,10 @@ use crate::commands::compliance::carry_over::CarryOverCommand;
 use crate::commands::compliance::offset::OffsetCommand;
 use crate::commands::controls::control::ControlCommand;
 use crate::commands::controls::parameter::ParameterCommand;
+use crate::commands::green_finance::insurer::InsurerCommand;
+use crate::commands::green_finance::intensity_consent::IntensityConsentCommand;
+use crate::commands::green_finance::measure::MeasureCommand;
+use crate::commands::green_finance::undertaking::UndertakingCommand;
 use crate::commands::holder::account::AccountCommand;
 use crate::commands::holder::bank_consent::ConsentCommand;
 use crate::commands::inclusive::InclusiveCommand;
@@ -28,6 +32,7 @@ use crate::commands::query::price::PriceCommand;
 use crate::commands::repo::RepoCommand;
 use crate::commands::settlement::auction::AuctionCommand;
 use crate::commands::settlement::day::DayCommand;
+use crate::commands::year::submit;
 use crate::context::Caller;
 use crate::exit::Usage;
 
@@ -55,6 +60,9 @@ pub(crate) enum Task {
     /// `bank import`, which sends many writes. The bank's reference for each payment prevents it
     /// from being booked twice.
     Import,
+    /// `year submit`, which sends many writes. The registry recognises a file by its rows, and
+    /// applies it only once.
+    File,
 }
 
 impl Task {
@@ -124,6 +132,10 @@ impl Task {
             | Command::Lock(LockCommand::List(_))
             | Command::PreTrade(PreTradeCommand::Show(_))
             | Command::Consent(ConsentCommand::List(_) | ConsentCommand::Show(_))
+            | Command::IntensityConsent(IntensityConsentCommand::List(_))
+            | Command::Measure(MeasureCommand::List(_))
+            | Command::Undertaking(UndertakingCommand::List(_))
+            | Command::Insurer(InsurerCommand::Pledges(_))
             | Command::Bank(BankCommand::List)
             | Command::Cash(
                 CashCommand::Withdrawals(_)
@@ -138,6 +150,9 @@ impl Task {
             Command::Account(AccountCommand::Load(_)) | Command::LoadPopulation(_) => Self::Load,
             Command::Compliance(command) if command.is_read() => Self::Read,
             Command::Compliance(_) => Self::Write,
+            Command::Year(command) => command.task(),
+            Command::Emissions(command) if command.is_read() => Self::Read,
+            Command::Emissions(_) => Self::Write,
             Command::Parameter(ParameterCommand::List(_)) => Self::Read,
             Command::Parameter(ParameterCommand::Set(_)) => Self::Write,
             Command::Control(ControlCommand::List(_) | ControlCommand::Show(_)) => Self::Read,
@@ -155,6 +170,10 @@ impl Task {
             | Command::Lock(_)
             | Command::PreTrade(_)
             | Command::Consent(_)
+            | Command::IntensityConsent(_)
+            | Command::Measure(_)
+            | Command::Undertaking(_)
+            | Command::Insurer(_)
             | Command::Certificate(_)
             | Command::Signing(_)
             | Command::Price(PriceCommand::SetPreviousClose(_))
@@ -194,7 +213,7 @@ impl Task {
 
     /// Returns whether the command makes several writes, so that a failure can leave it half done.
     pub(crate) fn has_several_steps(self) -> bool {
-        matches!(self, Self::Submit | Self::Deliver | Self::Load | Self::SettleDay | Self::Import)
+        matches!(self, Self::Submit | Self::Deliver | Self::Load | Self::SettleDay | Self::Import | Self::File)
     }
 
     /// Rejects `--request-id` for commands that would ignore it.
@@ -209,6 +228,7 @@ impl Task {
                  same --run again"
             }
             Self::Deliver => "delivery needs no request id; nothing is delivered twice",
+            Self::File => submit::NEEDS_NO_REQUEST_ID,
             Self::Import => bank_import::NEEDS_NO_REQUEST_ID,
             Self::Read | Self::Prices => "this command sends no write that takes a request id",
         };
@@ -284,6 +304,8 @@ pub(crate) fn only_looks(command: &Command) -> bool {
     );
     let writes_a_file = matches!(command, Command::Cash(CashCommand::Instructions(of)) if of.writes_a_file())
         || matches!(command, Command::Query(QueryCommand::Statement(of)) if of.writes_a_file())
+        || matches!(command, Command::Year(of) if of.writes_a_file())
+        || matches!(command, Command::Emissions(of) if of.writes_a_file())
         || matches!(command, Command::Exceptions(of) if of.writes_a_file());
     Task::of(command).is_read() && !does_something && !writes_a_file
 }

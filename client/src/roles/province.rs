@@ -15,7 +15,7 @@ use crate::transport::connect::Connector;
 /// Client for calls made with a provincial authority's identity.
 #[derive(Clone, Debug)]
 pub struct ProvinceClient {
-    connector: Connector,
+    pub(crate) connector: Connector,
     reads: ReadClient,
 }
 

@@ -34,6 +34,18 @@ impl Column {
     pub const fn or_absent(self) -> Self {
         Self { may_be_absent: true, ..self }
     }
+
+    /// Returns the heading under which the column is written, in Chinese or in English.
+    #[must_use]
+    pub fn heading(&self, is_chinese: bool) -> String {
+        let chinese = self.also.iter().find(|other| is_chinese && !other.is_ascii());
+        let name = chinese.unwrap_or(&self.name);
+        // The English names already end with their units.
+        match self.holds.units().first().filter(|_| is_chinese) {
+            Some(unit) => format!("{name}（{unit}）"),
+            None => (*name).to_owned(),
+        }
+    }
 }
 
 /// The type of a column's values, which determines how its cells are parsed.
@@ -54,6 +66,13 @@ pub enum Holds {
     Grams,
     /// Money, or a price per tonne.
     Yuan,
+    /// A number with any decimals, such as a capacity or an output. The list has the units that may
+    /// follow the column's name. A template shows the first one.
+    Figure(&'static [&'static str]),
+    /// The unit of the row's numbers, which the caller must check. It is read like a [`Holds::Word`].
+    Unit(&'static [(&'static str, &'static [&'static str])]),
+    /// A month, with or without its year.
+    Month,
     /// A calendar date.
     Date,
     /// A date and time. Without a time zone, it is read as Beijing time.
@@ -63,7 +82,7 @@ pub enum Holds {
 impl Holds {
     /// Returns whether the values are quantities or money.
     pub(crate) fn is_amount(&self) -> bool {
-        matches!(self, Self::Tonnes | Self::Grams | Self::Yuan)
+        matches!(self, Self::Tonnes | Self::Grams | Self::Yuan | Self::Figure(_))
     }
 
     /// Returns the units that may follow the column's name, with or without brackets.
@@ -72,6 +91,7 @@ impl Holds {
             Self::Tonnes => &["吨", "t", "tco2", "tco2e"],
             Self::Grams => &["克", "g", "gco2", "gco2e"],
             Self::Yuan => &["元", "元/吨", "人民币元", "yuan", "yuan/t", "cny", "rmb"],
+            Self::Figure(units) => units,
             _ => &[],
         }
     }

@@ -189,6 +189,14 @@ pub enum Problem {
     /// A date is a spreadsheet's serial day number, such as `44398`.
     #[error("this is a spreadsheet's serial day number, not a date")]
     DayCount,
+    /// The cells are well formed, but the caller cannot use them.
+    #[error("{why}")]
+    Unusable {
+        /// What is wrong.
+        why: String,
+        /// How to correct the file.
+        remedy: String,
+    },
     /// Any other value that the table does not accept.
     #[error("this value is not valid here")]
     Value {
@@ -355,7 +363,9 @@ impl Problem {
                  as a date before you save it"
                     .to_owned()
             }
-            Self::Empty { remedy } | Self::Value { remedy } => remedy.clone(),
+            Self::Empty { remedy } | Self::Value { remedy } | Self::Unusable { remedy, .. } => {
+                remedy.clone()
+            }
         }
     }
 }

@@ -51,7 +51,7 @@ pub(crate) fn has_values(head: &Head, record: &Record) -> bool {
     head.columns.iter().zip(&head.header.places).any(|(column, place)| {
         let is_value: fn(&str) -> bool = match column.holds {
             Holds::Code => is_code,
-            Holds::Id | Holds::Tonnes | Holds::Grams | Holds::Yuan => is_number,
+            Holds::Id | Holds::Tonnes | Holds::Grams | Holds::Yuan | Holds::Figure(_) => is_number,
             _ => return false,
         };
         let is_match = |text: &str| text.contains(|c: char| c.is_ascii_digit()) && is_value(text);

@@ -115,6 +115,11 @@ impl Search {
         self.names.iter().find(|(name, _)| *name == heading).map(|(_, place)| &self.columns[*place])
     }
 
+    /// Returns whether a heading names a column of units that the caller checks.
+    fn is_checked_unit(&self, heading: &str) -> bool {
+        self.column(heading).is_some_and(|column| matches!(column.holds, Holds::Unit(_)))
+    }
+
     /// Refuses a row of the table above its header, which would otherwise pass for a title.
     fn check_rows_above(&self, places: &[usize]) -> Result<(), Fault> {
         let misplaced = self.above.iter().find(|(_, cells)| {
@@ -169,6 +174,7 @@ impl Search {
             let places: Vec<_> = places.into_iter().map(|place| place.unwrap_or(ABSENT)).collect();
             self.check_rows_above(&places)?;
             let of_units = headings.iter().enumerate().filter(|(_, name)| units::is_heading(name));
+            let of_units = of_units.filter(|(_, name)| !self.is_checked_unit(name));
             let units = of_units.map(|(place, _)| place).collect();
             let date = self.find_date(&headings);
             return Ok(Some(Header { places, headings, left_out, units, date }));
@@ -195,9 +201,13 @@ impl Search {
             let heading_key = key(heading);
             for (name, column) in &self.names {
                 let is_missing = places[*column].is_none() && !places.contains(&Some(place));
+                // A figure can be in any unit, such as (kcal/kg).
+                let has_any_unit = matches!(self.columns[*column].holds, Holds::Figure(_))
+                    && heading.contains(['(', '（', '/']);
+                let is_unit = |rest: &str| has_any_unit || units::is_suffix(rest);
                 if is_missing
                     && self.columns[*column].holds.is_amount()
-                    && heading_key.strip_prefix(name).is_some_and(units::is_suffix)
+                    && heading_key.strip_prefix(name).is_some_and(is_unit)
                 {
                     places[*column] = Some(place);
                     first.get_or_insert(heading.as_str());

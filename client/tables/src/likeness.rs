@@ -16,7 +16,7 @@ pub(crate) fn is_value(cell: &str) -> bool {
 
 /// Returns whether a cell has one of the words that a column accepts.
 pub(crate) fn is_word_of(column: &Column, cell: &str) -> bool {
-    let Holds::Word(words) = column.holds else { return false };
+    let (Holds::Word(words) | Holds::Unit(words)) = column.holds else { return false };
     let cell = key(cell);
     let mut names = words.iter().flat_map(|(word, also)| std::iter::once(word).chain(*also));
     names.any(|name| key(name) == cell)
@@ -41,7 +41,7 @@ pub(crate) fn fits<'c>(
     checked.count() >= 2
         && required.all(|(column, place)| match column.holds {
             Holds::Name => !cell(*place).trim().is_empty(),
-            Holds::Word(_) => is_word_of(column, cell(*place)),
+            Holds::Word(_) | Holds::Unit(_) => is_word_of(column, cell(*place)),
             // A code without digits, such as CCER, differs from a title's word by its capitals.
             Holds::Code if is_capitals(cell(*place).trim()) => true,
             _ => is_value(cell(*place)),

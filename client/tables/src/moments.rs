@@ -42,6 +42,29 @@ pub(crate) fn date(cell: &str, count: Option<DayCount>, to: &mut String) -> Resu
     Ok(())
 }
 
+/// Normalizes a month to `2021-07`, or to `07` if it has no year. A date stands for its month only if
+/// it is the month's first or last day, because any other date suggests a row for a single day.
+pub(crate) fn month(cell: &str, count: Option<DayCount>, to: &mut String) -> Result<(), Problem> {
+    let mut text = String::new();
+    date(cell, count, &mut text)?;
+    let is_at_an_end = |day: Date| day.day() == 1 || day.day() == day.month().length(day.year());
+    match (day(&text)?, number(text.trim_end_matches(['月', '份']), 4)) {
+        (Some((day, "")), _) if is_at_an_end(day) => {
+            write_to(to, format_args!("{}-{:02}", day.year(), u8::from(day.month())));
+        }
+        (None, Some((month @ 1..=12, ""))) => write_to(to, format_args!("{month:02}")),
+        // A spreadsheet stores 2021.10 as 2021.1, which may therefore be October.
+        (None, Some((year @ 1000.., rest))) if rest != ".1" && rest.len() > 1 => {
+            match number(rest.strip_prefix(['-', '/', '.', '年']).unwrap_or(rest), 2) {
+                Some((month @ 1..=12, "")) => write_to(to, format_args!("{year}-{month:02}")),
+                _ => to.push_str(&text),
+            }
+        }
+        _ => to.push_str(&text),
+    }
+    Ok(())
+}
+
 pub(crate) fn moment_of_cell(
     cell: &str,
     count: Option<DayCount>,

@@ -50,6 +50,28 @@ pub(crate) fn yuan(cell: &str, commas: Commas, to: &mut String) -> Result<(), Pr
     Ok(())
 }
 
+/// Appends a number with any decimals, without trailing zeros.
+///
+/// Figures such as 23.076 often have three decimals, so the point is ambiguous only in a file that
+/// may use decimal commas, or before three zeros, as in 600.000.
+pub(crate) fn figure(cell: &str, commas: Commas, to: &mut String) -> Result<(), Problem> {
+    let (number, decimals) = match parts(cell, commas) {
+        Err(Problem::PointOrThousands)
+            if commas == Commas::BetweenThousands && !typed(cell).ends_with(".000") =>
+        {
+            parts(&format!("{}0", typed(cell)), commas)?
+        }
+        split => split?,
+    };
+    to.push_str(&number);
+    let decimals = decimals.trim_end_matches('0');
+    if !decimals.is_empty() {
+        to.push('.');
+        to.push_str(decimals);
+    }
+    Ok(())
+}
+
 /// Splits a number into the parts before and after the decimal point.
 fn parts(cell: &str, commas: Commas) -> Result<(String, String), Problem> {
     let text = typed(cell);
@@ -159,6 +181,16 @@ mod tests {
         for (spell, cell, expected) in cases {
             assert_eq!(spelled(spell, cell).expect(cell), expected, "{cell:?}");
         }
+    }
+
+    #[test]
+    fn a_figure_keeps_three_decimals_unless_they_may_be_thousands() {
+        for (cell, expected) in [("23.076", "23.076"), ("1,200.50", "1200.5"), ("600.0", "600")] {
+            assert_eq!(spelled(figure, cell).expect(cell), expected);
+        }
+        assert!(matches!(spelled(figure, "600.000"), Err(Problem::PointOrThousands)));
+        let told = figure("23.076", Commas::BeforeDecimals, &mut String::new());
+        assert!(matches!(told, Err(Problem::PointOrThousands)), "{told:?}");
     }
 
     #[test]

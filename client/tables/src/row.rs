@@ -85,8 +85,9 @@ impl Row<'_> {
     /// Returns a cell's normalized text, or an empty string for an unknown column.
     ///
     /// Depending on the column, this is digits with at most one point, `2021-12-16`,
-    /// `2021-12-16T09:30:00.000+08:00`, a word from the column's list, capital letters and digits,
-    /// or a name. Text that cannot be normalized is returned as typed.
+    /// `2021-12-16T09:30:00.000+08:00`, a month such as `2021-07` or `07`, a word from the column's
+    /// list, capital letters and digits, or a name. Text that cannot be normalized is returned as
+    /// typed.
     #[must_use]
     pub fn text(&self, column: &str) -> &str {
         let Some(place) = self.place(column) else { return "" };
@@ -216,13 +217,15 @@ impl Head {
         }
         match holds {
             Holds::Name => words::name(cell, to),
-            Holds::Word(words) => {
+            Holds::Word(words) | Holds::Unit(words) => {
                 words::word(cell, words, to);
                 Ok(())
             }
             Holds::Code => words::code(cell, to),
             Holds::Id | Holds::Tonnes | Holds::Grams => numbers::whole(cell, self.commas, to),
             Holds::Yuan => numbers::yuan(cell, self.commas, to),
+            Holds::Figure(_) => numbers::figure(cell, self.commas, to),
+            Holds::Month => moments::month(cell, self.days, to),
             Holds::Date => moments::date(cell, self.days, to),
             Holds::Moment => moments::moment_of_cell(cell, self.days, to),
         }

@@ -12,10 +12,10 @@ const LAST_ROW: u32 = 1_048_575;
 /// Encodes a workbook that has only a header with these columns, in Chinese or in English.
 ///
 /// Identifiers are formatted as text, because a spreadsheet would round a credit code of 18 digits.
-/// A column with a fixed set of words offers them in a list.
+/// A column with a fixed set of words offers them in a list, unless Excel cannot hold so many.
 ///
 /// # Errors
-/// Fails if a column has more words than Excel allows in a list.
+/// Fails if there are more columns than a sheet has.
 pub fn write_template(columns: &[&Column], is_chinese: bool) -> Result<Vec<u8>, XlsxError> {
     let mut book = Workbook::new();
     let sheet = book.add_worksheet().set_freeze_panes(1, 0)?;
@@ -24,26 +24,25 @@ pub fn write_template(columns: &[&Column], is_chinese: bool) -> Result<Vec<u8>, 
         also.iter().copied().find(|other| is_chinese && !other.is_ascii()).unwrap_or(name)
     };
     for (place, column) in (0..).zip(columns) {
-        let name = choose(column.name, column.also);
-        // The English names already end with their units.
-        let heading = match column.holds.units().first().filter(|_| is_chinese) {
-            Some(unit) => format!("{name}（{unit}）"),
-            None => name.to_owned(),
-        };
+        let heading = column.heading(is_chinese);
         let format = match column.holds {
-            Holds::Name | Holds::Word(_) | Holds::Code | Holds::Id => "@",
+            Holds::Name | Holds::Word(_) | Holds::Unit(_) | Holds::Code | Holds::Id => "@",
             // A format without decimals would hide a fraction that the reader refuses.
-            Holds::Tonnes | Holds::Grams => "General",
+            Holds::Tonnes | Holds::Grams | Holds::Figure(_) => "General",
+            // A spreadsheet would turn 2025.10 into 2025.1.
+            Holds::Month => "@",
             Holds::Yuan => "#,##0.00",
             Holds::Date => "yyyy-mm-dd",
             Holds::Moment => "yyyy-mm-dd\\ hh:mm:ss",
         };
         sheet.set_column_format(place, &Format::new().set_num_format(format))?;
         sheet.set_column_width(place, WIDTH)?.write_string_with_format(0, place, heading, &bold)?;
-        if let Holds::Word(words) = column.holds {
+        if let Holds::Word(words) | Holds::Unit(words) = column.holds {
             let words: Vec<&str> = words.iter().map(|(word, also)| choose(word, also)).collect();
-            let list = DataValidation::new().allow_list_strings(&words)?;
-            sheet.add_data_validation(1, place, LAST_ROW, place, &list)?;
+            // Excel limits a list to 255 characters.
+            if let Ok(list) = DataValidation::new().allow_list_strings(&words) {
+                sheet.add_data_validation(1, place, LAST_ROW, place, &list)?;
+            }
         }
     }
     book.save_to_buffer()

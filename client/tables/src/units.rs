@@ -52,9 +52,9 @@ const MULTIPLES: [&str; 12] = [
 ];
 
 /// Units that are not multiples, but that no column or only some columns accept.
-const OTHERS: [&str; 17] = [
+const OTHERS: [&str; 24] = [
     "吨", "克", "元", "t", "g", "角", "分", "fen", "%", "美元", "欧元", "港元", "港币", "usd",
-    "eur", "hkd", "手",
+    "eur", "hkd", "手", "kw", "gw", "kwh", "gwh", "mj", "tj", "度",
 ];
 
 /// Returns whether the end of a heading, after the column's name, is a unit of any kind.

@@ -5,6 +5,8 @@ pub(crate) mod cluster;
 pub(crate) mod common;
 pub(crate) mod compliance;
 pub(crate) mod controls;
+pub(crate) mod emissions;
+pub(crate) mod green_finance;
 pub(crate) mod holder;
 pub(crate) mod inbox;
 pub(crate) mod inclusive;
@@ -18,6 +20,7 @@ pub(crate) mod query;
 pub(crate) mod repo;
 pub(crate) mod sandbox;
 pub(crate) mod settlement;
+pub(crate) mod year;
 
 use anyhow::Result;
 
@@ -62,6 +65,8 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         Command::Instrument(command) => Box::pin(command.run(global)).await?,
         Command::Day(command) => Box::pin(command.run(global)).await?,
         Command::Compliance(command) => Box::pin(command.run(global)).await?,
+        Command::Year(command) => Box::pin(command.run(global)).await?,
+        Command::Emissions(command) => Box::pin(command.run(global)).await?,
         Command::Parameter(command) => Box::pin(command.run(global)).await?,
         Command::Price(command) => Box::pin(command.run(global)).await?,
         Command::Publish(command) => Box::pin(command.run(global)).await?,
@@ -81,6 +86,10 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         Command::CarryOver(command) => Box::pin(command.run(global)).await?,
         Command::Lock(command) => Box::pin(command.run(global)).await?,
         Command::Consent(command) => Box::pin(command.run(global)).await?,
+        Command::IntensityConsent(command) => Box::pin(command.run(global)).await?,
+        Command::Measure(command) => Box::pin(command.run(global)).await?,
+        Command::Undertaking(command) => Box::pin(command.run(global)).await?,
+        Command::Insurer(command) => Box::pin(command.run(global)).await?,
         Command::GeneratePopulation(command) => command.run()?,
         Command::GenerateDay(command) => command.run()?,
         Command::LoadPopulation(command) => Box::pin(command.run(global)).await?,

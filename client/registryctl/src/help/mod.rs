@@ -28,7 +28,7 @@ const WIDTH: usize = 100;
 
 /// The order in which help lists the command groups: business commands first, then commands for
 /// infrastructure.
-const ORDER: [&str; 35] = [
+const ORDER: [&str; 41] = [
     "console",
     "inbox",
     "account",
@@ -41,13 +41,19 @@ const ORDER: [&str; 35] = [
     "cash",
     "bank",
     "pledge",
+    "undertaking",
+    "insurer",
     "freeze",
     "lock",
     "instrument",
     "compliance",
+    "year",
+    "emissions",
     "offset",
     "carry-over",
     "consent",
+    "intensity-consent",
+    "measure",
     "parameter",
     "repo",
     "inclusive",

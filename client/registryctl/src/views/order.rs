@@ -4,10 +4,11 @@
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{
     FirmOrder, OfferSubstitutionRequest, PledgeStatus, ProposePledgeRequest, RepoTerms,
+    UndertakingTerms,
 };
 use serde_json::Value;
 
-use super::{cash, compliance, lock, message, pledge, repo};
+use super::{cash, compliance, green_finance, lock, message, pledge, repo};
 use crate::language;
 use crate::output::Record;
 use crate::words::grouped;
@@ -72,6 +73,19 @@ pub(super) fn does(of: &FirmOrder) -> String {
             let (yuan, pledge) = (grouped(&of.amount_yuan), of.pledge_id);
             format!("pay {yuan} yuan of account {account} on the claim of pledge {pledge}")
         }
+        Order::Undertaking(of) => undertaking(account, &of.terms.clone().unwrap_or_default()),
+        Order::ClaimTakeover(of) => {
+            let (yuan, pledge) = (grouped(&of.amount_yuan), of.pledge_id);
+            format!(
+                "pay {yuan} yuan of account {account} to take over the claim of pledge {pledge}"
+            )
+        }
+        Order::ClaimWaiver(of) => {
+            let pledge = of.pledge_id;
+            format!(
+                "waive the claim of account {account} and release all collateral of pledge {pledge}"
+            )
+        }
     }
 }
 
@@ -83,6 +97,17 @@ fn pledging(account: u64, offer: &ProposePledgeRequest) -> String {
     format!(
         "offer {tonnes} t of {instrument} of account {account} to bank {bank} for a loan of {yuan} \
          yuan until {maturity} (contract {contract})"
+    )
+}
+
+fn undertaking(account: u64, terms: &UndertakingTerms) -> String {
+    let UndertakingTerms { bank_id: bank, instrument, maturity_date: maturity, contract, .. } =
+        terms;
+    let (tonnes, yuan) = (grouped(terms.quantity_tco2e), grouped(&terms.principal_yuan));
+    format!(
+        "bind account {account} to offer {tonnes} t of its future allocation of {instrument} to bank \
+         {bank} for a loan of {yuan} yuan until {maturity} (contract {contract}); that offer needs \
+         no further approval"
     )
 }
 
@@ -134,10 +159,13 @@ pub(crate) fn waits_for(order: &Order) -> Option<String> {
         Order::Substitution(_) => Some(pledge::OTHER_TONNES_OFFERED.to_owned()),
         Order::Repo(_) => Some(repo::OFFERED.to_owned()),
         Order::Lock(_) => Some(lock::OFFERED.to_owned()),
+        Order::Undertaking(_) => Some(green_finance::UNDERTAKEN.to_owned()),
         Order::Cancellation(_)
         | Order::PledgeAddition(_)
         | Order::RepoAcceptance(_)
-        | Order::ClaimPayment(_) => None,
+        | Order::ClaimPayment(_)
+        | Order::ClaimTakeover(_)
+        | Order::ClaimWaiver(_) => None,
     }
 }
 

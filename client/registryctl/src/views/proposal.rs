@@ -185,6 +185,12 @@ pub(crate) fn content(proposal: &Proposal) -> Result<Record> {
         Command::AuthorityAuction(order) => {
             columns(&order, &["province"]).and(market::notice(&order.notice.unwrap_or_default()))
         }
+        Command::FileApproval(approval) => {
+            let header = approval.header.clone().unwrap_or_default();
+            columns(&approval, &["file_id"])
+                .and(columns(&header, &["province", "step", "year", "document", "row_count"]))
+                .and(columns(&approval, &["rows_sha256"]))
+        }
         Command::EarlierTotals(totals) => market::earlier_totals(&totals),
         Command::ParameterChange(change) => parameter::change(&change),
         Command::Allocation(order) => columns(

@@ -163,6 +163,11 @@ pub(crate) fn does(command: &Command) -> String {
                 of.role, of.from_date, of.document
             )
         }
+        Command::FileApproval(of) => crate::commands::year::checker::does(of),
+        Command::Factor(of) => format!(
+            "set the factor {} to {} for the years {} to {} ({})",
+            of.name, of.value, of.first_year, of.last_year, of.source
+        ),
         Command::RulesActivation(of) => {
             format!("put version {} of the rules in force ({})", of.rules_version, of.document)
         }

@@ -73,6 +73,7 @@ pub(crate) struct Misleading {
     tonnes: bool,
     grams: bool,
     yuan: bool,
+    figures: bool,
 }
 
 impl Misleading {
@@ -84,7 +85,10 @@ impl Misleading {
         };
         let tonnes = misleads(Holds::Tonnes, &MORE_TONNES);
         let (grams, yuan) = (misleads(Holds::Grams, &[]), misleads(Holds::Yuan, &MORE_YUAN));
-        (tonnes || grams || yuan).then(|| Self { code: code.to_owned(), tonnes, grams, yuan })
+        // A figure's unit depends on its column, so a format that shows any unit is refused.
+        let figures = misleads(Holds::Figure(&[]), &[]);
+        let found = Self { code: code.to_owned(), tonnes, grams, yuan, figures };
+        (tonnes || grams || yuan || figures).then_some(found)
     }
 
     pub(crate) fn applies_to(&self, holds: &Holds) -> bool {
@@ -92,6 +96,8 @@ impl Misleading {
             Holds::Tonnes => self.tonnes,
             Holds::Grams => self.grams,
             Holds::Yuan => self.yuan,
+            Holds::Figure(units) if units.contains(&"吨") => self.tonnes,
+            Holds::Figure(_) => self.figures,
             _ => false,
         }
     }

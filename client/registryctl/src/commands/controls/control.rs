@@ -305,7 +305,9 @@ async fn with_effects_of(page: Page, global: &Global, command: &ControlledComman
 }
 
 fn with_notice(page: Page, command: &Command) -> Page {
-    if pledge::concerns_pledge(command) { page.with_notice(pledge::NOTICE) } else { page }
+    let of_pledge = pledge::concerns_pledge(command).then_some(pledge::NOTICE);
+    let notice = of_pledge.or_else(|| crate::views::green_finance::notice_of(command));
+    notice.into_iter().fold(page, Page::with_notice)
 }
 
 fn once_approved(does: &str) -> String {
@@ -449,6 +451,13 @@ impl Approve {
             Some(Command::FrozenMoneyPayment(of)) => {
                 let yuan = crate::words::grouped(&of.amount_yuan);
                 done.note(format!("{yuan} yuan of the frozen money were paid out"))
+            }
+            Some(Command::FileApproval(of)) => {
+                let (province, file) = (of.header.map_or(0, |it| it.province), of.file_id);
+                done.note(format!(
+                    "the registry now applies the file, and `year show --province {province} --file \
+                     {file}` shows the results"
+                ))
             }
             _ => done,
         };

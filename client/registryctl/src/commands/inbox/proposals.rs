@@ -1,22 +1,27 @@
 //! Proposals that await a checker.
 
+use std::collections::HashMap;
+
 use anyhow::Result;
 use registry_client::hex;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::freeze_target::Target;
-use registry_client::proto::{ListProposalsRequest, Proposal};
+use registry_client::proto::{Consistency, ListProposalsRequest, Proposal};
 use sha2::{Digest as _, Sha256};
 
 use super::action::Action;
 use super::item::{Findings, Item, List, Step};
 use super::names::Party;
 use super::reader::{Entries, Reader, Role};
+use crate::commands::year::checker;
 use crate::views::{pledge, proposal, proposal_words};
 use crate::words::moment;
 
 /// The largest page of proposals.
 const PAGE_SIZE: u32 = 100;
+/// The maximum number of rows of compliance files that one reading of the inbox adds up.
+const FILE_ROWS_LIMIT: u32 = 5_000;
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let proposals = Entries::read(|after_proposal_id| async move {
@@ -26,16 +31,44 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         page.proposals.retain(|proposal| !proposal.expired);
         Ok((page.proposals, page.next_after_proposal_id, page.stamp))
     });
-    let mut proposed = Vec::new();
-    let findings = proposals.await?.findings(|proposal| {
+    let (proposals, mut proposed) = (proposals.await?, Vec::new());
+    let mut totals = file_totals(reader, &proposals.entries).await;
+    let findings = proposals.findings(|proposal| {
         let command = proposal::command(&proposal);
         proposed.extend(command.iter().flat_map(steps));
-        items(reader, &proposal, command.as_ref())
+        items(reader, &proposal, command.as_ref(), totals.remove(&proposal.proposal_id))
     });
     Ok(Findings { proposed, ..findings })
 }
 
-fn items(reader: &Reader, proposal: &Proposal, command: Option<&Command>) -> Vec<Item> {
+/// Returns the totals of the compliance files that the caller may approve, by proposal.
+///
+/// The console reads the inbox often, so this reads a bounded number of rows. `control show` always
+/// has the totals.
+async fn file_totals(reader: &Reader, proposals: &[Proposal]) -> HashMap<u64, String> {
+    let consistency = Consistency::try_from(reader.consistency).unwrap_or_default();
+    let is_checker = |it: &&Proposal| reader.role == Role::Registry && it.maker != reader.caller;
+    let (mut totals, mut rows_left) = (HashMap::new(), FILE_ROWS_LIMIT);
+    for proposal in proposals.iter().filter(is_checker) {
+        let Some(Command::FileApproval(approval)) = proposal::command(proposal) else { continue };
+        let rows = approval.header.as_ref().map_or(0, |header| header.row_count);
+        let mut summary = None;
+        if let Some(left) = rows_left.checked_sub(rows) {
+            rows_left = left;
+            summary = checker::summary(&reader.reads, &approval, consistency).await.ok();
+        }
+        let advice = || "review the file's totals with `control show`".to_owned();
+        totals.insert(proposal.proposal_id, summary.unwrap_or_else(advice));
+    }
+    totals
+}
+
+fn items(
+    reader: &Reader,
+    proposal: &Proposal,
+    command: Option<&Command>,
+    file_totals: Option<String>,
+) -> Vec<Item> {
     let (id, maker) = (proposal.proposal_id, proposal.maker.clone());
     let action = |verb| Action::new(&["control", verb]).flag("proposal", id);
     let approver = command.and_then(|command| proposal::approver(command, &maker));
@@ -67,11 +100,12 @@ fn items(reader: &Reader, proposal: &Proposal, command: Option<&Command>) -> Vec
                  would {told}"
             )
         }),
-        None => Item::new(
-            list,
-            "proposal",
-            format!("proposal {id} by {maker} awaits approval until {until}; it would {told}"),
-        ),
+        None => {
+            let awaits =
+                format!("proposal {id} by {maker} awaits approval until {until}; it would {told}");
+            let sentences: Vec<String> = [awaits].into_iter().chain(file_totals).collect();
+            Item::new(list, "proposal", sentences.join("; "))
+        }
     };
     let item = item.about_pledge(command.is_some_and(pledge::concerns_pledge));
     let expiry = expiry.with_actions([action("show")]);

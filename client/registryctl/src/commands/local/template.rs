@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{Args, ValueEnum};
+use registry_client::emissions;
 use registry_client::sample::{FIGURE_COLUMNS, POPULATION_COLUMNS, TRADE_COLUMNS};
 use registry_tables::{Column, write_template};
 
@@ -12,6 +13,7 @@ use crate::commands::common::files::{self, output_file};
 use crate::commands::compliance::carry_over;
 use crate::commands::holder::books;
 use crate::commands::inclusive;
+use crate::commands::year::step::Step;
 use crate::language::{self, Language};
 use crate::output::{Page, Record};
 
@@ -52,6 +54,24 @@ pub(crate) enum Import {
     BankStatement,
     /// The firms that carry over, for `carry-over fix-limits`.
     CarryOver,
+    /// A province's list of emitters, for `year submit`.
+    Emitters,
+    /// A province's pre-allocation, for `year submit`.
+    PreAllocation,
+    /// A province's verified emissions, for `year submit`.
+    VerifiedEmissions,
+    /// A province's final allocation, for `year submit`.
+    FinalAllocation,
+    /// A province's deductions, for `year submit`.
+    Deductions,
+    /// A province's compliance notices, for `year submit`.
+    Notices,
+    /// A province's surrender decisions, for `year submit`.
+    SurrenderDecisions,
+    /// A province's compliance certificates, for `year submit`.
+    Certificates,
+    /// A firm's fuels, materials and output by month, for `emissions declare`.
+    Emissions,
     /// Individuals' emission reductions, for `inclusive load` and `inclusive credit`.
     Inclusive,
     /// Sample firms, for `load-population` and `generate-day`.
@@ -67,6 +87,15 @@ impl Import {
             Self::Accounts => books::COLUMNS,
             Self::BankStatement => bank_import::COLUMNS,
             Self::CarryOver => carry_over::COLUMNS,
+            Self::Emitters => Step::Emitters.columns(),
+            Self::PreAllocation => Step::PreAllocation.columns(),
+            Self::VerifiedEmissions => Step::VerifiedEmissions.columns(),
+            Self::FinalAllocation => Step::FinalAllocation.columns(),
+            Self::Deductions => Step::Deductions.columns(),
+            Self::Notices => Step::Notices.columns(),
+            Self::SurrenderDecisions => Step::SurrenderDecisions.columns(),
+            Self::Certificates => Step::Certificates.columns(),
+            Self::Emissions => emissions::COLUMNS,
             Self::Inclusive => inclusive::COLUMNS,
             Self::Population => POPULATION_COLUMNS,
             Self::Figures => FIGURE_COLUMNS,

@@ -22,6 +22,8 @@ pub(super) fn after(
     let is_begun = is_applied || task == Task::Deliver || (task.has_several_steps() && !is_only);
     let error = match result {
         _ if !writes.unresolved.is_empty() => return State::Unknown,
+        // A file whose rows need attention was uploaded, but it cannot be approved as it is.
+        Ok(page) if task == Task::File && page.alarm().is_some() => return State::Stopped,
         Ok(page) if page.alarm().is_none() || is_applied => return State::Done,
         // An import that ran to its end lists the entries that it left out.
         Ok(_) if task == Task::Import => return State::Done,

@@ -231,7 +231,7 @@ impl Review<'_> {
     /// Runs the command as far as that is possible without a write, and returns what it found.
     async fn preview(&self, task: Task, lookups: &mut Lookups<'_>) -> Result<Option<Page>> {
         let line = &self.request.line;
-        if matches!(task, Task::Submit | Task::Import) {
+        if matches!(task, Task::Submit | Task::Import | Task::File) {
             return lookups.run(fields::with_flag(line, "--dry-run".to_owned())).await.map(Some);
         }
         // Only a write with a request id can be held back.

@@ -16,6 +16,7 @@ use prost::Message as _;
 use registry_client::ClientError;
 use registry_client::proto::{
     ComplianceDocumentKind as Kind, ComplianceStatement, GetComplianceDocumentRequest,
+    SignedDocument,
 };
 use registry_client::signed::PeerAuthority;
 
@@ -75,18 +76,28 @@ impl Save {
         let reply = global.reads()?.get_compliance_document(request).await;
         let reply = reply.map_err(|error| later::upgraded(error, global, later::OBLIGATIONS))?;
         let document = reply.document.unwrap_or_default();
-        // Generate the text from the signed content, not from the response's unsigned fields.
-        let said = ComplianceStatement::decode(document.content.clone()).unwrap_or_default();
-        if said.kind() != kind {
-            bail!(ClientError::Protocol(
-                "the response does not contain the signed document".to_owned()
-            ));
-        }
-        crate::commands::common::files::write_new(&self.out, &file::written(&said, &document))?;
+        let (said, text) = signed_text(&document, kind.into())?;
+        crate::commands::common::files::write_new(&self.out, &text)?;
         let headline = "saved: anyone who has the file can verify it with `compliance verify`";
         let page = Page::default().with_headline(headline.to_owned());
         Ok(signed(page, &self.out, &said, document.signed_at_ms).stamp(stamp(reply.stamp)))
     }
+}
+
+/// Returns a document's signed content, and the text of its file. `kind` is the requested kind.
+pub(in crate::commands) fn signed_text(
+    document: &SignedDocument,
+    kind: i32,
+) -> Result<(ComplianceStatement, String)> {
+    // Generate the text from the signed content, not from the response's unsigned fields.
+    let said = ComplianceStatement::decode(document.content.clone()).unwrap_or_default();
+    if said.kind != kind {
+        bail!(ClientError::Protocol(
+            "the response does not contain the signed document".to_owned()
+        ));
+    }
+    let text = file::written(&said, document);
+    Ok((said, text))
 }
 
 impl Verify {

@@ -6,9 +6,11 @@
 
 mod cluster;
 mod day;
+mod factor;
 mod freeze;
 mod goods;
 mod holder;
+mod insurance;
 mod late_firms;
 mod market;
 mod order;
@@ -27,10 +29,12 @@ use registry_client::{ClientError, OperatorClient, ReadClient};
 
 use crate::args::Global;
 use crate::commands::settlement::calendar::skipped_days;
+use crate::commands::year::checker;
 use crate::output::{Page, Record};
 
 pub(in crate::commands) use day::voided;
 pub(in crate::commands) use goods::cancelled;
+pub(in crate::commands) use insurance::{claim_taken_over, claim_waived};
 pub(in crate::commands) use pledge::defaulted;
 pub(in crate::commands) use rules::changes_for_callers;
 pub(in crate::commands) use surrender::{helped, surrendered};
@@ -102,6 +106,7 @@ impl EffectLookup<'_> {
             Command::NonTradeTransfer(order) => self.transfer(order).await,
             Command::EntrustedSurrender(order) => self.entrusted(order).await,
             Command::ParameterChange(change) => self.parameter_change(change).await,
+            Command::Factor(factor) => self.factor(factor).await,
             Command::FreezeOrder(order) => self.freeze(order).await,
             Command::FreezeLifting(order) => self.lifting(order.freeze_id).await,
             Command::FreezeExecution(order) => self.execution(order).await,
@@ -121,6 +126,9 @@ impl EffectLookup<'_> {
             Command::CarryOverProcessing(order) => self.processing(order).await,
             Command::AuthorityAuction(order) => self.authority_auction(order).await,
             Command::RulesActivation(order) => Ok(changes_for_callers(order.rules_version)),
+            Command::FileApproval(approval) => {
+                checker::effects(&self.reads, approval, self.global.freshness()).await
+            }
             Command::OfficerOrder(order) => self.officer_order(order).await,
             Command::Reversal(Reversal { account_id, .. })
             | Command::SecurityTaking(SecurityTaking { account_id, .. })

@@ -5,7 +5,7 @@ use registry_client::ClientError;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{FirmOrder, ListReposRequest, RepoTerms};
 
-use super::{EffectLookup, Effects, cancelled, helped, named};
+use super::{EffectLookup, Effects, cancelled, claim_taken_over, claim_waived, helped, named};
 use crate::words::grouped;
 
 impl EffectLookup<'_> {
@@ -30,12 +30,15 @@ impl EffectLookup<'_> {
             Some(Order::PledgeAddition(of)) => self.security(of.pledge_id).await,
             Some(Order::Substitution(of)) => self.security(of.pledge_id).await,
             Some(Order::ClaimPayment(of)) => self.security(of.pledge_id).await,
+            Some(Order::ClaimTakeover(of)) => claim_taken_over(&self.reads, of).await,
+            Some(Order::ClaimWaiver(of)) => claim_waived(&self.reads, of).await,
             Some(
                 Order::Surrender(_)
                 | Order::Withdrawal(_)
                 | Order::Pledge(_)
                 | Order::Repo(_)
-                | Order::Lock(_),
+                | Order::Lock(_)
+                | Order::Undertaking(_),
             ) => {
                 let who = named(&self.account(account_id).await?);
                 Ok(vec![format!(
@@ -70,7 +73,7 @@ impl EffectLookup<'_> {
     }
 }
 
-fn refused(why: &str) -> Vec<String> {
+pub(super) fn refused(why: &str) -> Vec<String> {
     vec![format!("as things stand this would be refused: {why}")]
 }
 

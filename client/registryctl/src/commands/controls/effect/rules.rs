@@ -1,7 +1,7 @@
 //! Describes how activating a rules version affects callers.
 
 /// The changes of each version that can be activated, beginning with version 2.
-const CHANGES: [&[&str]; 13] = [
+const CHANGES: [&[&str]; 14] = [
     // Version 2.
     &["Surrenders and carry-overs of an instrument are refused after its last usable day \
          (VINTAGE_EXPIRING)."],
@@ -117,6 +117,12 @@ const CHANGES: [&[&str]; 13] = [
         "The exchange can reserve an account's allowances and money for its orders. The account cannot \
        use reserved assets otherwise until the day's trades are delivered (RESERVED_FOR_ORDERS). \
        Nothing changes until the exchange makes a reservation.",
+    ],
+    // Version 15.
+    &[
+        "Provinces can submit each step of the compliance year as one file. Firms can declare \
+         monthly emissions, and get forecasts and certificates of their emission intensity.",
+        "A firm can undertake to pledge a future allocation, and can name the insurer of a pledge.",
     ],
 ];
 

@@ -9,12 +9,15 @@ mod accounts;
 mod compliance;
 mod controls;
 mod documents;
+mod emissions;
+mod green_finance;
 mod input;
 mod money;
 mod pledges;
 mod settlement;
 #[cfg(test)]
 mod tests;
+mod year;
 
 pub(super) use self::input::{Input, Lookup, Source, Unit};
 #[cfg(test)]
@@ -110,12 +113,15 @@ impl Operation {
 }
 
 /// The operations under their headings, in the order of the console's list.
-pub(super) const GROUPS: [(&str, &[Operation]); 10] = [
+pub(super) const GROUPS: [(&str, &[Operation]); 13] = [
     ("Accounts and allowances", accounts::OPERATIONS),
     ("Money", money::OPERATIONS),
     ("Pledges", pledges::PLEDGES),
     ("Repos and locks", pledges::REPOS_AND_LOCKS),
+    ("Green finance", green_finance::OPERATIONS),
     ("Compliance", compliance::OPERATIONS),
+    ("Compliance year from files", year::OPERATIONS),
+    ("Emissions and factors", emissions::OPERATIONS),
     ("Settlement day", settlement::OPERATIONS),
     ("Proposals", controls::PROPOSALS),
     ("Court orders", controls::COURT_ORDERS),
@@ -124,12 +130,13 @@ pub(super) const GROUPS: [(&str, &[Operation]); 10] = [
 ];
 
 /// The console's pages, each with the read-only commands whose results it shows.
-pub(super) const PAGES: [(&str, &[&str]); 8] = [
+pub(super) const PAGES: [(&str, &[&str]); 9] = [
     ("the Settlement page", &["day show", "day list", "day held", "day trades", "day clearing"]),
     ("the Bank page", &["cash reconciliation", "cash withdrawals", "bank list"]),
     ("the Pledges page", &["pledge list", "pledge show", "pledge verify"]),
     ("the Account page", &["query overview", "account get"]),
     ("the Compliance page", &["compliance obligation", "compliance surrenders"]),
+    ("the Emissions page", &["emissions forecast", "emissions declarations", "emissions factors"]),
     ("the Approvals page", &["control list", "control show"]),
     ("the Events page", &["events list"]),
     ("the Prices page", &["query instruments"]),

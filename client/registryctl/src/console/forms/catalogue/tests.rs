@@ -42,10 +42,12 @@ const FOR_SCRIPTS: [&str; 21] = [
     "checkpoint",
     "out",
 ];
-/// Flags that the caller's TLS certificate supplies if they are omitted, and a flag whose many
-/// requests cannot be repeated under one request id.
-const LEFT_OUT: [(&str, &str); 4] = [
+/// Flags that the caller's TLS certificate supplies if they are omitted, flags that suit only a
+/// terminal, and a flag whose many requests cannot be repeated under one request id.
+const LEFT_OUT: [(&str, &str); 6] = [
     ("cash charge-trading-fees", "traded-since"),
+    ("year show", "wait"),
+    ("year report", "firms"),
     ("lock accept", "account"),
     ("lock release", "account"),
     ("lock take", "account"),
@@ -123,7 +125,7 @@ fn a_form_needs_a_confirmation_exactly_if_its_command_writes() {
         let task = Task::of(&command.expect(operation.command));
         assert_eq!(task.is_read(), operation.is_read(), "{}", operation.command);
         // The sender knows how to repeat only these kinds of command.
-        let is_repeatable = matches!(task, Task::Submit | Task::Import | Task::Deliver);
+        let is_repeatable = matches!(task, Task::Submit | Task::Import | Task::File | Task::Deliver);
         assert!(task.is_read() || task.is_single_write() || is_repeatable);
     });
 }
