@@ -19,6 +19,7 @@ export const titles = () => ({
   pledges: t('Pledges'),
   account: t('Account'),
   compliance: t('Compliance'),
+  emissions: t('Emissions'),
   approvals: t('Approvals'),
   events: t('Events'),
   exceptions: t('Exceptions'),

@@ -39,6 +39,8 @@ const FILES: &[(&str, &[u8])] = files! {
     "pages/compliance.js"
     "pages/drills.js"
     "pages/drills/timeline.js"
+    "pages/emissions.js"
+    "pages/emissions/chart.js"
     "pages/events.js"
     "pages/exceptions.js"
     "pages/forms.js"

@@ -69,6 +69,11 @@ pub(super) const PAGES: &[Entry] = &[
         views: &["obligations", "overview", "surrenders", "province", "parameters"],
     },
     Entry {
+        name: "emissions",
+        roles: &["registry", "auditor", "province", "firm"],
+        views: &["forecast", "declarations", "at-risk", "factors"],
+    },
+    Entry {
         name: "approvals",
         roles: &["registry", "auditor", "operator", "province", "firm", "exchange"],
         views: &["proposals"],

@@ -93,6 +93,12 @@ pub(super) const VIEWS: &[View] = &[
         .asks(&["after"])
         .own(&["province", "account"]),
     command("province", &["compliance", "province"]).own(&["province"]),
+    command("forecast", &["emissions", "forecast"]).asks(&["account", "year"]).own(&["account"]),
+    command("declarations", &["emissions", "declarations"])
+        .asks(&["account", "year"])
+        .own(&["account"]),
+    command("at-risk", &["emissions", "at-risk"]).asks(&["year"]).own(&["province"]),
+    command("factors", &["emissions", "factors"]).asks(&["year"]),
     command("parameters", &["parameter", "list"]).asks(&["year"]),
     command("proposals", &["control", "list", "--page-size=100"]).asks(&["after"]),
     command("report", &["publish", "report"]).asks(&["date"]),

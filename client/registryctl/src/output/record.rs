@@ -112,6 +112,11 @@ impl Record {
         self.shown.iter().map(|cell| (words::title(&cell.key), cell.seen())).collect()
     }
 
+    /// Returns the keys of the values that tables show, in the order of `titled_words`.
+    pub(crate) fn shown_keys(&self) -> impl Iterator<Item = &str> {
+        self.shown.iter().map(|cell| &*cell.key)
+    }
+
     pub(super) fn get(&self, key: &str) -> Option<&Cell> {
         self.shown.iter().find(|cell| cell.key == key)
     }

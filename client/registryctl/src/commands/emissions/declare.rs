@@ -1,0 +1,245 @@
+//! `emissions declare`: computes the months of a detailed file, and declares those that are new.
+
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Error, Result};
+use clap::Args;
+use registry_client::emissions::{
+    ComputedMonth, Factors, in_force, is_same_activity, read_months, replaced_declaration,
+};
+use registry_client::proto::{
+    Declaration, DeclareEmissionsRequest, ListDeclarationsRequest, ListFactorsRequest,
+    ListFirmsRequest, MonthFigures, PreviewDeclarationsRequest, Stamp,
+};
+use registry_client::{ClientError, ReadClient, hex};
+use sha2::{Digest as _, Sha256};
+
+use crate::account_arg::AccountArg;
+use crate::args::{Global, Origin};
+use crate::commands::common::files::{self, Rows};
+use crate::commands::common::{confirmation, preview};
+use crate::exit::{self, Alarm};
+use crate::output::{Page, Record};
+use crate::views::{emissions, stamp};
+use crate::words::grouped;
+use crate::{later, own};
+
+#[derive(Debug, Args)]
+pub(crate) struct Declare {
+    /// The detailed file: a workbook or a text file, with Chinese or English headings.
+    file: PathBuf,
+    /// Year of the emissions. Every month in the file must belong to it, and must be over.
+    #[arg(long)]
+    year: u32,
+    /// Number of your own account. Default: the account in your TLS certificate.
+    #[arg(long)]
+    account: Option<AccountArg>,
+    /// Replace declared months whose figures differ from the file. The earlier declarations stay on
+    /// record.
+    #[arg(long)]
+    correct: bool,
+    /// Declare figures that are flagged as implausible. Without this flag, you are asked at a
+    /// terminal, and a script sends nothing.
+    #[arg(long)]
+    accept_implausible: bool,
+    /// Show the computed months and their flags, and declare nothing.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+}
+
+/// A detailed file, compared with the firm's declarations in force.
+struct Plan {
+    account_id: u64,
+    year: u32,
+    file: Rows<ComputedMonth>,
+    file_sha256: [u8; 32],
+    /// The declarations that already have the file's figures.
+    unchanged: Vec<Declaration>,
+    /// The months to declare, and the first line of each in the file.
+    months: Vec<MonthFigures>,
+    lines: Vec<u64>,
+    /// One sentence for each declared month that the file would change.
+    corrections: Vec<String>,
+    stamp: Option<Stamp>,
+}
+
+impl Declare {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let reads = global.reads()?;
+        let plan = self.plan(global, &reads).await?;
+        if plan.months.is_empty() {
+            let headline = "every month in the file is already declared with these figures, so this run sent nothing";
+            return Ok(plan
+                .page(&[], false)
+                .with_headline(headline.to_owned())
+                .stamp(stamp(plan.stamp)));
+        }
+        let (account_id, year, months) = (plan.account_id, plan.year, plan.months.clone());
+        let request = PreviewDeclarationsRequest {
+            account_id,
+            year,
+            months,
+            consistency: global.consistency(),
+        };
+        let previewed =
+            reads.preview_declarations(request).await.map_err(|error| plan.located(error))?;
+        let doubts: Vec<String> =
+            previewed.declarations.iter().flat_map(emissions::doubts).collect();
+        let notes = plan.corrections.iter().chain(&doubts).cloned();
+        let page = notes.fold(plan.page(&previewed.declarations, false), Page::note);
+        let page = page.stamp(stamp(previewed.stamp));
+        if self.dry_run {
+            return Ok(page.with_headline(
+                "nothing was declared; the file was computed as follows".to_owned(),
+            ));
+        }
+        if !plan.corrections.is_empty() && !self.correct {
+            return Ok(page.with_alarm(not_sent(
+                "this run declared nothing, because the file changes months that are already declared",
+                "check that this is the right file. To replace those months, repeat with --correct",
+            )));
+        }
+        if !doubts.is_empty() && !self.accept_implausible {
+            if global.origin != Origin::CommandLine || !confirmation::is_asked(global) {
+                return Ok(page.with_alarm(not_sent(
+                    "this run declared nothing, because some figures are implausible",
+                    "check the amounts and units. If they are right, repeat with --accept-implausible",
+                )));
+            }
+            confirmation::ask(global, &doubts, &year.to_string())?;
+        }
+        if preview::is_wanted(global) {
+            return preview::end_with(page);
+        }
+        plan.send(global).await
+    }
+
+    async fn plan(&self, global: &Global, reads: &ReadClient) -> Result<Plan> {
+        // The figures and the hash must come from the same bytes, so the file is read only once.
+        let bytes = std::fs::read(&self.file)
+            .with_context(|| format!("cannot read {}", self.file.display()))?;
+        let account_id = own::account(self.account.as_ref(), global).await?;
+        let (year, consistency) = (self.year, global.consistency());
+        let found = tokio::try_join!(
+            reads.list_emitters(ListFirmsRequest {
+                account_id,
+                year,
+                consistency,
+                ..Default::default()
+            }),
+            reads.list_factors(ListFactorsRequest { year, consistency }),
+            reads.all_declarations(ListDeclarationsRequest {
+                account_id,
+                year,
+                page_size: 1_000,
+                consistency,
+                ..Default::default()
+            }),
+        );
+        let (firms, factors, (declarations, stamp)) =
+            found.map_err(later::call_of(global, &["firm"]))?;
+        let installations: Vec<_> =
+            firms.emitters.into_iter().flat_map(|firm| firm.installations).collect();
+        let factors = Factors::new(year, &factors.factors)?;
+        let file = files::rows(&self.file, read_months(&*bytes, &installations, &factors))?;
+
+        let in_force = in_force(&declarations);
+        let (mut unchanged, mut months, mut lines, mut corrections) =
+            (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        for month in &file.rows {
+            let earlier = replaced_declaration(month, &in_force);
+            if let Some(earlier) = earlier {
+                if is_same_activity(&emissions::activity_of(earlier), &month.activity) {
+                    unchanged.push(earlier.clone());
+                    continue;
+                }
+                corrections.push(correction(earlier, month));
+            }
+            months.push(month.figures(earlier.map_or(0, |it| it.number)));
+            lines.push(month.line);
+        }
+        let file_sha256 = Sha256::digest(&bytes).into();
+        Ok(Plan {
+            account_id,
+            year,
+            file,
+            file_sha256,
+            unchanged,
+            months,
+            lines,
+            corrections,
+            stamp,
+        })
+    }
+}
+
+impl Plan {
+    async fn send(&self, global: &Global) -> Result<Page> {
+        let request = DeclareEmissionsRequest {
+            request_id: global.write_id(),
+            account_id: self.account_id,
+            year: self.year,
+            file_sha256: self.file_sha256.to_vec().into(),
+            months: self.months.clone(),
+        };
+        let reply =
+            global.firm()?.declare_emissions(request).await.map_err(|error| self.located(error))?;
+        let headline = "the months are declared; keep the file unchanged, because the registry has only its hash";
+        Ok(self
+            .page(&reply.declarations, true)
+            .with_headline(headline.to_owned())
+            .stamp(stamp(reply.stamp)))
+    }
+
+    /// Lists the new declarations, and then the months that were skipped.
+    fn page(&self, new: &[Declaration], is_recorded: bool) -> Page {
+        let summary = Record::default()
+            .with("file", self.file.file.as_str())
+            .with("file_sha256", hex(&self.file_sha256))
+            .with("account_id", self.account_id)
+            .with("year", self.year)
+            .with_detail("declared_count", if is_recorded { new.len() } else { 0 });
+        let line = |declaration: &Declaration, result: &str, words: &str| {
+            Record::default()
+                .with_words("result", result, words.to_owned())
+                .and(emissions::declaration(declaration))
+        };
+        let new = new.iter().map(|declaration| {
+            let record = match declaration.corrects_number {
+                0 => line(declaration, "NEW", "new month"),
+                _ => line(declaration, "CORRECTION", "corrected month"),
+            };
+            // Another request could still take the numbers of a preview.
+            if is_recorded { record } else { record.hiding(&["number"]) }
+        });
+        let unchanged = self.unchanged.iter().map(|it| line(it, "UNCHANGED", "already declared"));
+        Page::default().one(summary).many("months", new.chain(unchanged).collect())
+    }
+
+    /// Adds the file's line to a rejection that names one of the request's months.
+    fn located(&self, error: ClientError) -> Error {
+        let line = match &error {
+            ClientError::Rejected(refused) => {
+                refused.field.strip_prefix("months[").and_then(|rest| {
+                    self.lines.get(rest.split_once(']')?.0.parse::<usize>().ok()?).copied()
+                })
+            }
+            _ => None,
+        };
+        match line {
+            Some(_) => Error::from(error).context(files::place(&self.file.file, line, "")),
+            None => error.into(),
+        }
+    }
+}
+
+fn correction(earlier: &Declaration, month: &ComputedMonth) -> String {
+    let (name, month, before) =
+        (&month.installation.name, month.month, emissions::activity_of(earlier));
+    let (tonnes, output) = (grouped(&before.emissions), grouped(&before.output));
+    format!("month {month} of {name} was declared with {tonnes} t and an output of {output}")
+}
+
+fn not_sent(text: &str, hint: &str) -> Alarm {
+    Alarm { text: text.to_owned(), exit_code: exit::REJECTED, hint: hint.to_owned() }
+}
