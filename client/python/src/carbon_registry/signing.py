@@ -20,6 +20,7 @@ OPERATION_NUMBERS = {
     "PledgeService/ReleasePledge": 54,
     "PledgeService/AcceptSubstitution": 56,
     "PledgeService/DeclareDefault": 58,
+    "EmissionsService/DeclareEmissions": 160,
 }
 """The calls that are signed, with the numbers that their signatures cover."""
 

@@ -39,7 +39,8 @@ public final class RequestSigner {
           "registry.v1.PledgeService/AcceptPledge", 51,
           "registry.v1.PledgeService/ReleasePledge", 54,
           "registry.v1.PledgeService/AcceptSubstitution", 56,
-          "registry.v1.PledgeService/DeclareDefault", 58);
+          "registry.v1.PledgeService/DeclareDefault", 58,
+          "registry.v1.EmissionsService/DeclareEmissions", 160);
 
   private static final String ALGORITHM = "Ed25519";
   private static final int PUBLIC_KEY_BYTES = 32;
