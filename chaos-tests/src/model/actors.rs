@@ -1,7 +1,8 @@
 //! Who somebody is, by the name in the certificate, and which two may decide together.
 
 use registry_ledger::{
-    AccountId, Command, ComplianceCommand, HolderCommand, OffsetCommand, Reason,
+    AccountId, Command, ComplianceCommand, ComplianceStep, FileCommand, HolderCommand,
+    OffsetCommand, Reason,
 };
 
 use super::{Model, Planted, Refused, refuse};
@@ -50,6 +51,10 @@ impl Model {
             }
             Command::AnnounceAuction { province: Some(province), .. } => {
                 maker == format!("province/{province}")
+            }
+            Command::File(FileCommand::Approve { header, .. }) => {
+                header.step != ComplianceStep::SurrenderDecisions
+                    || maker == format!("province/{}", header.province)
             }
             _ => true,
         };

@@ -74,6 +74,8 @@ impl Model {
             Command::Controls(command) => return Some(format!("controls {}", variant(command))),
             Command::Lock(command) => return Some(format!("lock {}", variant(command))),
             Command::PreTrade(command) => return Some(format!("pre-trade {}", variant(command))),
+            Command::File(command) => return Some(format!("file {}", variant(command))),
+            Command::PledgeProduct(command) => return Some(variant(command)),
             Command::AnnounceAuction { province: Some(_), .. } => "auction of an authority",
             Command::AnnounceAuction { .. }
             | Command::SetPreviousClose { .. }

@@ -23,7 +23,7 @@ impl Model {
             return refuse(Reason::ClaimExceeded, "amount_yuan");
         }
         self.positions.post_cash(pledgor, pledgee, -fen);
-        self.pledges.proceeds.push((pledgee, fen));
+        self.pay_creditor(&contract, fen);
         self.change(id).brought.push(fen);
         if fen >= contract.due() {
             self.give_back(id, contract.tonnes);

@@ -13,7 +13,7 @@ use super::{Model, Outcome, Refused, check_text, refuse};
 type Has = fn(&Model, AccountId) -> bool;
 
 /// What keeps an account from being closed.
-const OBSTACLES: [(&str, Has); 16] = [
+const OBSTACLES: [(&str, Has); 19] = [
     ("tonnes", Model::has_tonnes),
     ("money", Model::has_money),
     ("a debt", Model::owes_reserve),
@@ -30,6 +30,9 @@ const OBSTACLES: [(&str, Has); 16] = [
     }),
     ("a repo", Model::has_running_repo),
     ("a trade", Model::has_unsettled_trade),
+    ("an undertaking", |model, id| model.undertakings.iter().any(|it| it.account == id)),
+    ("a deduction", |model, id| model.deduction_left(id) > 0),
+    ("an insured claim", Model::holds_open_claim),
     ("a province", |model, id| {
         model.province_of(id).is_some_and(|province| model.own_account(province) == Some(id))
     }),

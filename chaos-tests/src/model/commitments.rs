@@ -1,8 +1,8 @@
 //! The assets that undelivered trades and reservations need must stay in the account.
 
 use registry_ledger::{
-    AccountId, BankId, Command, FreePosition, InstrumentCode, PledgeCommand, Quantity, Reason,
-    Repo, RepoCommand, RepoState, Trade,
+    AccountId, BankId, Command, FreePosition, InstrumentCode, PledgeCommand, PledgeProductCommand,
+    Quantity, Reason, Repo, RepoCommand, RepoState, Trade,
 };
 
 use super::day::amount;
@@ -59,6 +59,14 @@ impl Model {
             Command::Pledge(PledgeCommand::PayClaim { pledge, amount, .. }) => {
                 let Ok(contract) = self.contract(*pledge) else { return Ok(()) };
                 self.check_money_stays(contract.pledgor, contract.pledgee, amount.0.into())
+            }
+            Command::PledgeProduct(PledgeProductCommand::TakeOverClaim {
+                insurer,
+                pledge,
+                amount,
+            }) => {
+                let Some(contract) = self.insured_by(*insurer, *pledge) else { return Ok(()) };
+                self.check_money_stays(*insurer, contract.pledgee, amount.0.into())
             }
             Command::RequestWithdrawal { account, bank, amount } => {
                 if self.owes_reserve(*account) && !self.plants(Planted::DebtorWithdraws) {

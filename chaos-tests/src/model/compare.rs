@@ -81,6 +81,9 @@ pub fn compare_state(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
     super::consents::compare_consents(model, ledger)?;
     super::controls::compare_controls(model, ledger)?;
     super::pre_trade::compare_pre_trade(model, ledger)?;
+    super::files::compare_files(model, ledger)?;
+    super::undertakings::compare_undertakings(model, ledger)?;
+    super::insurers::compare_insurers(model, ledger)?;
     super::publication::compare_publication(model, ledger)?;
     super::repo::compare_repos(model, ledger)
 }
@@ -96,7 +99,9 @@ fn compare_proposals(model: &Model, ledger: &Ledger) -> Result<(), Difference> {
         open.map(|p| (p.id, p.maker.clone(), p.content.clone(), p.expires_at)).collect();
     let proposals = expected.iter().map(|(.., expires_at)| *expires_at);
     let due = proposals.chain(model.next_offer_end()).chain(model.next_freeze_end());
-    let due = due.chain(model.next_voucher_due()).chain(model.next_repo_due()).min();
+    let due = due.chain(model.next_voucher_due()).chain(model.next_repo_due());
+    let due = due.chain(model.applying_file().map(|_| model.now));
+    let due = due.chain(model.next_undertaking_due()).min();
     same(|| "next that is due".to_owned(), &due, &ledger.next_due())?;
     same(|| "open proposals".to_owned(), &expected, &found)
 }

@@ -46,7 +46,10 @@ impl Model {
             Asked::AssignProvince { account, province, document } => {
                 self.assign_province(*account, *province, document)
             }
-            Asked::Allocate { .. } => self.allocate(command),
+            Asked::Allocate { province, account, .. } => {
+                self.check_no_deduction(*province, *account)?;
+                self.allocate(command)
+            }
             Asked::Recall { account, instrument, quantity, document } => {
                 self.recall(*account, *instrument, *quantity, document)
             }
@@ -208,7 +211,7 @@ impl Model {
         Some(self.pre_allocation_limit(firm, year, verified.0.into()) - has)
     }
 
-    fn allocate(&mut self, command: &Asked) -> Outcome {
+    pub(super) fn allocate(&mut self, command: &Asked) -> Outcome {
         let Asked::Allocate { province, account, instrument, kind, quantity, document } = command
         else {
             unreachable!("an allocation")
@@ -230,7 +233,7 @@ impl Model {
         Ok(self.add_allocation(*province, *account, *instrument, *kind, *quantity, document))
     }
 
-    fn recall(
+    pub(super) fn recall(
         &mut self,
         account: AccountId,
         instrument: InstrumentCode,
@@ -270,6 +273,9 @@ impl Model {
             decided_at: self.now,
         };
         self.compliance.allocations.push(allocation.clone());
+        if kind != AllocationKind::Recall {
+            self.make_undertakings_due(account, instrument);
+        }
         let holding = self.positions.holding(account, instrument);
         ComplianceReceipt::Allocated { allocation, holding }.into()
     }

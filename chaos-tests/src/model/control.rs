@@ -1,8 +1,8 @@
 //! Maker-checker: one list of what waits.
 
 use registry_ledger::{
-    Approval, CarryOverCommand, ClusterCommand, Command, ComplianceCommand, InclusiveCommand,
-    LedgerTime, PledgeCommand, ProofCommand, ProposalId, Reason, Receipt,
+    Approval, CarryOverCommand, ClusterCommand, Command, ComplianceCommand, FileCommand,
+    InclusiveCommand, LedgerTime, PledgeCommand, ProofCommand, ProposalId, Reason, Receipt,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -111,6 +111,7 @@ impl Model {
                         | ProofCommand::RevokeKey { .. }
                         | ProofCommand::Demand { .. }
                 )
+                | Command::File(FileCommand::Approve { .. })
                 | Command::Freeze(_)
                 | Command::Holder(_)
                 | Command::Controls(_)
@@ -156,6 +157,8 @@ impl Model {
         self.expire_vouchers();
         self.expire_freezes();
         self.repos_due();
+        self.apply_due_part();
+        self.try_due_undertakings();
         Ok(Receipt::Done)
     }
 }

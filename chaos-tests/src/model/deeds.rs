@@ -2,7 +2,8 @@
 
 use registry_ledger::{
     AccountId, Command, ComplianceCommand, DailyTotals, Fen, LockCommand, OffsetCommand,
-    ParameterName, PledgeCommand, PledgeId, Quantity, Reason, Receipt, RepoCommand,
+    ParameterName, PledgeCommand, PledgeId, PledgeProductCommand, Quantity, Reason, Receipt,
+    RepoCommand,
 };
 
 use super::actors::is_officer;
@@ -25,6 +26,9 @@ pub(super) enum DeedKind {
     ClaimPayment,
     RepoAcceptance,
     Lock,
+    Undertaking,
+    TakeOver,
+    Waiver,
 }
 
 /// What a command commits of an account.
@@ -69,6 +73,7 @@ impl Model {
             }
             Command::Compliance(command) => self.compliance_deed(command),
             Command::Pledge(command) => self.pledge_deed(command),
+            Command::PledgeProduct(command) => self.product_deed(command),
             Command::Repo(RepoCommand::Propose { terms, .. }) => {
                 let offer = Deed::of_tonnes(DeedKind::RepoOffer, terms.seller, terms.quantity);
                 let dearer = i128::from(terms.return_price.0) - i128::from(terms.opening_price.0);
@@ -86,7 +91,7 @@ impl Model {
 
     /// Who is not the pledgor commits nothing by a pledge, and is told so by its own rule.
     pub(super) fn deed_by(&self, actor: &str, command: &Command) -> Option<Deed> {
-        let of_pledge = matches!(command, Command::Pledge(_));
+        let of_pledge = matches!(command, Command::Pledge(_) | Command::PledgeProduct(_));
         self.deed(command).filter(|deed| !of_pledge || self.acts_for(actor, deed.account))
     }
 
@@ -121,6 +126,21 @@ impl Model {
             }
             PledgeCommand::PayClaim { pledge, amount, .. } => {
                 Deed::of_money(DeedKind::ClaimPayment, pledgor(pledge)?, amount.0.into())
+            }
+            _ => return None,
+        })
+    }
+
+    fn product_deed(&self, command: &PledgeProductCommand) -> Option<Deed> {
+        Some(match *command {
+            PledgeProductCommand::MakeUndertaking { account, ref terms } => {
+                Deed::of_tonnes(DeedKind::Undertaking, account, terms.quantity)
+            }
+            PledgeProductCommand::TakeOverClaim { insurer, amount, .. } => {
+                Deed::of_money(DeedKind::TakeOver, insurer, amount.0.into())
+            }
+            PledgeProductCommand::WaiveClaim { insurer, pledge } => {
+                Deed::of_money(DeedKind::Waiver, insurer, self.insured_by(insurer, pledge)?.due())
             }
             _ => return None,
         })

@@ -31,7 +31,7 @@ impl Model {
         let (brought, due) = (amount(trade), contract.due());
         let share = if self.plants(Planted::PledgeeTakesAll) { brought } else { brought.min(due) };
         self.positions.post_cash(trade.seller, trade.seller_bank, -share);
-        self.pledges.proceeds.push((contract.pledgee, share));
+        self.pay_creditor(&contract, share);
         let left = contract.tonnes - sold;
         let done = left == 0 || brought >= due;
         if done {

@@ -40,6 +40,9 @@ impl Model {
             return refuse(Reason::OverSurrender, QUANTITY);
         }
         check_text(document, 200, "document")?;
+        if withheld > surrendered {
+            self.check_no_deduction(province, account)?;
+        }
         self.post(own, instrument, Position::Registered, -withheld);
         let surplus = Quantity(fits(withheld - surrendered));
         if surplus.0 > 0 {

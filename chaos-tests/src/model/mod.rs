@@ -32,6 +32,7 @@ mod disposal;
 mod encumbered;
 mod entrusted;
 mod fees;
+mod files;
 mod freeze_terms;
 mod freezes;
 mod gaps;
@@ -39,6 +40,7 @@ mod help;
 mod history;
 mod holders;
 mod inclusive;
+mod insurers;
 mod locks;
 mod officers;
 mod offsets;
@@ -60,6 +62,7 @@ mod run;
 mod stream;
 mod surrender;
 mod transfers;
+mod undertakings;
 mod views;
 mod workload;
 mod written;
@@ -68,8 +71,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use registry_ledger::{
     AccountId, AccountKind, Answer, AuctionNotice, BankId, Closure, ClusterCommand, Command, Date,
-    DayState, EarlierTotals, Entry, Fen, InstrumentCode, LedgerTime, Lock, ParameterRow, Price,
-    Reason, Receipt, Rejection, Reorganisation, Repo, Restriction,
+    DayState, EarlierTotals, Entry, Fen, InstrumentCode, Insurance, LedgerTime, Lock, ParameterRow,
+    PledgeId, Price, Reason, Receipt, Rejection, Reorganisation, Repo, Restriction,
 };
 
 use carry_over::CarryOverBook;
@@ -79,6 +82,7 @@ use control::Waiting;
 use controls::ControlsBook;
 use day::Day;
 use deeds::LimitBook;
+use files::FileBook;
 use freezes::Order;
 use inclusive::PersonsBook;
 use offsets::OffsetBook;
@@ -88,6 +92,7 @@ use positions::Positions;
 use pre_trade::Reservable;
 use proofs::ProofBook;
 use restrictions::Sale;
+use undertakings::Undertaking;
 
 pub use compare::{Difference, compare_state, without_sentence};
 pub use history::Played;
@@ -166,6 +171,10 @@ pub struct Model {
     /// The sides of repo legs and of refunds that no delivered day has instructed yet. Payments
     /// are negative.
     repo_sides: Vec<(AccountId, BankId, i128)>,
+    files: FileBook,
+    /// The open undertakings, the oldest first.
+    undertakings: Vec<Undertaking>,
+    insurers: BTreeMap<PledgeId, (AccountId, Insurance)>,
     /// The situations that have occurred and that no response shows. No rule reads them.
     situations: BTreeSet<&'static str>,
 }
@@ -266,7 +275,9 @@ impl Model {
             return refuse(Reason::NotBootstrapped, "");
         }
         // A stranger to a pledge is told that, and nothing of the pledgor's trades.
-        if !matches!(command, Command::Pledge(_)) || self.deed_by(actor, command).is_some() {
+        if !matches!(command, Command::Pledge(_) | Command::PledgeProduct(_))
+            || self.deed_by(actor, command).is_some()
+        {
             self.check_commitments(command)?;
         }
         let counts = |deed: &deeds::Deed| {
@@ -392,6 +403,10 @@ impl Model {
             Command::Proof(command) => self.decide_proof(actor, command),
             Command::Controls(command) => self.decide_controls(actor, command),
             Command::PreTrade(command) => self.decide_pre_trade(*command),
+            Command::File(command) => self.decide_file(command),
+            Command::PledgeProduct(command) => self.decide_pledge_product(actor, command),
+            // Emission figures move no asset, so only the ledger's own tests have their rules.
+            Command::Emissions(_) => self.check_fifteenth_rules().map(|()| Receipt::Done),
             Command::AnnounceAuction { notice, province } => self.announce(notice, *province),
             Command::SetPreviousClose { date, instrument, price, document } => {
                 self.set_previous_close(*date, *instrument, *price, document)

@@ -245,6 +245,32 @@ pub enum Planted {
     ReservationIgnoresFee,
     /// Reservations stay in force after the day's delivery.
     ReservationsOutliveDelivery,
+    /// After a refused row, the next row of its part is not applied.
+    RefusedRowStopsPart,
+    /// A deduction is ordered again under the same document.
+    DeductionOrderedTwice,
+    /// A single allocation is accepted although a deduction remains.
+    AllocationBypassesDeduction,
+    /// A deduction is withheld only from pre-allocations.
+    TrueUpNotDeducted,
+    /// Withheld allowances do not count as given, so a later file allocates them.
+    WithheldIsAllocatedLater,
+    /// A final allocation forgives the excess that the firm no longer has.
+    ShortRecallForgiven,
+    /// A final allocation recalls again what is already pending.
+    PendingRecallCountsAsGiven,
+    /// A file decides an application whose quantity differs from the row.
+    StaleDecisionApplied,
+    /// An undertaking becomes an offer without waiting for an allocation.
+    UndertakingDueImmediately,
+    /// The offer of an undertaking ignores restrictions, debts and pending recalls.
+    UndertakingPassesGate,
+    /// An insurer releases the collateral without having paid the claim.
+    UnpaidClaimWaived,
+    /// The bank keeps the proceeds of a claim that the insurer has paid.
+    BankPaidTwice,
+    /// The bank releases the collateral after the insurer has paid.
+    PaidBankReleases,
 }
 
 impl Planted {
@@ -371,5 +397,18 @@ impl Planted {
         Self::ReservedAssetsLeave,
         Self::ReservationIgnoresFee,
         Self::ReservationsOutliveDelivery,
+        Self::RefusedRowStopsPart,
+        Self::DeductionOrderedTwice,
+        Self::AllocationBypassesDeduction,
+        Self::TrueUpNotDeducted,
+        Self::WithheldIsAllocatedLater,
+        Self::ShortRecallForgiven,
+        Self::PendingRecallCountsAsGiven,
+        Self::StaleDecisionApplied,
+        Self::UndertakingDueImmediately,
+        Self::UndertakingPassesGate,
+        Self::UnpaidClaimWaived,
+        Self::BankPaidTwice,
+        Self::PaidBankReleases,
     ];
 }

@@ -80,6 +80,9 @@ impl Model {
         part: Option<Quantity>,
     ) -> Outcome {
         only(actor, &pledgee_of(self.contract(id)?))?;
+        if !self.plants(Planted::PaidBankReleases) {
+            self.check_bank_is_creditor(id)?;
+        }
         let contract = self.seen_in(id, version, &self.releasable())?;
         self.refuse_stay(contract)?;
         let tonnes = part.map_or(contract.tonnes, |part| part.0.into());

@@ -100,6 +100,10 @@ impl Model {
                 }
             }
             CertificateSubject::Statement { account, .. } => exists(*account),
+            // The model has no figures of installations, and the workload requests none of these.
+            CertificateSubject::Intensity { .. } | CertificateSubject::Measure { .. } => {
+                refuse(Reason::NoFigures, "year")
+            }
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Restrictions as one list of those that stand, and what each scope forbids.
 
 use registry_ledger::{
-    AccountId, Authority, Command, ComplianceCommand, Date, FreePosition, Ledger, Reason, Receipt,
-    RepoCommand, RepoState, RepoTerms, Restricted, Restriction, Trade, TransferCause,
+    AccountId, Authority, Command, ComplianceCommand, Date, FreePosition, Ledger,
+    PledgeProductCommand, Reason, Receipt, RepoCommand, RepoState, RepoTerms, Restricted,
+    Restriction, Trade, TransferCause,
 };
 
 use super::deeds::{Deed, DeedKind};
@@ -107,6 +108,12 @@ impl Model {
         {
             self.check_allowed(deed.account, Act::PayOut, "account_id")?;
         }
+        if let Command::PledgeProduct(PledgeProductCommand::TakeOverClaim { pledge, .. }) = command
+            && self.insured_by(deed.account, *pledge).is_none()
+        {
+            // No money would leave, because the command's own rule rejects it.
+            return Ok(());
+        }
         let act = match deed.kind {
             DeedKind::Surrender => return Ok(()),
             DeedKind::Cancellation
@@ -114,19 +121,27 @@ impl Model {
             | DeedKind::Pledge
             | DeedKind::Addition
             | DeedKind::Lock
+            | DeedKind::Undertaking
             | DeedKind::Substitution => Act::GiveUnits,
-            DeedKind::Withdrawal | DeedKind::ClaimPayment => Act::PayOut,
+            DeedKind::Withdrawal
+            | DeedKind::ClaimPayment
+            | DeedKind::TakeOver
+            | DeedKind::Waiver => Act::PayOut,
             DeedKind::RepoOffer => Act::SellInRepo,
             DeedKind::RepoAcceptance => Act::BuyInRepo,
         };
         self.check_allowed(deed.account, act, "account_id")?;
+        if matches!(deed.kind, DeedKind::Undertaking | DeedKind::Waiver) {
+            self.refuse_frozen(deed.account, "account_id")?;
+        }
         match deed.kind {
             // A debt blocks a withdrawal in both modes, which `check_commitments` has checked.
             DeedKind::Withdrawal => Ok(()),
             // A pending recall blocks no payment.
-            DeedKind::ClaimPayment | DeedKind::RepoAcceptance => {
-                self.check_no_debt(deed.account, "account_id")
-            }
+            DeedKind::ClaimPayment
+            | DeedKind::RepoAcceptance
+            | DeedKind::TakeOver
+            | DeedKind::Waiver => self.check_no_debt(deed.account, "account_id"),
             _ => {
                 self.check_no_debt(deed.account, "account_id")?;
                 self.check_no_recall(deed.account, "account_id")
@@ -205,10 +220,13 @@ impl Model {
         Ok(Receipt::Account(account))
     }
 
-    /// Restrictions and reversible entries are known by their event numbers. The model writes no
-    /// events, so it reads these numbers after every command. The auditor checks that they are right.
+    /// Restrictions, reversible entries, files and undertakings are known by their event numbers.
+    /// The model writes no events, so it reads these numbers after every command. The auditor checks
+    /// that they are right.
     pub fn learn_numbers(&mut self, ledger: &Ledger) {
         self.learn_booking_event(ledger);
+        self.learn_files(ledger);
+        self.learn_undertaking(ledger);
         if let Some((account, newest)) = self.restrictions.last_mut()
             && newest.number == UNNUMBERED
             && let Some(found) = ledger.holder(*account).and_then(|it| it.restrictions.last())

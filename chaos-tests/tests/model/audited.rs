@@ -5,11 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use prost::Message as _;
 use registry_chaos_tests::model::{Model, Workload};
 use registry_client::journal::{Auditor, Instrument, TradeLine, TradeRange, TradeWay, What};
+use registry_client::proto;
 use registry_ledger::{
-    Approval, CarryOverCommand, ClusterCommand, Command, Date, Entry, InclusiveCommand, Ledger,
-    PledgeCommand, ProofCommand, Receipt, TradeKind, TradeRecord,
+    Approval, CarryOverCommand, ClusterCommand, Command, Date, Entry, FileCommand,
+    InclusiveCommand, Ledger, PledgeCommand, ProofCommand, Receipt, TradeKind, TradeRecord,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -42,6 +44,7 @@ fn needs_checker(command: &Command) -> bool {
             | ProofCommand::RevokeKey { .. }
             | ProofCommand::Demand { .. },
         )
+        | Command::File(FileCommand::Approve { .. })
         | Command::Holder(_)
         | Command::Controls(_)
         | Command::Freeze(_) => true,
@@ -90,7 +93,7 @@ impl Audited {
         let mut workload = Workload::new(self.seed);
         for _ in 0..COMMANDS {
             let entry = workload.next_entry(&self.model);
-            self.play(entry);
+            self.play(with_encoded_file_approval(entry, &workload));
         }
         assert_eq!(self.auditor.root(), self.ledger.journal().root(), "{}", replay(self.seed));
     }
@@ -182,6 +185,44 @@ impl Audited {
         let found = self.ledger.trades_after(date, None, range.first - 1, count).unwrap();
         found.iter().map(line).collect()
     }
+}
+
+/// The auditor recomputes the hash of a proposal to approve a file, so its content must be the real
+/// encoding. The workload's contents are only descriptions.
+fn with_encoded_file_approval(mut entry: Entry, workload: &Workload) -> Entry {
+    let encoded = |content: &[u8]| workload.proposed_command(content).and_then(file_approval_bytes);
+    match &mut entry.command {
+        Command::Propose { content, .. } => {
+            if let Some(bytes) = encoded(content) {
+                *content = bytes;
+            }
+        }
+        Command::Approve(Approval { content: Some((content, _)), content_sha256, .. }) => {
+            if let Some(bytes) = encoded(content) {
+                (*content_sha256, *content) = (Sha256::digest(&bytes).into(), bytes);
+            }
+        }
+        _ => {}
+    }
+    entry
+}
+
+fn file_approval_bytes(command: &Command) -> Option<Vec<u8>> {
+    let Command::File(FileCommand::Approve { file, header, rows_sha256 }) = command else {
+        return None;
+    };
+    let header = proto::FileHeader {
+        province: header.province.code().into(),
+        step: header.step as i32,
+        year: header.year.into(),
+        document: header.document.clone(),
+        file_sha256: header.file_sha256.to_vec().into(),
+        row_count: header.row_count,
+    };
+    let rows_sha256 = rows_sha256.to_vec().into();
+    let approval = proto::FileApproval { file_id: *file, header: Some(header), rows_sha256 };
+    let command = Some(proto::controlled_command::Command::FileApproval(approval));
+    Some(proto::ControlledCommand { command }.encode_to_vec())
 }
 
 /// How to see the same market again.
@@ -337,6 +378,25 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "ReservedAllowancesReleased",
         "ReservedMoneyReleased",
         "ReservationsEnded",
+        "FileBegun",
+        "FilePartUploaded",
+        "FileDiscarded",
+        "FileApproved",
+        "FilePartStarted",
+        "FilePartApplied",
+        "DeductionOrdered",
+        "DeductionWithheld",
+        "AllocationFinalized",
+        "ComplianceNoticeIssued",
+        "ComplianceCertificateIssued",
+        "UndertakingMade",
+        "UndertakingEnded",
+        "UndertakingFulfilled",
+        "UndertakingPostponed",
+        "InsurerNamed",
+        "InsurerRemoved",
+        "ClaimTakenOver",
+        "ProceedsForwarded",
     ];
     let missing: Vec<_> = wanted.iter().filter(|kind| !kinds.contains_key(**kind)).collect();
     assert!(missing.is_empty(), "never written down: {missing:?} of {kinds:?}");

@@ -196,6 +196,42 @@ const CASES: &[&str] = &[
     "move: RESERVED_FOR_ORDERS",
     "reservation: used by an immediate trade",
     "reservation: expired",
+    "file Begin: done",
+    "file Upload: done",
+    "file Upload: FILE_STATE",
+    "file Upload: MALFORMED",
+    "file Discard: done",
+    "file Approve: done",
+    "file Approve: CONTENT_MISMATCH",
+    "file Approve: WRONG_DECIDERS",
+    "row: refused",
+    "row: unchanged",
+    "row: emitter",
+    "row: pre-allocation",
+    "row: verified emissions",
+    "row: final allocation",
+    "row: deduction",
+    "row: notice",
+    "row: surrender decision",
+    "row: certificate",
+    "row: withheld",
+    "row: recalled",
+    "row: recall pending",
+    "row: deduction back on record",
+    "MakeUndertaking: done",
+    "MakeUndertaking: ACCOUNT_RESTRICTED",
+    "EndUndertaking: done",
+    "order Undertaking: done",
+    "undertaking: fulfilled",
+    "undertaking: postponed",
+    "undertaking: matured",
+    "NameInsurer: done",
+    "RemoveInsurer: done",
+    "TakeOverClaim: done",
+    "WaiveClaim: done",
+    "order TakeOver: done",
+    "order Waiver: done",
+    "proceeds: forwarded",
 ];
 
 /// Comparing says something only about answers that were given.
@@ -234,6 +270,14 @@ fn assert_everything_was_seen(seen: &Seen) {
         Reason::SignatureWrong,
         // No request can reach it. The ledger's own tests plant the contradiction.
         Reason::InconsistentState,
+        // The node finds this before a file's approval reaches the log.
+        Reason::RowsRefused,
+        // The ledger's own tests open that many files, and have installations.
+        Reason::TooManyFiles,
+        Reason::UnknownInstallation,
+        Reason::MonthDeclared,
+        Reason::NoFigures,
+        Reason::UnknownMeasure,
     ];
     let reasons = Reason::ALL.iter().filter(|reason| !elsewhere.contains(reason));
     let receipts = [

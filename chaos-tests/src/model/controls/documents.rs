@@ -5,7 +5,7 @@ use registry_ledger::{AccountId, AllocationKind, InstrumentCode, Reason, Reversi
 use crate::model::{Model, Planted, Refused, refuse};
 
 /// Whether two texts differ only in spaces, case and the width of their characters.
-fn is_same_document(one: &str, other: &str) -> bool {
+pub(in crate::model) fn is_same_document(one: &str, other: &str) -> bool {
     let plain = |text: &str| -> String {
         let narrowed = text.split_whitespace().flat_map(str::chars).map(|letter| match letter {
             '！'..='～' => char::from(b'!' + (letter as u32 - '！' as u32) as u8),

@@ -28,6 +28,7 @@ use super::calendar::beijing_day;
 use super::compare::{Difference, same};
 use super::{Model, Outcome, Refused, refuse};
 
+pub(super) use documents::is_same_document;
 use locked_proceeds::ProceedsLock;
 pub(super) use procedure::{bank_of_receipt, needs_second_officer};
 use reversals::Booking;
@@ -58,7 +59,7 @@ pub(super) struct ControlsBook {
 }
 
 /// The model writes no events, so the receipt's event number is not compared.
-fn recorded() -> Outcome {
+pub(super) fn recorded() -> Outcome {
     Ok(MarketReceipt::Recorded { event: 0 }.into())
 }
 

@@ -17,6 +17,7 @@ impl Workload {
             || model.next_offer_end().is_some_and(|ends| ends <= model.now)
             || model.next_freeze_end().is_some_and(|ends| ends <= model.now)
             || model.next_voucher_due().is_some_and(|due| due <= model.now)
+            || model.next_undertaking_due().is_some_and(|due| due <= model.now)
             || model.next_repo_due().is_some_and(|due| due <= model.now);
         if due && self.rng.chance(20) {
             return ("node/11".to_owned(), Command::ExpireDue);

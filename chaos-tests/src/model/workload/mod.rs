@@ -20,6 +20,7 @@ mod defaults;
 mod delays;
 mod entrusted;
 mod faults;
+mod files;
 mod freezes;
 mod help;
 mod holders;
@@ -34,6 +35,7 @@ mod market_faults;
 mod offsets;
 mod parameters;
 mod pledge_faults;
+mod pledge_products;
 mod pledges;
 mod pre_trade;
 mod proofs;
@@ -49,7 +51,7 @@ mod trades;
 use std::collections::BTreeMap;
 
 use registry_ledger::{
-    AccountId, Command, Date, Entry, Genesis, LedgerTime, Member, RULES_KNOWN, Request,
+    AccountId, Command, Date, Entry, FirmRow, Genesis, LedgerTime, Member, RULES_KNOWN, Request,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -90,6 +92,8 @@ pub struct Workload {
     closing: bool,
     /// The obligation to settle once the queued commands have been sent.
     delayed: Option<delays::DelayedSurrender>,
+    /// The rows of each compliance file, by the hash in its header.
+    planned_rows: BTreeMap<[u8; 32], Vec<FirmRow>>,
 }
 
 impl Workload {
@@ -104,6 +108,7 @@ impl Workload {
             4 | 5 => 8,
             6 => 9,
             7 => 12,
+            8 => 14,
             _ => RULES_KNOWN,
         };
         Self {
@@ -124,12 +129,19 @@ impl Workload {
             favourite: None,
             closing: false,
             delayed: None,
+            planned_rows: BTreeMap::new(),
         }
     }
 
     /// Lets bytes decide what comes next: [`Rng::steer`].
     pub(super) fn rng(&mut self) -> &mut Rng {
         &mut self.rng
+    }
+
+    /// Returns the command that the content of one of this workload's proposals stands for.
+    #[must_use]
+    pub fn proposed_command(&self, content: &[u8]) -> Option<&Command> {
+        self.proposed.get(content)
     }
 
     /// The next command, given how the market stands.
@@ -189,6 +201,9 @@ impl Workload {
             return asked;
         }
         if let Some(asked) = self.pre_trade_call(model) {
+            return asked;
+        }
+        if let Some(asked) = self.fifteenth_rules_call(model) {
             return asked;
         }
         if self.rng.below(1_000) < if model.has_eleventh_rules() { 30 } else { 1 }
