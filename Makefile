@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -27,6 +27,10 @@ DEMO_PROGRAMS := --locked --workspace --bin registry-node --bin link-emulator --
 demo: $(if $(RELEASE),setup,setup-quick) ## Settles the record trading day of 2021-12-16 on six nodes in two cities (ARGS=--keep adds a year of prices and leaves the nodes running; RELEASE=1 uses the release build)
 	@$(if $(RELEASE),$(CARGO) build --release,$(QUICK) cargo build) $(DEMO_PROGRAMS)
 	@$(if $(AT),.ci/at-time "$(AT)") $(if $(RELEASE),$(BIN),$(QUICK_BIN))/demo $(ARGS)
+
+demo-year: $(if $(RELEASE),setup,setup-quick) ## Runs a compliance year from files for 3,768 firms on six nodes, and times files of 4,000 and 40,000 rows (RELEASE=1 uses the release build)
+	@$(if $(RELEASE),$(CARGO) build --release,$(QUICK) cargo build) $(DEMO_PROGRAMS)
+	@$(if $(RELEASE),$(BIN),$(QUICK_BIN))/demo year $(ARGS)
 
 demo-stop: ## Stops the cluster that "make demo ARGS=--keep" left running
 	@$(firstword $(wildcard $(QUICK_BIN)/demo) $(BIN)/demo) stop

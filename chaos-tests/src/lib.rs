@@ -9,6 +9,7 @@
 //! waiting times, [`scratch`] says where a test's files go; [`persons`] makes those of an
 //! inclusive platform, [`probe`] is a client that notes how long the service was gone,
 //! [`machine`] how long the machine stood still meanwhile, [`year`] ends a compliance year,
+//! [`file_year`] runs such a year from files,
 //! [`ccer`] is the other registry, [`beijing`] says what day it is; [`model`] is the naive
 //! ledger that the real one is compared with.
 
@@ -19,6 +20,7 @@ pub mod ccer;
 mod ci_steps_tests;
 pub mod cluster;
 pub mod day;
+pub mod file_year;
 pub mod latency;
 pub mod link;
 pub mod machine;

@@ -12,6 +12,7 @@ mod cluster;
 mod console;
 mod context;
 mod controls;
+mod file_year;
 mod first_hour;
 mod history;
 mod kept;
@@ -103,6 +104,9 @@ enum Command {
     /// Starts a cluster with a few accounts and leaves it running, with a target file for
     /// `registryctl drill`.
     Cluster(cluster::ClusterArgs),
+    /// Runs a whole compliance year from files, and then times large files. Its default folder is
+    /// target/demo-year.
+    Year(file_year::YearArgs),
     /// Stops the processes that `demo --keep` or `demo cluster` left running.
     Stop,
 }
@@ -119,6 +123,13 @@ async fn main() -> ExitCode {
             outcome = Box::pin(cluster::start(&console, &of, &work_dir, is_strict)) => outcome,
             outcome = asked_to_stop() => outcome,
         },
+        Some(Command::Year(of)) => {
+            let work_dir = args.work_dir.unwrap_or_else(|| work_dir.with_file_name("demo-year"));
+            tokio::select! {
+                outcome = Box::pin(file_year::run(&mut console, &of, &work_dir, is_strict)) => outcome,
+                outcome = asked_to_stop() => outcome,
+            }
+        }
         None => {
             let has_history = args.keep && args.figures.is_none();
             let usual_days = if has_history { history::YEAR_DAYS } else { 0 };

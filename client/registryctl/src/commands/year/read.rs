@@ -7,6 +7,7 @@ use registry_client::proto::{Activity, FirmRow, Installation, VerifiedFigures};
 use registry_client::sample::credit_code;
 use registry_client::unhex;
 use registry_tables::{Fault, Problem, Row, Table};
+use unicode_normalization::UnicodeNormalization as _;
 
 use super::classes::class;
 use super::columns::{INSTALLATION, NAME, REASON, REPORT, SURRENDER, USCC, VERIFIED};
@@ -207,9 +208,12 @@ fn require_empty(row: &Row<'_>, columns: &[&str]) -> Result<(), Fault> {
     }
 }
 
+/// Returns a name or a reason. Programs save accents and non-breaking spaces differently, so these
+/// are normalized. Otherwise the same rows could get another hash.
 fn text(row: &Row<'_>, column: &str) -> Result<String, Fault> {
-    match row.text(column) {
-        text if text.len() <= TEXT_LIMIT => Ok(text.to_owned()),
+    let letters = row.text(column).nfc().map(|c| if c == '\u{a0}' { ' ' } else { c });
+    match letters.collect::<String>() {
+        text if text.len() <= TEXT_LIMIT => Ok(text),
         _ => Err(row.refuse(column, "write at most 200 letters or 66 Chinese characters")),
     }
 }

@@ -35,6 +35,15 @@ fn the_lines_of_a_firm_form_one_row_in_any_order_and_language() {
 }
 
 #[test]
+fn the_encoding_of_accents_and_spaces_does_not_change_the_hash() {
+    let hash = |reason: &str| {
+        let file = format!("uscc,deduction,reason\n@1,5,{reason}\n");
+        parsed(Step::Deductions, &file).expect("rows").sha256()
+    };
+    assert_eq!(hash("e\u{301}\u{a0}a"), hash("\u{e9} a"));
+}
+
+#[test]
 fn a_firms_total_and_report_may_be_in_any_of_its_lines() {
     let file = "uscc,verified_tco2e,report_sha256,installation,emissions,output\n\
         @1,,,a,10.25,12\n@1,30,@h,b,20,0\n@2,7,@h,,,\n";

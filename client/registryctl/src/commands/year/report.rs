@@ -29,7 +29,7 @@ const COUNTS: [Figure; 3] = [
     (titled("short_count"), |it| (it.shortfall_tco2e > 0).into()),
 ];
 const TONNES: [Figure; 10] = [
-    (titled("held_tco2e"), |it| it.held_tco2e),
+    (titled("holdings_tco2e"), |it| it.held_tco2e),
     (titled("encumbered_tco2e"), |it| it.encumbered_tco2e),
     (titled("pre_allocated_tco2e"), |it| it.pre_allocated_tco2e),
     (titled("true_up_tco2e"), |it| it.true_up_tco2e),
@@ -46,7 +46,7 @@ const MAIN_KEYS: [&str; 8] = [
     "sectors",
     "name",
     "firm_count",
-    "held_tco2e",
+    "holdings_tco2e",
     "obligation_tco2e",
     "shortfall_tco2e",
     "arrears_tco2e",
@@ -81,8 +81,8 @@ impl Report {
         let as_of_date = self.as_of.clone().map(String::from).unwrap_or_default();
         let heading = Record::default().with("year", self.year).with("province", province);
         let heading = match as_of_date.as_str() {
-            "" => heading.with("reported_at_ms", now_ms()),
-            date => heading.with("as_of_date", date),
+            "" => heading.with("generated_at_ms", now_ms()),
+            date => heading.with("report_date", date),
         };
         let (year, consistency) = (self.year, global.consistency());
         let request = GetComplianceReportRequest {
