@@ -18,7 +18,7 @@ use crate::account_arg::AccountArg;
 use crate::args::{Global, Origin};
 use crate::commands::common::files::{self, Rows};
 use crate::commands::common::{confirmation, preview};
-use crate::exit::{self, Alarm};
+use crate::exit::{self, Advice, Alarm};
 use crate::output::{Page, Record};
 use crate::views::{emissions, stamp};
 use crate::words::grouped;
@@ -216,19 +216,28 @@ impl Plan {
         Page::default().one(summary).many("months", new.chain(unchanged).collect())
     }
 
-    /// Adds the file's line to a rejection that names one of the request's months.
+    /// Adds the file's line and advice to a rejection.
     fn located(&self, error: ClientError) -> Error {
-        let line = match &error {
-            ClientError::Rejected(refused) => {
-                refused.field.strip_prefix("months[").and_then(|rest| {
-                    self.lines.get(rest.split_once(']')?.0.parse::<usize>().ok()?).copied()
-                })
+        let ClientError::Rejected(refused) = &error else { return error.into() };
+        let index = refused.field.strip_prefix("months[").and_then(|rest| rest.split_once(']'));
+        let line = index.and_then(|(index, _)| self.lines.get(index.parse::<usize>().ok()?));
+        let advice = match &*refused.reason {
+            "FUTURE_DAY" => Some("remove the months that are not over yet from the file"),
+            "MONTH_DECLARED" => Some(
+                "the month was declared in the meantime; compare the file with `emissions declarations`",
+            ),
+            "SIGNATURE_NEEDED" => {
+                Some("create a key with `signing new-key`, and ask your province to register it")
             }
             _ => None,
         };
+        let mut error = Error::from(error);
+        if let Some(advice) = advice {
+            error = error.context(Advice(advice.to_owned()));
+        }
         match line {
-            Some(_) => Error::from(error).context(files::place(&self.file.file, line, "")),
-            None => error.into(),
+            Some(line) => error.context(files::place(&self.file.file, Some(*line), "")),
+            None => error,
         }
     }
 }
