@@ -32,7 +32,7 @@ use super::journal::tree::{Tree, leaf_hash};
 use super::lists::Lists;
 use super::lock::Locks;
 use super::parameters::Parameters;
-use super::pledge::Pledges;
+use super::pledge::{Pledges, is_undertaken_offer};
 use super::postings;
 use super::proof::{Cancellations, Policies, Signatures};
 use super::repo::Repos;
@@ -124,7 +124,7 @@ pub struct Auditor {
     /// The batches of imported accounts with their hashes, in order of account number.
     pub(crate) loaded: Vec<Loaded>,
     counts: AuditCounts,
-    proposals: Proposals,
+    pub(crate) proposals: Proposals,
     pub(crate) dues: Dues,
     pub(crate) payments: Payments,
     pub(crate) compliance: Compliance,
@@ -147,7 +147,7 @@ pub struct Auditor {
     pub(crate) cut_offs: CutOffs,
     pub(crate) lists: Lists,
     policies: Policies,
-    signatures: Signatures,
+    pub(crate) signatures: Signatures,
     pub(crate) cancellations: Cancellations,
     pub(crate) controls: Controls,
 }
@@ -308,6 +308,7 @@ impl Auditor {
         self.check(event, trades).map_err(|wrong| wrong.at(event.number, event.what.name()))?;
         self.lists.note(event, &self.compliance);
         self.cancellations.note(event);
+        self.pledges.note_allocation(event);
         self.note_for_controls(event);
         self.note_delivery(event);
         self.cut_offs.note_deliveries(&mut self.books);
@@ -333,6 +334,9 @@ impl Auditor {
         let awaited = self.following.take(event, trades)?;
         let just_held = self.just_held.take();
         self.pass_days(event.ledger_time_ms);
+        self.note_effect(event)?;
+        let waiver = self.pledges.waiver(event, awaited.as_ref());
+        waiver.map_or(Ok(()), |waiver| self.check_waiver(event, waiver))?;
         if rules_version >= RULES_V9 {
             self.check_not_refused(event)?;
         }
@@ -374,6 +378,7 @@ impl Auditor {
             }
             EventKind::AccountChanged { account, uscc, name, former_uscc, former_name, .. } => {
                 let former = (former_uscc.clone(), former_name.clone());
+                self.compliance.files.rename(*account, former_uscc)?;
                 self.books.rename(*account, former, (uscc.clone(), name.clone()))?;
             }
             EventKind::AccountRestricted { account, .. }
@@ -491,7 +496,8 @@ impl Auditor {
                 self.day(*date)?.suspend(event.ledger_time_ms, topups_wait)?;
             }
             EventKind::DayResumed { date } => self.day(*date)?.resume(event.ledger_time_ms)?,
-            EventKind::Approved { maker, .. } => {
+            EventKind::Approved { proposal, maker } => {
+                self.check_approved_rows(*proposal, awaited.as_ref())?;
                 self.controls.identities.check_approval(maker, &event.actor)?;
                 self.proposals.approve(event, awaited.as_ref())?;
                 if let Some(Awaited::MaybeOrder(deed)) = &awaited {
@@ -709,29 +715,34 @@ impl Auditor {
             | EventKind::InstallationsVerified { .. }
             | EventKind::EmissionsDeclared { .. }
             | EventKind::FactorSet { .. }
-            | EventKind::FileBegun { .. }
+            | EventKind::IntensityConsentSet { .. }
+            | EventKind::IntensityCertified { .. }
+            | EventKind::MeasureRecorded { .. }
+            | EventKind::MeasureCertified { .. } => self.take_emissions(event)?,
+            EventKind::FileBegun { .. }
             | EventKind::FilePartUploaded { .. }
             | EventKind::FileDiscarded { .. }
             | EventKind::FileApproved { .. }
             | EventKind::FilePartStarted { .. }
-            | EventKind::FilePartApplied { .. }
-            | EventKind::DeductionOrdered { .. }
+            | EventKind::FilePartApplied { .. } => follows.extend(self.take_file(event)?),
+            // `take_entitlement` processes these events, below.
+            EventKind::DeductionOrdered { .. }
             | EventKind::DeductionWithheld { .. }
-            | EventKind::AllocationFinalized { .. }
-            | EventKind::ComplianceNoticeIssued { .. }
-            | EventKind::ComplianceCertificateIssued { .. }
-            | EventKind::IntensityConsentSet { .. }
-            | EventKind::IntensityCertified { .. }
-            | EventKind::MeasureRecorded { .. }
-            | EventKind::MeasureCertified { .. }
-            | EventKind::UndertakingMade { .. }
+            | EventKind::AllocationFinalized { .. } => {}
+            EventKind::ComplianceNoticeIssued { .. }
+            | EventKind::ComplianceCertificateIssued { .. } => self.take_notice(event)?,
+            EventKind::UndertakingMade { .. }
             | EventKind::UndertakingEnded { .. }
             | EventKind::UndertakingFulfilled { .. }
-            | EventKind::UndertakingPostponed { .. }
-            | EventKind::InsurerNamed { .. }
+            | EventKind::UndertakingPostponed { .. } => {
+                follows.extend(self.take_undertaking(event)?)
+            }
+            EventKind::InsurerNamed { .. }
             | EventKind::InsurerRemoved { .. }
             | EventKind::ClaimTakenOver { .. }
-            | EventKind::ProceedsForwarded { .. } => {}
+            | EventKind::ProceedsForwarded { .. } => {
+                self.pledges.take_insurance(event, awaited.as_ref(), &self.books)?
+            }
             EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
             EventKind::RepoProposed { .. }
             | EventKind::RepoOpened { .. }
@@ -750,13 +761,22 @@ impl Auditor {
                 self.repos.take(event, principal, return_ahead, short_of)?;
             }
         }
+        self.take_entitlement(event)?;
         if rules_version >= ACCOUNT_LIFECYCLE {
             self.holders.check_unrestricted(event)?;
-            follows.extend(self.holders.commit(event, &self.parameters));
         }
-        follows.extend(approval_of(&event.what, rules_version));
-        if !follows.is_empty() {
-            self.following.add(event, follows);
+        // An approved file or an undertaking determines everything that follows its effects, and
+        // those effects need no approval of their own.
+        let is_determined = self.compliance.files.applying_for().is_some()
+            || is_undertaken_offer(event, awaited.as_ref());
+        if !is_determined {
+            if rules_version >= ACCOUNT_LIFECYCLE {
+                follows.extend(self.holders.commit(event, waiver, &self.parameters));
+            }
+            follows.extend(approval_of(&event.what, rules_version));
+            if !follows.is_empty() {
+                self.following.add(event, follows);
+            }
         }
         self.payments.note(event);
         self.books.post_all(&event.postings)?;
@@ -949,6 +969,7 @@ impl Auditor {
 
     /// Checks that the events so far end at a log entry boundary, with no required event missing.
     pub(crate) fn check_complete(&self) -> CheckResult {
+        self.compliance.files.check_no_open_part()?;
         self.following.nothing()
     }
 

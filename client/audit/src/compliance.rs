@@ -4,12 +4,15 @@
 mod allocation;
 mod carry_over;
 pub(crate) mod cut_offs;
+mod entitlements;
 mod entrusted;
 mod excess;
+mod files;
 pub(crate) mod goods;
 mod help;
 mod in_force;
 mod late_delivery;
+mod notices;
 mod offsets;
 mod pending_recall;
 mod punctuality;
@@ -23,6 +26,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use registry_proto::registry::Obligation;
 
 use self::carry_over::Applications;
+use self::entitlements::Entitlements;
+use self::files::Files;
 pub(crate) use self::in_force::{InForce, in_force};
 use self::offsets::Offsets;
 pub(crate) use self::reorganisation::{is_published, publication_of};
@@ -31,8 +36,11 @@ pub(crate) use self::surrender::set_aside;
 use super::books::Books;
 use super::cluster::RULES_V9;
 use super::compliance::goods::in_account;
+use super::emissions::Plants;
 use super::finding::{CheckResult, Violation, same};
-use super::journal::code::{AllocationKind, Date, HolderKind, Instrument, Sector, TransferCause};
+use super::journal::code::{
+    AllocationKind, ComplianceStep, Date, HolderKind, Instrument, Sector, TransferCause,
+};
 use super::journal::event::{Event, EventKind};
 use super::journal::posting::Posting;
 use super::state::stored_books::kept;
@@ -82,6 +90,12 @@ pub(crate) struct Compliance {
     /// The numbers of the assisted surrenders that a province declined. In an assisted surrender,
     /// another holder provides a firm's allowances. Recorded from version 13 of the rules on.
     refused_help: BTreeSet<u64>,
+    pub(crate) files: Files,
+    pub(crate) entitlements: Entitlements,
+    pub(crate) plants: Plants,
+    /// The emissions record for which a notice or a certificate was last issued, by account, year
+    /// and step.
+    issued_documents: BTreeMap<(u64, u64, ComplianceStep), u64>,
 }
 
 kept!(
@@ -89,7 +103,8 @@ kept!(
     carry_overs, reorganisations, owed, carried, pre_allocated, waiting_for_help;
     added applied_on, declined, offsets, to_carry;
     then sectors, entrusted_from, givers_known_from;
-    lastly pending_recalls, late_deliveries, refused_help
+    lastly pending_recalls, late_deliveries, refused_help;
+    newest files, entitlements, plants, issued_documents
 );
 
 /// A firm's obligation for one year. In each pair, index 0 is allowances and index 1 is CCER.
@@ -175,6 +190,10 @@ impl Compliance {
             }
             _ => Ok(()),
         }
+    }
+
+    pub(crate) fn allocation_count(&self) -> u64 {
+        self.allocations
     }
 
     /// Returns the years that have verified emissions.

@@ -5,7 +5,7 @@ pub(crate) mod actors;
 pub(crate) mod awaited;
 mod balances;
 mod ceilings;
-mod documents;
+pub(crate) mod documents;
 mod identities;
 mod immediate_trades;
 mod locked_proceeds;

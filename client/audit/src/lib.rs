@@ -21,6 +21,7 @@ mod cash;
 mod cluster;
 mod compliance;
 mod controls;
+mod emissions;
 pub mod exceptions;
 mod finding;
 mod freeze;

@@ -1,5 +1,5 @@
-//! Rebuilds a node's lists from the events: emissions, surrenders, offsets, carry-over
-//! applications, locks, consents and parameters.
+//! Rebuilds a node's lists from the events: emissions, surrenders, allocations, cancellations,
+//! offsets, carry-overs and their applications, locks, consents and parameters.
 //!
 //! The rebuilt rows are compared with the node's rows, field by field. The checks of proof
 //! certificates and of surrender deadlines also use them.
@@ -9,6 +9,7 @@
 
 mod compliance;
 mod locks;
+mod movements;
 mod offsets;
 
 use std::collections::BTreeMap;
@@ -16,14 +17,15 @@ use std::fmt::Debug;
 
 use prost::Message;
 use registry_proto::registry::{
-    CarryOverApplication, Consent, Emissions, Lock, Offset, OffsetInstruction, Parameter, Surrender,
+    Allocation, Cancellation, CarryOver, CarryOverApplication, Consent, Emissions, Lock, Offset,
+    OffsetInstruction, Parameter, Surrender,
 };
 
 use crate::auditor::Auditor;
 use crate::compliance::Compliance;
 use crate::finding::{CheckResult, Violation, same, same_page};
 use crate::journal::bytes::{DecodeError, Reader, Wire};
-use crate::journal::code::{Date, ParameterName};
+use crate::journal::code::{Date, Instrument, ParameterName};
 use crate::journal::event::{Event, EventKind};
 use crate::state::stored_books::kept;
 
@@ -41,35 +43,48 @@ pub(crate) struct Lists {
     consents: BTreeMap<(u64, u64), Date>,
     /// Number of events from which `consents` was built.
     consents_set: u64,
+    allocations: Rows<Allocation>,
+    carry_overs: Rows<CarryOver>,
+    cancellations: Rows<Cancellation>,
+    /// The first and the last day of sales and the net tonnes sold on which a carry-over limit is
+    /// based, by account and target vintage.
+    carry_over_sales: BTreeMap<(u64, Instrument), (Date, Date, i64)>,
 }
 
 kept!(
     Lists: emissions, surrenders, applications, offsets, instructions, locks, parameters,
-    consents, consents_set
+    consents, consents_set;
+    added allocations, carry_overs, cancellations, carry_over_sales
 );
 
 /// A row of a list that is numbered from 1 and from which no row is ever removed.
-pub(crate) trait Row: Message + Default + PartialEq + Debug {
+pub(crate) trait Row: Message + Clone + Default + PartialEq + Debug {
     /// The list's name in findings.
     const LIST: &'static str;
-    /// The kinds of event that add a row.
-    const MADE_BY: &'static [&'static str];
 
     fn number(&self) -> u64;
     fn rows(lists: &Lists) -> &Rows<Self>;
+    /// Returns the number of rows that the events have added.
+    fn count(auditor: &Auditor) -> u64;
+    /// Checks the fields that are not stored in the rebuilt row, and clears them.
+    fn take_derived_fields(&mut self, _auditor: &Auditor) -> CheckResult {
+        Ok(())
+    }
 }
 
 macro_rules! rows {
     ($($row:ident.$number:ident in $rows:ident: $list:literal, $($kind:ident)|+;)+) => {$(
         impl Row for $row {
             const LIST: &'static str = $list;
-            const MADE_BY: &'static [&'static str] = &[$(stringify!($kind)),+];
 
             fn number(&self) -> u64 {
                 self.$number
             }
             fn rows(lists: &Lists) -> &Rows<Self> {
                 &lists.$rows
+            }
+            fn count(auditor: &Auditor) -> u64 {
+                auditor.events_of(&[$(stringify!($kind)),+])
             }
         }
     )+};
@@ -87,6 +102,40 @@ rows! {
         "instructions to the CCER registry on the node", OffsetInstructed;
     Lock.lock_id in locks: "locks on the node", LockOffered;
     Parameter.parameter_id in parameters: "parameter changes on the node", ParameterSet;
+    CarryOver.carry_over_id in carry_overs:
+        "completed carry-overs on the node", CarriedOver | CarryOverProcessed;
+}
+
+impl Row for Allocation {
+    const LIST: &'static str = "allocations on the node";
+
+    fn number(&self) -> u64 {
+        self.allocation_id
+    }
+    fn rows(lists: &Lists) -> &Rows<Self> {
+        &lists.allocations
+    }
+    /// Only some entrusted surrenders add an allocation, so the events cannot be counted by kind.
+    fn count(auditor: &Auditor) -> u64 {
+        auditor.compliance.allocation_count()
+    }
+}
+
+impl Row for Cancellation {
+    const LIST: &'static str = "cancellations on the node";
+
+    fn number(&self) -> u64 {
+        self.cancellation_id
+    }
+    fn rows(lists: &Lists) -> &Rows<Self> {
+        &lists.cancellations
+    }
+    fn count(auditor: &Auditor) -> u64 {
+        auditor.events_of(&["UnitsCancelled"])
+    }
+    fn take_derived_fields(&mut self, auditor: &Auditor) -> CheckResult {
+        auditor.take_holder_name(self)
+    }
 }
 
 /// The rows of a list, by number.
@@ -134,6 +183,7 @@ impl Lists {
         self.note_emissions(event, compliance);
         self.note_surrender(event);
         self.note_application(event);
+        self.note_movement(event, compliance);
         self.note_offset(event);
         self.note_lock(event);
         self.note_consent(event);
@@ -187,11 +237,12 @@ impl Auditor {
         found: &[T],
         is_last: bool,
     ) -> CheckResult<u64> {
-        let made = self.events_of(T::MADE_BY);
-        for found in found {
+        let made = T::count(self);
+        for mut found in found.iter().cloned() {
             compared += 1;
+            found.take_derived_fields(self)?;
             match T::rows(&self.lists).get(compared) {
-                Some(row) if row == found => {}
+                Some(row) if *row == found => {}
                 Some(row) => {
                     return Err(Violation::new(T::LIST, format!("{row:?}"), format!("{found:?}")));
                 }

@@ -86,9 +86,9 @@ pub struct NodeReport {
 /// Audits a registry's journal, and compares the state derived from it with the node's state.
 ///
 /// The comparison covers every account, bank, control account, open withdrawal, instrument,
-/// obligation, pledge, freeze, repo, emissions record, surrender, carry-over application, offset,
-/// instruction, lock, consent and parameter row. Each page is compared at its own log index, so the
-/// registry can keep working.
+/// obligation, pledge, freeze, repo, emissions record, surrender, allocation, cancellation,
+/// carry-over and its application, offset, instruction, lock, consent and parameter row. Each page
+/// is compared at its own log index, so the registry can keep working.
 ///
 /// The journal must be consistent with `checkpoint`, if one is given. `on_progress` receives the
 /// number of events audited and a lower bound on the total.

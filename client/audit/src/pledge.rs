@@ -1,9 +1,14 @@
 //! Audits pledges: the valid state transitions, and the collateral value that each step requires.
 
+mod insurers;
 mod payment;
+mod undertakings;
 
 use std::collections::BTreeMap;
 
+use self::insurers::Insurer;
+pub(crate) use self::insurers::Waiver;
+use self::undertakings::Undertaking;
 use super::books::Books;
 use super::cluster::{ACCOUNT_LIFECYCLE, OUTFLOWS_GATED};
 use super::controls::actors::{is_officer, principal};
@@ -80,9 +85,13 @@ pub(crate) struct Pledges {
     /// for debts to the reserve.
     held: BTreeMap<(u64, Instrument), i64>,
     pub(crate) usable_until: BTreeMap<Instrument, Date>,
+    /// The open undertakings to pledge, by account and number.
+    undertakings: BTreeMap<(u64, u64), Undertaking>,
+    /// The insurer of each insured pledge.
+    insurers: BTreeMap<u64, Insurer>,
 }
 
-kept!(Pledges: all, by_pledgor, held, usable_until);
+kept!(Pledges: all, by_pledgor, held, usable_until; added undertakings, insurers);
 
 /// A pledge contract's warning price and disposal price, and the closing price on which they are
 /// based.
@@ -253,7 +262,12 @@ impl Pledges {
                 || (is_officer(principal) && rules_version >= OUTFLOWS_GATED)
         };
         match &event.what {
-            EventKind::PledgeProposed { .. } => self.propose(event, principal, books)?,
+            EventKind::PledgeProposed { pledgor, .. } => {
+                if !is_undertaken_offer(event, awaited) {
+                    by("firm", *pledgor)?;
+                }
+                self.propose(event, books)?;
+            }
             EventKind::PledgeAccepted { parties } => {
                 by("bank", parties.pledgee)?;
                 let pledge = self.in_stage(parties, &[Stage::Proposed])?;
@@ -311,7 +325,10 @@ impl Pledges {
             }
             EventKind::PledgeReleased { parties, tonnes, left, document } => {
                 let is_paid_for = matches!(awaited, Some(Awaited::Release { .. }));
-                if document.is_empty() && !is_paid_for {
+                if let Some(waiver) = self.waiver(event, awaited) {
+                    by("firm", waiver.insurer)?;
+                    same("quantity that remains pledged", 0, *left)?;
+                } else if document.is_empty() && !is_paid_for {
                     by("bank", parties.pledgee)?;
                 }
                 return self.release(event, parties, (*tonnes, *left), books, rules_version);
@@ -390,6 +407,7 @@ impl Pledges {
                     self.hold(account, instrument, -rest);
                 }
                 must_post(event, &paid)?;
+                return Ok(self.forwarding(*parties, *fen).into_iter().collect());
             }
             EventKind::ClaimPaid { parties, fen, left_fen } => {
                 by("firm", parties.pledgor)?;
@@ -430,7 +448,7 @@ impl Pledges {
         Ok(Vec::new())
     }
 
-    fn propose(&mut self, event: &Event, principal: &str, books: &Books) -> CheckResult {
+    fn propose(&mut self, event: &Event, books: &Books) -> CheckResult {
         let EventKind::PledgeProposed {
             pledge: id,
             pledgor,
@@ -445,7 +463,6 @@ impl Pledges {
             return Ok(());
         };
         same("number of a new pledge", self.all.len() as u64 + 1, *id)?;
-        same("acting party", &*format!("firm/{pledgor}"), principal)?;
         holds(
             "whether the pledgee is an admitted settlement bank",
             books.banks.contains_key(pledgee),
@@ -734,6 +751,15 @@ fn changed(what: &EventKind) -> Option<&PledgeParties> {
         | EventKind::SubstitutionEnded { parties } => Some(parties),
         _ => None,
     }
+}
+
+/// Returns whether the event is the offer that an undertaking became. The leader makes such an
+/// offer, and the firm's daily limits already covered the undertaking.
+pub(crate) fn is_undertaken_offer(event: &Event, awaited: Option<&Awaited>) -> bool {
+    matches!(
+        (&event.what, awaited),
+        (EventKind::PledgeProposed { .. }, Some(Awaited::Consequence { .. }))
+    )
 }
 
 fn is_party(principal: &str, parties: &PledgeParties) -> bool {

@@ -94,6 +94,7 @@ impl Auditor {
                 | EventKind::PledgeAdded { .. }
                 | EventKind::SubstitutionOffered { .. }
                 | EventKind::ClaimPaid { .. }
+                | EventKind::ClaimTakenOver { .. }
                 | EventKind::WithdrawalRequested { .. }
                 | EventKind::RepoOpened { .. }
                 | EventKind::TradeReversed { .. }

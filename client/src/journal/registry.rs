@@ -3,17 +3,18 @@
 use registry_audit::{Answer, Registry};
 use registry_proto::registry::{
     GetJournalReply, GetJournalRequest, GetReconciliationReply, GetReconciliationRequest,
-    ListAccountsReply, ListAccountsRequest, ListBanksReply, ListBanksRequest,
-    ListCarryOverApplicationsReply, ListCarryOverApplicationsRequest, ListComplianceRequest,
-    ListConsentsReply, ListConsentsRequest, ListEmissionsReply, ListEventsReply, ListEventsRequest,
-    ListFreezesReply, ListFreezesRequest, ListInclusiveAccountsReply, ListInclusiveAccountsRequest,
-    ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply, ListLocksRequest,
-    ListObligationsReply, ListObligationsRequest, ListOffsetInstructionsReply,
-    ListOffsetInstructionsRequest, ListOffsetsReply, ListOffsetsRequest, ListParametersReply,
-    ListParametersRequest, ListPlatformsReply, ListPlatformsRequest, ListPledgesReply,
-    ListPledgesRequest, ListReposReply, ListReposRequest, ListSurrendersReply, ListTradesReply,
-    ListTradesRequest, ListVouchersReply, ListVouchersRequest, ListWithdrawalsReply,
-    ListWithdrawalsRequest,
+    ListAccountsReply, ListAccountsRequest, ListAllocationsReply, ListBanksReply, ListBanksRequest,
+    ListCancellationsReply, ListCancellationsRequest, ListCarryOverApplicationsReply,
+    ListCarryOverApplicationsRequest, ListCarryOversReply, ListCarryOversRequest,
+    ListComplianceRequest, ListConsentsReply, ListConsentsRequest, ListEmissionsReply,
+    ListEventsReply, ListEventsRequest, ListFreezesReply, ListFreezesRequest,
+    ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentsReply,
+    ListInstrumentsRequest, ListLocksReply, ListLocksRequest, ListObligationsReply,
+    ListObligationsRequest, ListOffsetInstructionsReply, ListOffsetInstructionsRequest,
+    ListOffsetsReply, ListOffsetsRequest, ListParametersReply, ListParametersRequest,
+    ListPlatformsReply, ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListReposReply,
+    ListReposRequest, ListSurrendersReply, ListTradesReply, ListTradesRequest, ListVouchersReply,
+    ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest,
 };
 
 use crate::ReadClient;
@@ -31,14 +32,26 @@ impl Registry for ReadClient {
     fn list_accounts(&self, request: ListAccountsRequest) -> Answer<'_, ListAccountsReply> {
         Self::list_accounts(self, request)
     }
+    fn list_allocations(&self, request: ListComplianceRequest) -> Answer<'_, ListAllocationsReply> {
+        Self::list_allocations(self, request)
+    }
     fn list_banks(&self, request: ListBanksRequest) -> Answer<'_, ListBanksReply> {
         Self::list_banks(self, request)
+    }
+    fn list_cancellations(
+        &self,
+        request: ListCancellationsRequest,
+    ) -> Answer<'_, ListCancellationsReply> {
+        Self::list_cancellations(self, request)
     }
     fn list_carry_over_applications(
         &self,
         request: ListCarryOverApplicationsRequest,
     ) -> Answer<'_, ListCarryOverApplicationsReply> {
         Self::list_carry_over_applications(self, request)
+    }
+    fn list_carry_overs(&self, request: ListCarryOversRequest) -> Answer<'_, ListCarryOversReply> {
+        Self::list_carry_overs(self, request)
     }
     fn list_consents(&self, request: ListConsentsRequest) -> Answer<'_, ListConsentsReply> {
         Self::list_consents(self, request)

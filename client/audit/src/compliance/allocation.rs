@@ -76,20 +76,31 @@ impl Compliance {
         let sum = self.pre_allocated.entry((account, instrument)).or_default();
         *sum += i128::from(tonnes);
         let sum = *sum;
-        let limited = instrument.vintage().filter(|_| in_force.rules_version >= DATED_PARAMETERS);
-        let Some(vintage) = limited else { return Ok(()) };
-        let Some(emitted) = self.last_emissions_before(vintage, account) else { return Ok(()) };
+        match self.pre_allocation_limit(account, instrument, in_force) {
+            Some(limit) if sum > limit => {
+                let what = format!("quantity of {instrument} pre-allocated to account {account}");
+                Err(Violation::new(what, format!("at most {limit}"), sum))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the most that a firm may be pre-allocated, or `None` if it has no limit.
+    pub(super) fn pre_allocation_limit(
+        &self,
+        account: u64,
+        instrument: Instrument,
+        in_force: InForce<'_>,
+    ) -> Option<i128> {
+        let vintage =
+            instrument.vintage().filter(|_| in_force.rules_version >= DATED_PARAMETERS)?;
+        let emitted = self.last_emissions_before(vintage, account)?;
         // A firm in several sectors gets the highest share among its sectors.
         let share =
             |sector| in_force.parameters.pre_allocation_share_bp(vintage, sector, in_force.today);
         let share_bp =
             self.sectors_or(account, Sector::Power).into_iter().map(share).fold(0, i64::max);
-        let limit = share_rounded_down(emitted.into(), share_bp);
-        if sum <= limit {
-            return Ok(());
-        }
-        let what = format!("quantity of {instrument} pre-allocated to account {account}");
-        Err(Violation::new(what, format!("at most {limit}"), sum))
+        Some(share_rounded_down(emitted.into(), share_bp))
     }
 
     fn last_emissions_before(&self, year: u64, account: u64) -> Option<i64> {

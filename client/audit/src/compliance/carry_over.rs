@@ -240,6 +240,10 @@ impl Compliance {
         self.check_carried(of, waiting + i128::from(tonnes))
     }
 
+    pub(crate) fn has_carry_over_limit(&self, account: u64, to: Instrument) -> bool {
+        self.to_carry.limits.contains_key(&(account, to))
+    }
+
     fn check_carried(&self, of: (u64, Instrument), more: i128) -> CheckResult {
         let Some((limit, _)) = self.to_carry.limits.get(&of) else { return Ok(()) };
         let all = self.carried.get(&of).copied().unwrap_or_default() + more;

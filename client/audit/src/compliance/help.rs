@@ -54,7 +54,7 @@ impl Compliance {
             EventKind::HelpApproved { surrender, account } => {
                 let asked = self.advance(surrender, Stage::Pending, Stage::Decided)?;
                 helper_of(&asked, surrender, account)?;
-                by_its_province(event, &asked)?;
+                self.by_its_province(event, &asked)?;
                 asked.check_set_aside(event, surrender, -1)?;
                 self.count_decided(&asked, true, in_force)
             }
@@ -69,7 +69,7 @@ impl Compliance {
                     self.end_waiting(account);
                     return by_officer_or(principal, &[account, helper]);
                 }
-                by_its_province(event, &asked)?;
+                self.by_its_province(event, &asked)?;
                 asked.check_set_aside(event, surrender, -1)?;
                 if in_force.rules_version >= DELAYS_ARE_EXCUSED {
                     self.refused_help.insert(surrender);
@@ -117,8 +117,4 @@ fn helper_of(asked: &Application, number: u64, firm: u64) -> CheckResult<u64> {
             number,
         )
     })
-}
-
-pub(super) fn by_its_province(event: &Event, asked: &Application) -> CheckResult {
-    same("actor", &format!("province/{}", asked.province), &event.actor)
 }

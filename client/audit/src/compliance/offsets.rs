@@ -6,7 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::help::by_its_province;
 use super::surrender::{Application, Stage};
 use super::{Compliance, InForce, next};
 use crate::books::{AccountBooks, Books};
@@ -266,7 +265,7 @@ impl Compliance {
         same(format!("whether surrender {surrender} uses offset {offset}"), true, is_its)?;
         let stage = if cancels { Stage::Confirming } else { Stage::Decided };
         let asked = self.advance(surrender, Stage::Pending, stage)?;
-        by_its_province(event, &asked)?;
+        self.by_its_province(event, &asked)?;
         same(format!("quantity of surrender {surrender}"), asked.tonnes, tonnes)?;
         if !cancels {
             self.declined.insert(surrender);

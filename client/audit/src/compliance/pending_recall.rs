@@ -70,6 +70,7 @@ fn blockable_account(event: &Event) -> Option<u64> {
         EventKind::RepoProposed { terms, .. } => Some(terms.seller),
         EventKind::RepoOpened { seller, .. } => Some(*seller),
         EventKind::PledgeProposed { pledgor, .. } => Some(*pledgor),
+        EventKind::UndertakingMade { account, .. } => Some(*account),
         EventKind::PledgeAdded { parties, .. }
         | EventKind::SubstitutionOffered { parties, .. }
         | EventKind::PledgeAccepted { parties }

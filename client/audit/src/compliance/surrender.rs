@@ -149,6 +149,19 @@ impl Compliance {
         Ok(())
     }
 
+    pub(super) fn application(&self, number: u64) -> Option<&Application> {
+        self.surrenders.get(usize::try_from(number.checked_sub(1)?).ok()?)
+    }
+
+    /// Checks that the province which received an application decides it, either directly or with a
+    /// compliance file.
+    pub(super) fn by_its_province(&self, event: &Event, asked: &Application) -> CheckResult {
+        match self.files.applying_for() == Some(asked.province) {
+            true => Ok(()),
+            false => same("actor", &format!("province/{}", asked.province), &event.actor),
+        }
+    }
+
     /// Moves a surrender from the stage `from` to the stage `to`.
     pub(super) fn advance(
         &mut self,

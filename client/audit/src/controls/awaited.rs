@@ -30,6 +30,10 @@ pub(crate) enum Awaited {
     ApprovalForExchange,
     /// An officer's approval of a proposal made by this province itself, not on its behalf.
     ApprovalForProvince { province: u8 },
+    /// An officer's approval of a proposal with this hash, which describes a compliance file.
+    ///
+    /// The maker is the file's province. Unless `only_province` is set, it may also be an officer.
+    FileApproval { province: u8, only_province: bool, content_sha256: [u8; 32] },
     /// A second person's approval of an operation that exceeds the account's daily limits for one
     /// person.
     SecondPerson(LimitedOperation),
@@ -186,6 +190,7 @@ impl RequiredEvents {
                 | Awaited::RestOfOrder { .. }
                 | Awaited::ApprovalForExchange
                 | Awaited::ApprovalForProvince { .. }
+                | Awaited::FileApproval { .. }
                 | Awaited::SecondPerson(_)
                 | Awaited::MaybeOrder(_)
                 | Awaited::ApprovalOrFreeze

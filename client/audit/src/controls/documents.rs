@@ -80,15 +80,20 @@ fn key_of(event: &Event) -> Option<Key> {
     })?;
     let mut bytes = Vec::new();
     (kind, subject).put(&mut bytes);
-    bytes.extend(document.chars().filter_map(compared_form).collect::<String>().into_bytes());
+    bytes.extend(compared_text(document).into_bytes());
     Sha256::digest(bytes).first_chunk().copied()
+}
+
+/// Returns the form in which two documents or names are compared.
+pub(crate) fn compared_text(text: &str) -> String {
+    text.chars().filter_map(compared_form).collect()
 }
 
 /// Normalizes a character as in bank references: spaces are dropped, full-width forms become ASCII,
 /// and letters become upper case.
 fn compared_form(letter: char) -> Option<char> {
     match u32::from(letter) {
-        0x20 | 0xa0 | 0x2000..=0x200a | 0x202f | 0x3000 => None,
+        0x09 | 0x0a | 0x0d | 0x20 | 0xa0 | 0x2000..=0x200a | 0x202f | 0x3000 => None,
         wide @ 0xff01..=0xff5e => compared_form(char::from_u32(wide - 0xff01 + 0x21)?),
         _ => Some(letter.to_ascii_uppercase()),
     }

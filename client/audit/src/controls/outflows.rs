@@ -14,6 +14,7 @@ use crate::journal::code::{
 use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
 use crate::journal::trade::TradeLine;
+use crate::pledge::Waiver;
 use crate::settlement::day::Day;
 
 impl Auditor {
@@ -25,6 +26,8 @@ impl Auditor {
             EventKind::PledgeAccepted { parties }
             | EventKind::PledgeActivated { parties, .. }
             | EventKind::Substituted { parties, .. } => unrestricted(parties.pledgor, Scope::Units),
+            EventKind::UndertakingMade { account, .. } => unrestricted(*account, Scope::Units),
+            EventKind::ClaimTakenOver { insurer, .. } => unrestricted(*insurer, Scope::Cash),
             EventKind::LockAccepted { parties } => unrestricted(parties.holder, Scope::Units),
             EventKind::RepoProposed { terms, .. } => self.check_not_provincial(terms.seller),
             EventKind::RepoOpened { repo, seller, .. } => {
@@ -36,6 +39,13 @@ impl Auditor {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Checks that an insurer may give up its claim, which is worth money to it.
+    pub(crate) fn check_waiver(&self, event: &Event, waiver: Waiver) -> CheckResult {
+        self.books.must_not_be_frozen(waiver.insurer)?;
+        self.holders.check_free(waiver.insurer, &[Scope::Cash], i64::MAX)?;
+        if self.is_strict(event) { self.check_no_debt(waiver.insurer) } else { Ok(()) }
     }
 
     /// Checks that a provincial account sells only in its own auctions.

@@ -129,11 +129,13 @@ impl Auditor {
                     terms.cure_period_ms,
                 )
             }
+            EventKind::UndertakingMade { account, .. } => self.check_no_debt(*account),
             EventKind::Transferred { cause: TransferCause::Court, .. } => Ok(()),
             EventKind::Transferred { .. }
             | EventKind::PledgeAdded { .. }
             | EventKind::SubstitutionOffered { .. }
             | EventKind::ClaimPaid { .. }
+            | EventKind::ClaimTakenOver { .. }
             | EventKind::LockOffered { .. }
             | EventKind::HelpGiven { .. }
             | EventKind::UnitsCancelled { .. } => givers.try_for_each(|it| self.check_no_debt(it)),
@@ -141,7 +143,7 @@ impl Auditor {
         }
     }
 
-    fn check_no_debt(&self, account: u64) -> CheckResult {
+    pub(crate) fn check_no_debt(&self, account: u64) -> CheckResult {
         let what = format!("whether account {account} owes the reserve");
         same(what, false, self.dues.owes_reserve(account))
     }

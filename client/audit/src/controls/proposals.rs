@@ -49,7 +49,10 @@ impl Proposals {
                     an_officer("maker of the operation", maker)
                 }
             }
-            Awaited::ApprovalForProvince { province } => {
+            Awaited::FileApproval { only_province: false, .. } if is_officer(maker) => {
+                an_officer("checker of the operation", checker)
+            }
+            Awaited::ApprovalForProvince { province } | Awaited::FileApproval { province, .. } => {
                 an_officer("checker of the operation", checker)?;
                 same("maker of the operation", &format!("province/{province}"), maker)
             }

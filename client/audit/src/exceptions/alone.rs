@@ -67,7 +67,15 @@ fn is_bookkeeping(what: &E) -> bool {
             | E::CancellationCertified { .. }
             | E::SurrenderCertified { .. }
             | E::StatementCertified { .. }
+            | E::IntensityCertified { .. }
+            | E::MeasureCertified { .. }
             | E::PolicyHandedOver { .. }
+            | E::FileBegun { .. }
+            | E::FilePartUploaded { .. }
+            | E::FileDiscarded { .. }
+            | E::EmissionsDeclared { .. }
+            | E::MeasureRecorded { .. }
+            | E::ProceedsForwarded { .. }
             | E::VoucherRedeemed { .. }
     )
 }

@@ -62,6 +62,7 @@ impl Command {
             | E::WithdrawalHeld { .. }
             | E::WithdrawalResumed { .. }
             | E::ProceedsLocked { .. }
+            | E::ProceedsForwarded { .. }
             | E::ProceedsUnlocked { .. } => true,
             E::FreezeExpirySet { document, .. } => document.is_empty(),
             E::CarryOverLimitFixed { .. } | E::CarryOverProcessed { .. } => {
@@ -185,7 +186,12 @@ impl Reporter {
             }
             _ => {}
         }
-        let lines = rules::check(event, &self.state.history);
+        let mut lines = rules::check(event, &self.state.history);
+        if let Some((maker, checker)) = self.state.history.files.current_approvers() {
+            for line in &mut lines {
+                (line.maker, line.checker) = (maker.clone(), Some(checker.clone()));
+            }
+        }
         if lines.is_empty() {
             command.unless_approved.extend(alone::line(event));
         }

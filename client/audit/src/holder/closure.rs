@@ -53,6 +53,9 @@ impl Auditor {
             ("a pending recall", self.compliance.has_pending_recall(account)),
             ("offsets", self.compliance.has_offsets_left(account)),
             ("allowances that are locked for this account", self.locks.has_for(account)),
+            ("an open undertaking to pledge", self.pledges.undertaking_count(account) > 0),
+            ("a remaining deduction", self.compliance.entitlements.remaining(account) > 0),
+            ("the claim of an open pledge", self.pledges.has_insured_claim(account)),
             ("a freeze", self.freezes.active_after(0).any(|(_, one)| one.account == account)),
             ("a restriction", self.holders.restrictions.contains_key(&account)),
             ("an undecided surrender", self.compliance.has_surrender_waiting(account)),
@@ -90,6 +93,16 @@ impl Holders {
             | EventKind::ProvinceAssigned { account, .. }
             | EventKind::EmissionsRecorded { account, .. }
             | EventKind::EmissionsCorrected { account, .. }
+            | EventKind::InstallationsSet { account, .. }
+            | EventKind::InstallationsVerified { account, .. }
+            | EventKind::EmissionsDeclared { account, .. }
+            | EventKind::DeductionOrdered { account, .. }
+            | EventKind::DeductionWithheld { account, .. }
+            | EventKind::AllocationFinalized { account, .. }
+            | EventKind::IntensityConsentSet { account, .. }
+            | EventKind::MeasureRecorded { account, .. }
+            | EventKind::UndertakingMade { account, .. }
+            | EventKind::InsurerNamed { insurer: account, .. }
             | EventKind::HelpAsked { helper: account, .. } => self.check_open(*account),
             EventKind::LockOffered { parties, .. } => self.check_open(parties.house),
             EventKind::AuctionAnnounced { notice, .. } => self.check_open(notice.applicant),

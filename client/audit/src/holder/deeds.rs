@@ -15,6 +15,7 @@ use crate::journal::event::{Event, EventKind};
 use crate::journal::posting::Posting;
 use crate::journal::terms::DailyLimits;
 use crate::parameters::Parameters;
+use crate::pledge::Waiver;
 use crate::state::stored_books::kept;
 
 /// An operation that counts towards an account's daily limits, with the allowances and the money
@@ -64,7 +65,12 @@ impl LimitedOperation {
             | EventKind::PledgeAdded { .. }
             | EventKind::SubstitutionOffered { .. }
             | EventKind::ClaimPaid { .. }
+            | EventKind::ClaimTakenOver { .. }
             | EventKind::RepoOpened { .. } => false,
+            EventKind::UndertakingMade { account, terms } => {
+                let (account, tonnes) = (*account, terms.tonnes);
+                return Some(Self { account, tonnes, fen: 0, open_to_officers: false });
+            }
             EventKind::RepoProposed { terms, .. } => {
                 let (account, tonnes) = (terms.seller, terms.tonnes);
                 let interest = terms.return_price_fen.saturating_sub(terms.opening_price_fen);
@@ -143,8 +149,20 @@ impl Holders {
 
     /// Counts an event towards the account's daily limits, and returns the approval that must or
     /// may follow it. Returns `None` if the limits do not apply to this kind of event.
-    pub(crate) fn commit(&mut self, event: &Event, parameters: &Parameters) -> Option<Awaited> {
-        let deed = LimitedOperation::of(event)?;
+    ///
+    /// `waiver` is set if the event is an insurer's release of collateral.
+    pub(crate) fn commit(
+        &mut self,
+        event: &Event,
+        waiver: Option<Waiver>,
+        parameters: &Parameters,
+    ) -> Option<Awaited> {
+        let deed = match waiver {
+            Some(Waiver { insurer: account, fen }) => {
+                LimitedOperation { account, tonnes: 0, fen, open_to_officers: false }
+            }
+            None => LimitedOperation::of(event)?,
+        };
         let cancels = matches!(event.what, EventKind::UnitsCancelled { .. });
         if cancels && !is_of_firm(&event.actor, deed.account) {
             return Some(Awaited::SecondPerson(deed));

@@ -488,6 +488,19 @@ impl TradeStatus {
     }
 }
 
+impl InstallationClass {
+    pub(crate) fn sector(self) -> Sector {
+        match self {
+            Self::Clinker => Sector::Cement,
+            Self::Potline => Sector::Aluminium,
+            Self::Steelworks | Self::Sintering | Self::Ironmaking => Sector::Steel,
+            Self::CoalLarge | Self::CoalSmall | Self::CoalUnconventional | Self::Gas => {
+                Sector::Power
+            }
+        }
+    }
+}
+
 impl From<FreePart> for PositionPart {
     fn from(part: FreePart) -> Self {
         match part {
@@ -605,6 +618,12 @@ impl Instrument {
 }
 
 impl Instrument {
+    /// Returns the allowance of a vintage. A year with more than four digits has no allowance, and
+    /// gets a code that no instrument has.
+    pub(crate) fn of_vintage(year: u64) -> Self {
+        Self::from_text(&format!("CEA-{year}")).unwrap_or(Self(*b"CEA-????"))
+    }
+
     /// Returns the vintage of an allowance, or `None` for CCER.
     pub(crate) fn vintage(self) -> Option<u64> {
         self.to_string().strip_prefix("CEA-")?.parse().ok()

@@ -14,6 +14,16 @@ pub struct Figure {
 
 wire_struct!(Figure: millionths);
 
+impl Figure {
+    /// Parses a decimal of a request, such as `199650.25`. An empty text is 0.
+    pub(crate) fn from_text(text: &str) -> Option<Self> {
+        let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
+        let decimals = Some(decimals.trim_end_matches('0')).filter(|it| it.len() <= 6)?;
+        let millionths: u64 = format!("0{whole}{decimals:0<6}").parse().ok()?;
+        Some(Self { millionths: millionths.try_into().ok()? })
+    }
+}
+
 impl fmt::Display for Figure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let sign = if self.millionths < 0 { "-" } else { "" };

@@ -52,6 +52,7 @@ impl Comparison {
         self.hash_loaded(auditor, found)?;
         auditor.holders.compare(found)?;
         auditor.compliance.compare_sectors(found)?;
+        auditor.compliance.files.check_imported_code(id, &found.uscc)?;
         if auditor.compliance.allocators.contains(&id) {
             same(format!("kind of account {id}"), HolderKind::Province, kind_of(found))?;
         }

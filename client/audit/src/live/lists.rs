@@ -1,8 +1,9 @@
-//! Compares the lists of emissions, surrenders, parameters, carry-over applications, offsets, locks
-//! and consents, page by page.
+//! Compares the lists of emissions, surrenders, allocations, carry-overs, cancellations, parameters,
+//! carry-over applications, offsets, locks and consents, page by page.
 
 use registry_proto::registry::{
-    CarryOverApplication, Emissions, ListCarryOverApplicationsRequest, ListComplianceRequest,
+    Allocation, Cancellation, CarryOver, CarryOverApplication, Emissions, ListCancellationsRequest,
+    ListCarryOverApplicationsRequest, ListCarryOversRequest, ListComplianceRequest,
     ListConsentsRequest, ListLocksRequest, ListOffsetInstructionsRequest, ListOffsetsRequest,
     ListParametersRequest, Lock, Offset, OffsetInstruction, Stamp, Surrender,
 };
@@ -46,6 +47,9 @@ macro_rules! paged {
 paged! {
     Emissions: list_emissions(ListComplianceRequest).emissions;
     Surrender: list_surrenders(ListComplianceRequest).surrenders;
+    Allocation: list_allocations(ListComplianceRequest).allocations;
+    CarryOver: list_carry_overs(ListCarryOversRequest).carry_overs;
+    Cancellation: list_cancellations(ListCancellationsRequest).cancellations;
     CarryOverApplication:
         list_carry_over_applications(ListCarryOverApplicationsRequest).applications;
     Offset: list_offsets(ListOffsetsRequest).offsets;
@@ -60,6 +64,9 @@ impl<P: FnMut(u64, u64)> Audit<'_, P> {
     pub(super) async fn lists(&mut self) -> Result<(), AuditError> {
         self.rows::<Emissions>().await?;
         self.rows::<Surrender>().await?;
+        self.rows::<Allocation>().await?;
+        self.rows::<CarryOver>().await?;
+        self.rows::<Cancellation>().await?;
         if self.auditor.cluster.rules_version() >= DATED_PARAMETERS {
             self.parameters().await?;
         }

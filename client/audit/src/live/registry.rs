@@ -6,17 +6,18 @@ use futures::future::BoxFuture;
 use registry_core::error::ClientError;
 use registry_proto::registry::{
     GetJournalReply, GetJournalRequest, GetReconciliationReply, GetReconciliationRequest,
-    ListAccountsReply, ListAccountsRequest, ListBanksReply, ListBanksRequest,
-    ListCarryOverApplicationsReply, ListCarryOverApplicationsRequest, ListComplianceRequest,
-    ListConsentsReply, ListConsentsRequest, ListEmissionsReply, ListEventsReply, ListEventsRequest,
-    ListFreezesReply, ListFreezesRequest, ListInclusiveAccountsReply, ListInclusiveAccountsRequest,
-    ListInstrumentsReply, ListInstrumentsRequest, ListLocksReply, ListLocksRequest,
-    ListObligationsReply, ListObligationsRequest, ListOffsetInstructionsReply,
-    ListOffsetInstructionsRequest, ListOffsetsReply, ListOffsetsRequest, ListParametersReply,
-    ListParametersRequest, ListPlatformsReply, ListPlatformsRequest, ListPledgesReply,
-    ListPledgesRequest, ListReposReply, ListReposRequest, ListSurrendersReply, ListTradesReply,
-    ListTradesRequest, ListVouchersReply, ListVouchersRequest, ListWithdrawalsReply,
-    ListWithdrawalsRequest,
+    ListAccountsReply, ListAccountsRequest, ListAllocationsReply, ListBanksReply, ListBanksRequest,
+    ListCancellationsReply, ListCancellationsRequest, ListCarryOverApplicationsReply,
+    ListCarryOverApplicationsRequest, ListCarryOversReply, ListCarryOversRequest,
+    ListComplianceRequest, ListConsentsReply, ListConsentsRequest, ListEmissionsReply,
+    ListEventsReply, ListEventsRequest, ListFreezesReply, ListFreezesRequest,
+    ListInclusiveAccountsReply, ListInclusiveAccountsRequest, ListInstrumentsReply,
+    ListInstrumentsRequest, ListLocksReply, ListLocksRequest, ListObligationsReply,
+    ListObligationsRequest, ListOffsetInstructionsReply, ListOffsetInstructionsRequest,
+    ListOffsetsReply, ListOffsetsRequest, ListParametersReply, ListParametersRequest,
+    ListPlatformsReply, ListPlatformsRequest, ListPledgesReply, ListPledgesRequest, ListReposReply,
+    ListReposRequest, ListSurrendersReply, ListTradesReply, ListTradesRequest, ListVouchersReply,
+    ListVouchersRequest, ListWithdrawalsReply, ListWithdrawalsRequest,
 };
 
 /// The future response to an RPC, or its error.
@@ -33,13 +34,22 @@ pub trait Registry: Debug + Send + Sync + 'static {
     ) -> Answer<'_, GetReconciliationReply>;
     /// Calls `ListAccounts`.
     fn list_accounts(&self, request: ListAccountsRequest) -> Answer<'_, ListAccountsReply>;
+    /// Calls `ListAllocations`.
+    fn list_allocations(&self, request: ListComplianceRequest) -> Answer<'_, ListAllocationsReply>;
     /// Calls `ListBanks`.
     fn list_banks(&self, request: ListBanksRequest) -> Answer<'_, ListBanksReply>;
+    /// Calls `ListCancellations`.
+    fn list_cancellations(
+        &self,
+        request: ListCancellationsRequest,
+    ) -> Answer<'_, ListCancellationsReply>;
     /// Calls `ListCarryOverApplications`.
     fn list_carry_over_applications(
         &self,
         request: ListCarryOverApplicationsRequest,
     ) -> Answer<'_, ListCarryOverApplicationsReply>;
+    /// Calls `ListCarryOvers`.
+    fn list_carry_overs(&self, request: ListCarryOversRequest) -> Answer<'_, ListCarryOversReply>;
     /// Calls `ListConsents`.
     fn list_consents(&self, request: ListConsentsRequest) -> Answer<'_, ListConsentsReply>;
     /// Calls `ListEmissions`.

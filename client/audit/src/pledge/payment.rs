@@ -27,7 +27,8 @@ impl Pledges {
         pledge.proceeds_fen += fen;
         same("unpaid claim after the payment, in fen", pledge.due_fen(), left_fen)?;
         must_post(event, &to_pledgee(parties, fen))?;
-        Ok(if left_fen == 0 { vec![Awaited::Release { pledge: parties.pledge }] } else { vec![] })
+        let release = (left_fen == 0).then_some(Awaited::Release { pledge: parties.pledge });
+        Ok(self.forwarding(*parties, fen).into_iter().chain(release).collect())
     }
 }
 

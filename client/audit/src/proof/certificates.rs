@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
-use registry_proto::registry::SurrenderState;
+use registry_proto::registry::{Surrender, SurrenderState};
 
 use crate::auditor::Auditor;
 use crate::cluster::FINANCIAL_CONTROLS;
@@ -105,7 +105,12 @@ impl Auditor {
 
     /// Checks the certified credit code and name. Skipped for imported accounts, for which the
     /// events carry only a hash.
-    fn check_certified_holder(&self, account: u64, uscc: &str, name: &str) -> CheckResult {
+    pub(crate) fn check_certified_holder(
+        &self,
+        account: u64,
+        uscc: &str,
+        name: &str,
+    ) -> CheckResult {
         let Some(holder) = &self.books.account(account)?.holder else { return Ok(()) };
         equal(
             "holder stated in the proof certificate",
@@ -156,38 +161,52 @@ impl Auditor {
             &Some((verified, total)),
         )?;
         same("whether the obligation is met", true, total >= verified.into())?;
-        let deadline = self.parameters.surrender_deadline(year, beijing_days(event.ledger_time_ms));
-        let (mut by_instrument, mut timely) = (BTreeMap::new(), 0);
-        for row in self.lists.surrenders().filter(|row| {
-            (row.account_id, row.year.into(), row.state())
-                == (account, year, SurrenderState::Approved)
-        }) {
+        let Some(rows) = self.approved_surrenders(account, year) else { return Ok(()) };
+        let mut by_instrument = BTreeMap::new();
+        for row in rows {
             *by_instrument.entry(row.instrument.clone()).or_default() +=
                 i128::from(row.quantity_tco2e);
-            if deadline.is_none_or(|last| beijing_days(row.applied_at_ms) <= last) {
-                timely += i128::from(row.quantity_tco2e);
-            }
-        }
-        // Books saved by an older release are missing some rows, so the details cannot be checked.
-        if by_instrument.values().sum::<i128>() != total {
-            return Ok(());
         }
         let said = surrendered.iter().map(|(of, tonnes)| (of.to_string(), i128::from(*tonnes)));
         equal("surrenders stated in the proof certificate", &by_instrument, &said.collect())?;
-        if self.cluster.rules_version() >= FINANCIAL_CONTROLS {
-            match self.compliance.was_late(account, year, in_force!(self, event)) {
-                Some(true) => {}
-                Some(false) => timely = total,
-                None => return Ok(()),
-            }
-        }
-        deadline.map_or(Ok(()), |_| {
+        self.surrendered_in_time(event, account, year).map_or(Ok(()), |timely| {
             same(
                 "quantity surrendered on time, as stated in the proof certificate",
                 timely,
                 in_time.into(),
             )
         })
+    }
+
+    /// Returns a firm's approved surrenders for a year, or `None` if books saved by an older release
+    /// are missing some of them.
+    fn approved_surrenders(&self, account: u64, year: u64) -> Option<Vec<&Surrender>> {
+        let (_, total) = self.compliance.verified_and_surrendered(account, year)?;
+        let own = self.lists.surrenders().filter(|row| {
+            (row.account_id, row.year.into(), row.state())
+                == (account, year, SurrenderState::Approved)
+        });
+        let rows: Vec<_> = own.collect();
+        let listed: i128 = rows.iter().map(|row| i128::from(row.quantity_tco2e)).sum();
+        (listed == total).then_some(rows)
+    }
+
+    /// Returns the tonnes that a firm surrendered on time for a year, or `None` if the books are
+    /// missing data that decides this.
+    pub(crate) fn surrendered_in_time(
+        &self,
+        event: &Event,
+        account: u64,
+        year: u64,
+    ) -> Option<i128> {
+        let rows = self.approved_surrenders(account, year)?;
+        let deadline =
+            self.parameters.surrender_deadline(year, beijing_days(event.ledger_time_ms))?;
+        let is_punctual = self.cluster.rules_version() >= FINANCIAL_CONTROLS
+            && !self.compliance.was_late(account, year, in_force!(self, event))?;
+        let timely =
+            rows.iter().filter(|row| is_punctual || beijing_days(row.applied_at_ms) <= deadline);
+        Some(timely.map(|row| i128::from(row.quantity_tco2e)).sum())
     }
 
     fn check_certified_cancellation(&self, what: &EventKind) -> CheckResult {

@@ -2,7 +2,8 @@
 //!
 //! A signature must use a key that was valid for its holder at that point in the log, and must
 //! cover exactly the operation performed. Once signatures are mandatory for a role, each of its
-//! operations that can be signed must have a signature.
+//! operations that can be signed must have a signature. A declaration of emissions must always have
+//! a signature.
 
 use std::collections::BTreeMap;
 
@@ -13,6 +14,7 @@ use registry_proof::request::{Operation, RequestSignature};
 use registry_proto::registry as proto;
 
 use crate::controls::proposals::Proposals;
+use crate::emissions::is_declared_by;
 use crate::finding::{CheckResult, Violation, same, same_hash};
 use crate::journal::code::{Date, SigningRole, beijing_days};
 use crate::journal::event::{Event, EventKind};
@@ -53,6 +55,7 @@ fn operation_of(event: &Event) -> Option<Operation> {
         }
         EventKind::Substituted { .. } => Operation::AcceptSubstitution,
         EventKind::PledgeDefaulted { .. } => Operation::DeclareDefault,
+        EventKind::EmissionsDeclared { .. } => Operation::DeclareEmissions,
         _ => return None,
     })
 }
@@ -90,9 +93,13 @@ impl Signatures {
         }
     }
 
+    /// Returns the holder of a key that is registered and not revoked.
+    pub(crate) fn holder_of(&self, key: &[u8; 32]) -> Option<&str> {
+        self.keys.get(key)?.as_deref()
+    }
+
     fn check_holder(&self, key: &[u8; 32], actor: &str) -> CheckResult {
-        let holder = self.keys.get(key).and_then(Option::as_deref);
-        same("holder of the key", holder.unwrap_or("nobody"), actor)
+        same("holder of the key", self.holder_of(key).unwrap_or("nobody"), actor)
     }
 
     fn take_signature(
@@ -137,8 +144,8 @@ impl Signatures {
         } else if demanded != Some((SigningRole::Registry, None)) {
             let role = event.actor.split('/').next().unwrap_or_default();
             let from = self.demands.iter().find(|(of, _)| of.to_string() == role);
-            let must =
-                from.is_some_and(|(_, from)| from.days() <= beijing_days(event.ledger_time_ms));
+            let must = operation == Operation::DeclareEmissions
+                || from.is_some_and(|(_, from)| from.days() <= beijing_days(event.ledger_time_ms));
             same("whether a required signature is missing", false, must)?;
         }
         match demanded {
@@ -201,6 +208,12 @@ fn request_matches(request: &[u8], event: &Event, proposals: &Proposals) -> bool
                 it.pledge_id == parties.pledge
                     && parse_fen(&it.claim_yuan).is_ok_and(|claim| claim == *claim_fen)
                     && it.evidence_sha256[..] == evidence_sha256[..]
+            })
+        }
+        EventKind::EmissionsDeclared { account, year, declarations } => {
+            says(request, |it: proto::DeclareEmissionsRequest| {
+                (it.account_id, it.year.into()) == (*account, *year)
+                    && is_declared_by(&it, declarations)
             })
         }
         _ => request.is_empty(),

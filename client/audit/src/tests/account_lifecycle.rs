@@ -28,10 +28,19 @@ pub(super) struct Entry {
     pub(super) events: Vec<Change>,
     trades: Vec<TradeLine>,
     later_ms: i64,
+    /// The hash of the proposal's content.
+    content_sha256: [u8; 32],
 }
 
 pub(super) fn alone(actor: &'static str, change: Change) -> Entry {
-    Entry { maker: None, actor, events: vec![change], trades: vec![], later_ms: 0 }
+    Entry {
+        maker: None,
+        actor,
+        events: vec![change],
+        trades: vec![],
+        later_ms: 0,
+        content_sha256: [5; 32],
+    }
 }
 
 pub(super) fn officers(change: Change) -> Entry {
@@ -52,6 +61,10 @@ impl Entry {
         self
     }
 
+    pub(super) fn with_content(self, content_sha256: [u8; 32]) -> Self {
+        Self { content_sha256, ..self }
+    }
+
     pub(super) fn later(self, later_ms: i64) -> Self {
         Self { later_ms, ..self }
     }
@@ -59,13 +72,15 @@ impl Entry {
 
 pub(super) fn story(version: u32, entries: &[Entry]) -> Vec<Step> {
     let mut steps = under(version, &[]);
-    for Entry { maker, actor, events, trades, later_ms } in entries.iter().cloned() {
+    for Entry { maker, actor, events, trades, later_ms, content_sha256 } in entries.iter().cloned()
+    {
         let last = &steps.last().expect("a life").event;
         let (log_index, now_ms) = (last.log_index + 2, last.ledger_time_ms + later_ms);
         let made = steps.iter().filter(|step| step.event.what.name() == "Proposed").count();
         let proposal = made as u64 + 1;
         if let Some(maker) = maker {
-            add_event(&mut steps, (log_index - 1, now_ms, maker), proposed(proposal), vec![]);
+            let what = EventKind::Proposed { proposal, content_sha256, expires_at_ms: i64::MAX };
+            add_event(&mut steps, (log_index - 1, now_ms, maker), what, vec![]);
         }
         let approved = maker.map(|maker| EventKind::Approved { proposal, maker: maker.to_owned() });
         for (what, postings) in events.into_iter().chain(approved.map(|what| (what, vec![]))) {
@@ -77,10 +92,6 @@ pub(super) fn story(version: u32, entries: &[Entry]) -> Vec<Step> {
         }
     }
     steps
-}
-
-fn proposed(proposal: u64) -> EventKind {
-    EventKind::Proposed { proposal, content_sha256: [5; 32], expires_at_ms: i64::MAX }
 }
 
 /// The books, or the finding in words; the journal must not end before an event that is due.

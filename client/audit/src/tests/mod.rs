@@ -26,6 +26,7 @@ mod repos;
 mod restored;
 mod rules;
 mod rules_v13;
+mod rules_v15;
 mod rules_v9;
 mod scripted;
 mod state;

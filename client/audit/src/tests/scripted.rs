@@ -44,6 +44,9 @@ pub(super) struct Listed {
     pub(super) obligations: Vec<Obligation>,
     pub(super) emissions: Vec<Emissions>,
     pub(super) surrenders: Vec<Surrender>,
+    pub(super) allocations: Vec<Allocation>,
+    pub(super) carry_overs: Vec<CarryOver>,
+    pub(super) cancellations: Vec<Cancellation>,
     pub(super) applications: Vec<CarryOverApplication>,
     pub(super) offsets: Vec<Offset>,
     pub(super) instructions: Vec<OffsetInstruction>,
@@ -117,6 +120,9 @@ impl Registry for Scripted {
     two_rows! {
         list_emissions(ListComplianceRequest) -> ListEmissionsReply.emissions since 1;
         list_surrenders(ListComplianceRequest) -> ListSurrendersReply.surrenders since 1;
+        list_allocations(ListComplianceRequest) -> ListAllocationsReply.allocations since 1;
+        list_carry_overs(ListCarryOversRequest) -> ListCarryOversReply.carry_overs since 1;
+        list_cancellations(ListCancellationsRequest) -> ListCancellationsReply.cancellations since 1;
         list_carry_over_applications(ListCarryOverApplicationsRequest)
             -> ListCarryOverApplicationsReply.applications since 9;
         list_offsets(ListOffsetsRequest) -> ListOffsetsReply.offsets since 9;

@@ -4,6 +4,7 @@ mod accounts;
 mod banks;
 mod calendar;
 mod contracts;
+mod files;
 mod obligations;
 mod reserve;
 mod settlement;
@@ -30,9 +31,10 @@ pub(super) struct History {
     pub(super) obligations: obligations::Obligations,
     pub(super) reserve: reserve::Reserve,
     pub(super) settlement: settlement::Settlement,
+    pub(super) files: files::Files,
 }
 
-kept!(History: accounts, banks, calendar, contracts, obligations, reserve, settlement);
+kept!(History: accounts, banks, calendar, contracts, obligations, reserve, settlement; added files);
 
 impl History {
     pub(super) fn record(&mut self, event: &Event) -> CheckResult {
@@ -40,6 +42,7 @@ impl History {
         self.accounts.record(event);
         self.banks.record(event);
         self.contracts.record(event);
+        self.files.record(event);
         self.obligations.record(event);
         self.reserve.record(event);
         self.settlement.record(event);

@@ -97,6 +97,10 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
         E::Allocated { allocated: AllocationKind::Recall, .. } => {
             one(Kind::Reversal, "allocated allowances were recalled")
         }
+        E::DeductionOrdered { account, tonnes: tonnes @ ..0, document, .. } => {
+            let line = line(Kind::Reversal, "a deduction was cancelled in whole or in part");
+            vec![Exception { document: document.clone(), ..line.account(*account).tonnes(*tonnes) }]
+        }
         E::TradeAmended { date, before, after, .. } => {
             vec![trading::amendment(event, *date, before, after.as_ref())]
         }
@@ -174,6 +178,9 @@ pub(super) fn check(event: &Event, history: &History) -> Vec<Exception> {
                  changed",
         ),
         E::SectorsSet { .. } => one(Kind::ParameterChange, "the account's sectors were recorded"),
+        E::FactorSet { .. } => {
+            one(Kind::ParameterChange, "an emission factor or a benchmark was set")
+        }
         E::PersonRegistered { .. } => {
             one(Kind::ParameterChange, "the identities of a person were recorded")
         }

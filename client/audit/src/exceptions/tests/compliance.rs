@@ -116,3 +116,37 @@ fn only_a_change_of_province_is_a_reassignment() {
     assert_eq!(journal.add(OFFICER, assigned(42)).add(OFFICER, assigned(42)).listed(), NOTHING);
     assert_eq!(journal.add(OFFICER, assigned(31)).listed(), ["province_reassigned"]);
 }
+
+#[test]
+fn the_effects_of_a_file_are_listed_with_its_maker_and_checker() {
+    const LEADER: &str = "node/11";
+    let mut journal = verified(PROVINCE);
+    journal.add(OFFICER, E::FilePartUploaded { file: 7, part: 1, rows: vec![] });
+    journal.by_two(E::FileApproved { file: 7 }, vec![]).on(20_261_231);
+    let (reason, document) = Default::default();
+    let effects = [
+        E::FilePartStarted { file: 7, part: 1 },
+        E::EmissionsRecorded {
+            emissions: 2,
+            account: 3,
+            year: 2025,
+            tonnes: 5,
+            report_sha256: [0; 32],
+        },
+        E::DeductionOrdered { account: 2, tonnes: -40, reason, document },
+        E::FilePartApplied { file: 7, part: 1, refused: vec![] },
+    ];
+    for effect in effects {
+        journal.add(LEADER, effect);
+    }
+    let [line] = &journal.report(20_261_231).lines[..] else { panic!("one line") };
+    assert_eq!((line.kind.code(), line.account, line.tonnes), ("reversal", Some(2), Some(-40)));
+    assert_eq!((&*line.maker, line.checker.as_deref()), (OFFICER, Some(CHECKER)));
+}
+
+#[test]
+fn an_upload_is_not_listed_because_it_has_no_effect() {
+    let mut journal = Journal::new();
+    journal.add(OFFICER, E::FilePartUploaded { file: 7, part: 1, rows: vec![] });
+    assert_eq!(journal.add(OFFICER, E::FileDiscarded { file: 7 }).listed(), NOTHING);
+}

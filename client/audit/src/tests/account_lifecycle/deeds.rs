@@ -1,10 +1,10 @@
 //! One person within the limits, two beyond them.
 
 use super::stories::*;
-use super::{Entry, alone, forged, forged_under, judged, proposed, sound, story};
+use super::{Entry, alone, forged, forged_under, judged, sound, story};
 use crate::tests::pledges;
 use crate::tests::rules::NEXT_DAY_MS;
-use crate::tests::story::{BUYER, MAKER, OFFICER, SELLER};
+use crate::tests::story::{BUYER, MAKER, OFFICER, SELLER, proposed};
 use crate::{EventKind, ParameterName};
 
 const NEEDS_TWO: &str = "expected SecondPerson";

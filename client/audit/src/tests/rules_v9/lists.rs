@@ -1,5 +1,4 @@
-//! What a node lists of emissions, surrenders, applications, offsets, locks, consents and
-//! parameters, after a story that leaves a row in every state.
+//! The lists that a node returns, after a story that leaves a row in every state.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -91,6 +90,10 @@ fn market() -> Vec<Step> {
         done(help::asked(10)),
         done(help::refused(10)),
         officers(entrusted::entrusted(11, [60, 60], 0).1),
+        officers(compliance::allocated(1, HUBEI, 70)),
+        officers(compliance::allocated(2, HUBEI, 30)),
+        officers(compliance::recalled(3, 5)),
+        alone(A, compliance::cancelled(1, 8)),
         carry_over::applied(1, 100),
         carry_over::applied(2, 200),
         carry_over::applied(3, 300),
@@ -169,6 +172,24 @@ fn surrenders(steps: &[Step]) -> Vec<wire::Surrender> {
         offset_id: u64::from(id <= 4),
     })
     .collect()
+}
+
+fn allocations(steps: &[Step]) -> Vec<wire::Allocation> {
+    use wire::AllocationKind::{PreAllocation, Recall};
+    let rows = [(BUYER, PreAllocation, 70), (BUYER, PreAllocation, 30), (SELLER, Recall, 5)];
+    let row = |(nth, (account_id, kind, quantity_tco2e)): (usize, (_, wire::AllocationKind, _))| {
+        wire::Allocation {
+            allocation_id: nth as u64 + 1,
+            province: HUBEI.into(),
+            account_id,
+            instrument: "CEA-2020".to_owned(),
+            kind: kind.into(),
+            quantity_tco2e,
+            document: "鄂环发 7".to_owned(),
+            decided_at_ms: at(steps, "Allocated", nth),
+        }
+    };
+    rows.into_iter().enumerate().map(row).collect()
 }
 
 fn applications(steps: &[Step]) -> Vec<wire::CarryOverApplication> {
@@ -316,6 +337,29 @@ fn lists(steps: &[Step]) -> Listed {
         }],
         emissions: vec![first_emissions(steps), correction],
         surrenders: surrenders(steps),
+        allocations: allocations(steps),
+        carry_overs: vec![wire::CarryOver {
+            carry_over_id: 1,
+            account_id: SELLER,
+            from_instrument: "CEA-2020".to_owned(),
+            to_instrument: "CEA-2025".to_owned(),
+            quantity_tco2e: 100,
+            sold_from_date: "2021-12-01".to_owned(),
+            sold_to_date: "2021-12-16".to_owned(),
+            net_sold_tco2e: 400,
+            document: "CEA".to_owned(),
+            decided_at_ms: at(steps, "CarryOverProcessed", 0),
+        }],
+        cancellations: vec![wire::Cancellation {
+            cancellation_id: 1,
+            account_id: SELLER,
+            holder: "Firm 1".to_owned(),
+            instrument: "CEA-2020".to_owned(),
+            quantity_tco2e: 8,
+            beneficiary: "games".to_owned(),
+            reason: "neutral".to_owned(),
+            cancelled_at_ms: at(steps, "UnitsCancelled", 0),
+        }],
         applications: applications(steps),
         offsets: received(steps),
         instructions: instructions(steps),
@@ -350,6 +394,8 @@ fn node(steps: &[Step]) -> Held {
         held_tco2e: books.held_tonnes,
         surrendered_tco2e: books.pot(GoodsPot::Surrendered),
         carried_out_tco2e: books.pot(GoodsPot::CarriedOut),
+        cancelled_tco2e: books.pot(GoodsPot::Cancelled),
+        recalled_tco2e: books.pot(GoodsPot::Recalled),
         last_close_yuan: registry_core::amount::format_fen(books.last_close_fen),
         last_close_date: books.last_close_date.map(|day| day.to_string()).unwrap_or_default(),
         ..Default::default()
@@ -417,6 +463,13 @@ async fn every_field_of_every_list_is_compared() {
         surrenders, "surrenders on the node": surrender_id account_id province year instrument
             quantity_tco2e state applied_at_ms decided_at_ms reason helper_account_id entrusted
             document offset_id;
+        allocations, "allocations on the node": allocation_id province account_id instrument kind
+            quantity_tco2e document decided_at_ms;
+        carry_overs, "completed carry-overs on the node": carry_over_id account_id from_instrument
+            to_instrument quantity_tco2e sold_from_date sold_to_date net_sold_tco2e document
+            decided_at_ms;
+        cancellations, "cancellation": cancellation_id account_id holder instrument quantity_tco2e
+            beneficiary reason cancelled_at_ms;
         applications, "carry-over applications on the node": application_id account_id
             from_instrument to_instrument quantity_tco2e state applied_at_ms decided_at_ms reason;
         offsets, ": offsets on the node": offset_id refusal left_tco2e used_tco2e received_at_ms;
@@ -542,8 +595,11 @@ fn books_without_lists_compare_the_place_of_earlier_rows_and_all_of_later_ones()
             auditor.compare_rows(0, &right.instructions, true),
             auditor.compare_rows(0, &right.locks, true),
             auditor.compare_rows(0, &right.parameters, true),
+            auditor.compare_rows(0, &right.allocations, true),
+            auditor.compare_rows(0, &right.carry_overs, true),
+            auditor.compare_rows(0, &right.cancellations, true),
         ];
-        assert_eq!(compared, [2, 11, 3, 2, 6, 2, 4].map(Ok), "behind event {end}");
+        assert_eq!(compared, [2, 11, 3, 2, 6, 2, 4, 3, 1, 1].map(Ok), "behind event {end}");
         assert_eq!(auditor.compare_consents(0, u64::MAX, &right.consents), Ok(()));
 
         let mut locks = right.locks.clone();
