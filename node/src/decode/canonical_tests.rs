@@ -16,14 +16,18 @@ const TEXTS: &[&str] = &[
     "court",
     "date",
     "dates",
+    "description",
     "document",
+    "exemption",
     "filing_reference",
     "holder",
     "hours",
     "identities",
+    "installation",
     "instrument",
     "name",
     "node_name",
+    "patent",
     "payee",
     "peer_address",
     "person",
@@ -34,9 +38,12 @@ const TEXTS: &[&str] = &[
     "public_key",
     "reason",
     "reference",
+    "representative",
     "request_id",
     "resolution",
     "role",
+    "signing_key",
+    "source",
     "text",
     "uscc",
 ];
@@ -99,7 +106,7 @@ impl Examples {
                 let value = match name {
                     "bank_id" | "pledgee_bank" | "buyer_bank" | "seller_bank" => 102,
                     "province" => 42,
-                    "year" => 2_021,
+                    _ if name.ends_with("year") => 2_021,
                     "traded_at_ms" => 1_639_641_600_000,
                     _ => 1,
                 };
@@ -138,7 +145,7 @@ fn text(message: &str, name: &str, written: Written) -> &'static str {
     if name.ends_with("_yuan") {
         return if written == Written::Otherwise { "0100.5" } else { "100.50" };
     }
-    if name == "value" {
+    if name == "value" || FIGURES.contains(&&*format!("{message}.{name}")) {
         return if written == Written::Otherwise { "07.50" } else { "7.5" };
     }
     if name == "bank_reference" {

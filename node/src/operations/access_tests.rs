@@ -92,6 +92,7 @@ fn a_display_reads_what_is_public_and_nothing_else_of_the_registry() {
         "PriceService/GetPriceBoard",
         "ComplianceService/ListCancellations",
         "ComplianceService/ListReorganisations",
+        "EmissionsService/ListFactors",
         "ParameterService/ListParameters",
         "PublicationService/GetDailyReport",
         "PublicationService/ListCompositeIndex",
@@ -155,7 +156,11 @@ fn separation_of_duties() {
             "DeclareDefault",
             "TakeProceeds",
             "RedeemVoucher",
-            "CertifyPledge"
+            "CertifyPledge",
+            "CertifyIntensity",
+            "CertifyMeasure",
+            "EndUndertaking",
+            "SetInsurer",
         ]
     );
     for rpc in ["/ConfirmWithdrawal", "/RejectWithdrawal", "/RedeemVoucher"] {
@@ -240,13 +245,33 @@ fn separation_of_duties() {
             "CertifyCompliance",
             "CertifyCancellation",
             "CertifySurrender",
-            "CertifyStatement"
+            "CertifyStatement",
+            "CertifyIntensity",
+            "CertifyMeasure",
+            "DeclareEmissions",
+            "SetIntensityConsent",
+            "RecordMeasure",
+            "MakeUndertaking",
+            "EndUndertaking",
+            "SetInsurer",
+            "TakeOverClaim",
+            "WaiveClaim",
+            "PreviewDeclarations",
         ]
     );
     // What a firm asks its province decides, and nobody for it.
     assert_eq!(
         writes(Role::Province),
-        ["Propose", "Withdraw", "RecordEmissions", "ApproveSurrender", "DeclineSurrender"]
+        [
+            "Propose",
+            "Withdraw",
+            "RecordEmissions",
+            "ApproveSurrender",
+            "DeclineSurrender",
+            "BeginFile",
+            "UploadFilePart",
+            "DiscardFile"
+        ]
     );
     assert!(!allowed("/Approve", Role::Province) && !allowed("/GiveHelp", Role::Registry));
     for rpc in ["/ApproveSurrender", "/DeclineSurrender"] {
@@ -287,6 +312,17 @@ fn separation_of_duties() {
             "Lock",
             "Locks",
             "PreTrade",
+            "Declarations",
+            "Emitters",
+            "Forecasts",
+            "Intensity",
+            "Measure",
+            "Measures",
+            "Undertaking",
+            "Undertakings",
+            "InsuredPledges",
+            "TakeOverClaim",
+            "WaiveClaim",
             "Offset",
             "Offsets",
             "ReturnTonnes",

@@ -3,6 +3,7 @@
 mod maker_checker;
 mod rejected;
 mod rejected_days;
+mod rejected_emissions;
 mod rejected_holder;
 mod rejected_inclusive;
 mod rejected_market;

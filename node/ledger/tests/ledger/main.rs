@@ -3,6 +3,7 @@
 
 mod account;
 mod auctions;
+mod backtest;
 mod carry_over;
 mod cash;
 mod cluster;
@@ -33,6 +34,7 @@ mod pledge;
 mod pledge_filing;
 mod pledge_golden;
 mod pledge_payment;
+mod pledge_products;
 mod pledge_steps;
 mod pre_trade;
 mod prices;
@@ -57,3 +59,4 @@ mod served;
 mod settlement_day;
 mod spill;
 mod world;
+mod year;

@@ -361,6 +361,7 @@ fn all_rows() -> impl Iterator<Item = &'static Row> {
         .chain(prices::ROWS)
         .chain(proofs::ROWS)
         .chain(publication::ROWS)
+        .chain(crate::year::ROWS)
         .chain(crate::controls::ROWS)
         .chain(crate::pre_trade::ROWS)
 }
@@ -414,7 +415,9 @@ fn every_reason_of_the_rules_has_a_row() {
     for reason in Reason::ALL {
         let tested = all_rows().any(|(tested, ..)| tested == reason)
             || pledge::ROWS.iter().any(|(_, tested, ..)| tested == reason)
-            || pledge::OTHERS.contains(reason);
+            || crate::year::OTHERS.contains(reason)
+            || pledge::OTHERS.contains(reason)
+            || crate::pledge_products::REASONS.contains(reason);
         assert!(tested || elsewhere.contains(reason), "{} has no row", reason.code());
     }
 }

@@ -48,6 +48,10 @@ impl Messages {
             (".ReleaseReservationsRequest", "bank_id"),
             (".ReleaseReservationsRequest", "amount_yuan"),
             (".ReleaseReservationsRequest", "all_accounts"),
+            // The examples of these two names are for other messages.
+            (".Activity", "hours"),
+            (".SetInsurerRequest", "policy"),
+            (".SetInsurerRequest", "insurer_account_id"),
         ];
         let fits = |field: &&FieldDescriptorProto| {
             !left_out.iter().any(|(of, name)| message.ends_with(of) && field.name() == *name)
@@ -64,7 +68,7 @@ impl Messages {
         let (tag, name, mut encoded) = (field.number().unsigned_abs(), field.name(), Vec::new());
         let content = match (field.r#type(), name) {
             // An order has no request id.
-            (Type::Message, "claim_payment" | "lock" | "pledge_refusal") => {
+            (Type::Message, "claim_payment" | "lock" | "claim_waiver" | "pledge_refusal") => {
                 self.without_request_id(field.type_name())
             }
             (Type::Message, _) => self.full(field.type_name()),
@@ -87,10 +91,10 @@ const CONTENT: &str = "registry.v1.ControlledCommand";
 fn text(field: &str) -> &'static str {
     match field {
         "uscc" => CODE,
-        "value" => "10",
+        "value" | "capacity" | "emissions" | "output" | "heat" => "10",
         "hours" => "10:00-11:00",
         "policy" => include_str!("../../../../client/proof/tests/example/policy.txt"),
-        "public_key" => "c376957fd36f2739c8414b5b2aa42678ec8365191dc1e8c12171e41e3cdd17ac",
+        "public_key" | "signing_key" => "c376957fd36f2739c8414b5b2aa42678ec8365191dc1e8c12171e41e3cdd17ac",
         "holder" => "bank/102",
         "role" => "bank",
         _ if field.ends_with("instrument") => "CEA-2020",
@@ -103,7 +107,7 @@ fn text(field: &str) -> &'static str {
 fn number(field: &str) -> i64 {
     match field {
         "province" => 42,
-        "year" => 2020,
+        _ if field.ends_with("year") => 2020,
         "buyer_account" => 2,
         _ if field.contains("bank") => 102,
         _ => 1,

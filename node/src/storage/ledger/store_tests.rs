@@ -133,23 +133,23 @@ fn records_of_payments_have_a_format_that_earlier_programs_refuse() {
     records.push((key, vec![1, 1, 0, 3]));
     let with_payment = Ledger::load(records).expect("a payment into the reserve");
     assert_eq!(mark_format(&with_payment), 4);
-    let checked = [2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13].map(|format| {
+    let checked = [2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14].map(|format| {
         let mark = AppliedMark { format, ..Default::default() };
         check_format(&mark, "the ledger").is_ok()
     });
-    assert_eq!(checked, [false, true, true, true, true, true, true, true, true, true, true, false]);
+    assert_eq!(checked, [false, true, true, true, true, true, true, true, true, true, true, true, false]);
 }
 
 #[test]
 fn later_rules_have_formats_that_earlier_programs_refuse() {
     let folder = tempfile::tempdir().expect("temporary folder");
     let mut written = Written::new(folder.path());
-    let formats = (2..=14).map(|rules_version| {
+    let formats = (2..=15).map(|rules_version| {
         let document = "decision".to_owned();
         written.apply(Command::Cluster(ClusterCommand::ActivateRules { rules_version, document }));
         mark_format(&written.ledger)
     });
-    assert_eq!(formats.collect::<Vec<_>>(), [3, 3, 3, 3, 3, 5, 6, 7, 8, 9, 10, 11, 12]);
+    assert_eq!(formats.collect::<Vec<_>>(), [3, 3, 3, 3, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
 }
 
 #[test]

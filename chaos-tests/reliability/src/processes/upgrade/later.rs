@@ -9,7 +9,7 @@ use registry_client::pki::{self, LaterRole, Role};
 use registry_client::proof::{KeyKind, NamedKey, ProofClient, PublicKey};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
-use registry_client::{BridgeClient, ClearingClient, ClientError, FirmClient, proto};
+use registry_client::{BridgeClient, ClearingClient, ClientError, FirmClient, GreenFinanceClient, proto};
 
 const NOBODY: u64 = 4_000_000;
 const UNKNOWN_INSTRUMENT: &str = "CEA-2099";
@@ -66,6 +66,17 @@ fn notice() -> proto::AuctionNotice {
     })
 }
 
+/// Returns the header of a file without rows, which only the ledger refuses.
+fn empty_file() -> proto::FileHeader {
+    message!(FileHeader {
+        province: 42_u32,
+        step: proto::ComplianceStep::Notices,
+        year: 2025_u32,
+        document: "a rehearsal",
+        file_sha256: vec![7_u8; 32]
+    })
+}
+
 #[rustfmt::skip]
 async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
     let named = |role: &str| cluster.connect_as(&format!("{role}-{NOBODY}"));
@@ -73,6 +84,14 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
     let (bridge, registry, exchange) = (BridgeClient::new(named("bridge")?), cluster.registry()?, cluster.exchange()?);
     let (bank, why) = (102_u32, "a rehearsal");
     let proofs = ProofClient::new(named("firm")?);
+    let finance = GreenFinanceClient::new(named("firm")?);
+    let period = message!(IntensityPeriod { year: 2025_u32, first_month: 1_u32, last_month: 1_u32, base_year: 2024_u32 });
+    let month = message!(MonthFigures { installation: why, month: 1_u32, activity: proto::Activity::default() });
+    let measure = message!(Measure { installation: why, description: why, start_date: DATE, base_year: 2019_u32 });
+    let terms = message!(UndertakingTerms {
+        bank_id: bank, instrument: INSTRUMENT, quantity_tco2e: 1, contract: why, principal_yuan: "1.00",
+        max_secured_yuan: "1.00", maturity_date: DATE
+    });
     let item = message!(OffsetItem {
         reference: "F-1", account_id: NOBODY, uscc: credit_code(1), project: "1", project_name: why,
         project_type: why, owner_uscc: credit_code(2), registered_date: DATE, quantity_tco2e: 1
@@ -108,6 +127,19 @@ async fn asked_directly(cluster: &Cluster) -> anyhow::Result<Vec<Answered>> {
         11 "CertifyStatement" proofs.certify_statement CertifyStatementRequest { account_id: NOBODY, from_date: DATE, to_date: DATE };
         14 "Reserve" exchange.reserve ReserveRequest { date: DATE, account_id: NOBODY, instrument: INSTRUMENT, quantity_tco2e: 1 };
         14 "ReleaseReservations" exchange.release_reservations ReleaseReservationsRequest { date: DATE, account_id: NOBODY };
+        15 "CertifyIntensity" proofs.certify_intensity CertifyIntensityRequest { account_id: NOBODY, period: period };
+        15 "CertifyMeasure" proofs.certify_measure CertifyMeasureRequest { account_id: NOBODY, measure_id: NOBODY, year: 2025_u32 };
+        15 "DeclareEmissions" firm.declare_emissions DeclareEmissionsRequest { account_id: NOBODY, year: 2025_u32, file_sha256: vec![7_u8; 32], months: [month] };
+        15 "BeginFile" registry.begin_file BeginFileRequest { header: empty_file() };
+        15 "UploadFilePart" registry.upload_file_part UploadFilePartRequest { province: 42_u32, file_id: NOBODY, rows: [message!(FirmRow { uscc: credit_code(1) })] };
+        15 "DiscardFile" registry.discard_file DiscardFileRequest { province: 42_u32, file_id: NOBODY };
+        15 "SetIntensityConsent" finance.set_intensity_consent SetIntensityConsentRequest { account_id: NOBODY, bank_id: bank };
+        15 "RecordMeasure" finance.record_measure RecordMeasureRequest { account_id: NOBODY, measure: measure };
+        15 "MakeUndertaking" finance.make_undertaking MakeUndertakingRequest { account_id: NOBODY, terms: terms };
+        15 "EndUndertaking" finance.end_undertaking EndUndertakingRequest { account_id: NOBODY, undertaking_id: NOBODY };
+        15 "SetInsurer" finance.set_insurer SetInsurerRequest { pledge_id: NOBODY };
+        15 "TakeOverClaim" finance.take_over_claim TakeOverClaimRequest { account_id: NOBODY, pledge_id: NOBODY, amount_yuan: "1.00" };
+        15 "WaiveClaim" finance.waive_claim WaiveClaimRequest { account_id: NOBODY, pledge_id: NOBODY };
     })
 }
 
@@ -159,6 +191,8 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
         13 FrozenMoneyPayment { freeze_id: NOBODY, amount_yuan: "1.00", payee: why, document: why, document_sha256: vec![7_u8; 32] };
         13 TradeReversal { date: DATE, trade_number: NOBODY, document: unseen };
         13 PendingRecall { account_id: NOBODY, instrument: INSTRUMENT, quantity_tco2e: 1, document: why };
+        15 FileApproval { file_id: NOBODY, header: empty_file(), rows_sha256: vec![7_u8; 32] };
+        15 Factor { name: "benchmark/gas", first_year: 2025_u32, last_year: 2024_u32, value: "1", source: why };
     }
 }
 
