@@ -207,7 +207,7 @@ fn with_encoded_file_approval(mut entry: Entry, workload: &Workload) -> Entry {
     entry
 }
 
-fn file_approval_bytes(command: &Command) -> Option<Vec<u8>> {
+pub(super) fn file_approval_bytes(command: &Command) -> Option<Vec<u8>> {
     let Command::File(FileCommand::Approve { file, header, rows_sha256 }) = command else {
         return None;
     };

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may stop at a surprise")]
 
 mod audited;
+mod audited_emissions;
 mod history;
 mod markets;
 mod pre_trade_feed;

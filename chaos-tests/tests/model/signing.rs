@@ -5,7 +5,9 @@ use registry_client::proof::SecretKey;
 use registry_client::proof::request::{Operation, RequestSignature};
 use registry_client::proto;
 use registry_ledger::amount::format_yuan;
-use registry_ledger::{Command, Entry, PledgeCommand, Request, Signed};
+use registry_ledger::{
+    Command, EmissionsCommand, Entry, MonthFigures, PledgeCommand, Request, Signed,
+};
 use sha2::{Digest as _, Sha256};
 
 pub(super) fn key_of(actor: &str) -> SecretKey {
@@ -30,8 +32,34 @@ pub(super) fn on_the_wire(command: &Command) -> Option<(Operation, Vec<u8>)> {
             (Operation::Approve, it.encode_to_vec())
         }
         Command::Pledge(command) => return of_pledge(command),
+        Command::Emissions(EmissionsCommand::Declare { account, year, file_sha256, months }) => {
+            let it = proto::DeclareEmissionsRequest {
+                account_id: account.0.into(),
+                year: (*year).into(),
+                file_sha256: file_sha256.to_vec().into(),
+                months: months.iter().map(month_on_the_wire).collect(),
+                ..Default::default()
+            };
+            (Operation::DeclareEmissions, it.encode_to_vec())
+        }
         _ => return None,
     })
+}
+
+fn month_on_the_wire(month: &MonthFigures) -> proto::MonthFigures {
+    let activity = proto::Activity {
+        emissions: month.activity.emissions.to_string(),
+        output: month.activity.output.to_string(),
+        heat: month.activity.heat.to_string(),
+        hours: month.activity.hours.to_string(),
+        exemption: month.activity.exemption.clone(),
+    };
+    proto::MonthFigures {
+        installation: month.installation.clone(),
+        month: month.month,
+        activity: Some(activity),
+        corrects_number: month.corrects,
+    }
 }
 
 fn of_pledge(command: &PledgeCommand) -> Option<(Operation, Vec<u8>)> {
