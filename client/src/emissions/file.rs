@@ -55,7 +55,7 @@ pub const COLUMNS: &[Column] = &[
         Holds::Figure(&["tCO2/t", "tCO₂/t"]),
     )
     .or_absent(),
-    Column::optional("exemption", &["配额等于排放量的原因", "豁免原因"], Holds::Name).or_absent(),
+    Column::optional("exemption", &["豁免原因", "配额等于排放量的原因"], Holds::Name).or_absent(),
 ];
 
 /// Reads a detailed file in any format of [`registry_tables::read`], and computes its months. They

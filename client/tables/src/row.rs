@@ -224,7 +224,7 @@ impl Head {
             Holds::Code => words::code(cell, to),
             Holds::Id | Holds::Tonnes | Holds::Grams => numbers::whole(cell, self.commas, to),
             Holds::Yuan => numbers::yuan(cell, self.commas, to),
-            Holds::Figure(_) => numbers::figure(cell, self.commas, to),
+            Holds::Figure(_) => numbers::figure(cell, self.commas, to).map_err(of_figure),
             Holds::Month => moments::month(cell, self.days, to),
             Holds::Date => moments::date(cell, self.days, to),
             Holds::Moment => moments::moment_of_cell(cell, self.days, to),
@@ -331,6 +331,13 @@ impl Head {
     pub(crate) fn in_row(&self, record: &Record, problem: Problem) -> Fault {
         Fault::in_line(problem, record.line).in_sheet(self.sheet.as_ref())
     }
+}
+
+/// Replaces the advice to write two decimals, which would make a person round a measured value.
+fn of_figure(problem: Problem) -> Problem {
+    let Problem::PointOrThousands = problem else { return problem };
+    let remedy = "remove the point if it separates thousands, or else add a zero, as in 23.0760";
+    Problem::Unusable { why: problem.to_string(), remedy: remedy.to_owned() }
 }
 
 /// Refuses a workbook's cell whose text may not be the value that a person sees in it.

@@ -3,6 +3,7 @@ import { after, before, describe } from 'node:test';
 import * as browser from './browser.js';
 import * as cluster from './cluster.js';
 import { drills } from './drills.js';
+import { emissions } from './emissions.js';
 import { exceptions } from './exceptions.js';
 import { forms } from './forms/all.js';
 import { guards } from './guards.js';
@@ -33,6 +34,7 @@ describe('registryctl console', () => {
   describe('pages', pages);
   describe('live', live);
   describe('exceptions', exceptions);
+  describe('emissions', emissions);
   describe('walls', walls);
   describe('public wall', publicWall);
   describe('offline verifier', verifier);

@@ -10,9 +10,12 @@ use crate::words::with_readable_times;
 
 /// The suffixes that mark a key as holding a count or a quantity. Only such values get thousands
 /// separators. Ids get none, because users paste them into other commands.
-const FIGURES: [&str; 20] = [
+const FIGURES: [&str; 23] = [
     "_yuan",
     "_tco2e",
+    "_gj",
+    "output",
+    "running_hours",
     "_grams",
     "tonnes",
     "bytes",

@@ -19,14 +19,10 @@ fn figures(figures: &InstallationActivity) -> Record {
         figures.activity.clone().unwrap_or_default();
     Record::default()
         .with("emissions_tco2e", emissions)
-        .with_words("output", output.as_str(), grouped(&output))
-        .and(
-            Record::default()
-                .with_words("heat_gj", heat.as_str(), grouped(&heat))
-                .with("running_hours", hours)
-                .with("exemption", exemption)
-                .narrowed_to(&[]),
-        )
+        .with("output", output)
+        .with_wide("heat_gj", heat)
+        .with_wide("running_hours", hours)
+        .with_wide("exemption", exemption)
 }
 
 pub(crate) fn declaration(declaration: &Declaration) -> Record {

@@ -7,8 +7,11 @@ import { WORK, byTwo, issue, market, officer, start, stop } from '../../cluster.
 import { accounts, courtOrders, money, strictControls } from './accounts.js';
 import { carryOver, documents, surrenders } from './compliance.js';
 import { BANK, EXCHANGE, OFFICER, PROVINCE, completed, json, mustHaveChoices, skipped } from './driver.js';
+import { emissions } from './emissions.js';
 import { locks, pledges, repos } from './financing.js';
+import { intensity, undertakings } from './green-finance.js';
 import { settlement } from './settlement.js';
+import { complianceFiles } from './year.js';
 
 /** These tests have a cluster of their own, because they settle its only open day. */
 export function operations() {
@@ -26,8 +29,12 @@ export function operations() {
   it('opens and returns repos', repos);
   it('locks allowances for a clearing house', locks);
   it('records emissions and surrenders', surrenders);
+  it('submits compliance files, and saves reports', complianceFiles);
+  it('declares emissions, and sets a factor', emissions);
   it('carries allowances over', carryOver);
   it('issues and verifies documents', documents);
+  it('certifies an intensity and a measure', intensity);
+  it('makes and ends undertakings to pledge', undertakings);
   it('settles a difficult day, and enforces a pledge', settlement);
   it('books money under strict controls', strictControls);
 
