@@ -1,0 +1,80 @@
+//! Bytes of the events 219 to 226 and the records 90 to 93, field by field.
+
+use registry_ledger::journal::Event;
+use registry_ledger::{Command, calendar};
+
+use super::{
+    ACTIVE, BORROWER, CLAIM, DEFAULTED, INSURER, end_undertaking, insured, market, name_insurer,
+    remove_insurer, take_over, terms, undertake,
+};
+use crate::compliance::{FUND, allocate};
+use crate::holder::{EMPTY, OFFICER, ok_as, pay};
+use crate::pledge::{DAY_MS, PLEDGEE, PLEDGOR};
+use crate::rules_v9_golden::{CEA, FIRST, assert_record, has_record, signed, text};
+use crate::world::{World, hex};
+
+const SALT_BYTES: usize = 16;
+
+/// Encodes a number without a sign, seven bits in each byte.
+fn unsigned(number: u64) -> String {
+    match number {
+        ..128 => format!("{number:02x}"),
+        _ => format!("{:02x}{}", number % 128 + 128, unsigned(number / 128)),
+    }
+}
+
+/// Compares one of a command's events, from its kind to the end of its postings.
+#[track_caller]
+fn assert_event(world: &mut World, (actor, command): (&str, Command), index: usize, golden: &str) {
+    world.ledger.seal();
+    world.ledger.take_events();
+    ok_as(world, actor, command);
+    let bytes = &world.ledger.take_events()[index].bytes;
+    let found = hex(&bytes[..bytes.len() - SALT_BYTES]);
+    assert_eq!(found.split_once(&text(actor)).unwrap().1, golden.replace(' ', ""));
+    assert_eq!(Event::from_bytes(bytes).unwrap().to_bytes(), *bytes);
+    assert!((0..bytes.len()).all(|end| Event::from_bytes(&bytes[..end]).is_err()));
+}
+
+#[test]
+fn undertakings_are_golden() {
+    let world = &mut market();
+    let (id, now) = (world.ledger.next_event(), world.now.0.cast_unsigned());
+    let (number, key) = (unsigned(id), format!("5a 00000006 {id:016x}"));
+    let loan = [text("贷款 7"), signed(2_000_000), signed(2_400_000)].concat();
+    let (shares, cure) = ([5_000, 9_000, 7_500].map(unsigned).concat(), signed(3 * DAY_MS));
+    let stored = format!("66 {CEA} d00f {loan} {:08x} {shares} {cure}", 20_220_630);
+    assert_event(world, (BORROWER, undertake(EMPTY, terms())), 0, &format!("db 06 {stored} 00"));
+    let end = calendar::beijing_midnight(terms().maturity).0.cast_unsigned();
+    assert_record(world, &key, &format!("{stored} {} 00", unsigned(end)));
+
+    world.ok(allocate(EMPTY, 999));
+    assert_record(world, &key, &format!("{stored} {} 1e", unsigned(now)));
+    assert_record(world, &format!("5b {now:016x} {id:016x}"), "06");
+    let postponed = format!("de {number} 06 {} 00", text("INSUFFICIENT_HOLDING"));
+    assert_event(world, (OFFICER, Command::ExpireDue), 0, &postponed);
+
+    let ended = format!("dc {number} 06 66 00");
+    assert_event(&mut world.clone(), (PLEDGEE, end_undertaking(EMPTY, id)), 0, &ended);
+    world.ok(allocate(EMPTY, 1));
+    assert_event(world, (OFFICER, Command::ExpireDue), 0, &format!("dd {number} 06 66 03 00"));
+    assert!(!has_record(world, 90) && !has_record(world, 91));
+}
+
+#[test]
+fn insurers_are_golden() {
+    let (world, policy) = (&mut market(), text("P-1"));
+    let named = format!("df 01 01 66 05 {policy} 00");
+    assert_event(world, (PLEDGOR, name_insurer(ACTIVE, FUND)), 0, &named);
+    assert_record(world, &format!("5c {FIRST}"), "05");
+    assert_record(world, &format!("5d 00000005 {FIRST}"), &format!("{policy} 00"));
+    assert_event(world, (PLEDGEE, remove_insurer(ACTIVE)), 0, "e0 01 01 66 05 00");
+    assert!(!has_record(world, 92) && !has_record(world, 93));
+
+    let (world, more, less) = (&mut insured(), signed(CLAIM), signed(-CLAIM));
+    let paid = format!("e1 02 01 66 05 {more} 02 03 05 66 01 {less} 04 66 07 {more}");
+    assert_event(world, (INSURER, take_over(FUND, DEFAULTED, CLAIM)), 0, &paid);
+    assert_record(world, "5d 00000005 0000000000000002", &format!("{policy} 01 {more}"));
+    let forwarded = "e2 02 01 66 05 0e 02 04 66 07 0d 03 05 66 01 0e";
+    assert_event(world, (PLEDGOR, pay(2, 4, 7)), 1, forwarded);
+}
