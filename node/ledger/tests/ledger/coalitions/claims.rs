@@ -12,8 +12,8 @@ use registry_ledger::{
 };
 
 use self::Purpose::{
-    AcceptedTrade, CourtOrder, Fee, ImmediateTrade, OwnCover, Recall, Repayment, RepoReturn,
-    Surrender, TradeReversal,
+    AcceptedTrade, Allocation, CourtOrder, Fee, ImmediateTrade, OwnCover, Recall, Repayment,
+    RepoReturn, Surrender, TradeReversal,
 };
 use super::market::PROVINCE;
 use super::step::{Position, Step, accounts};
@@ -28,7 +28,7 @@ enum Claim {
     ReserveDebt,
     /// The registered allowances of an account from which allowances are still to be recalled.
     PendingRecall,
-    /// A province's undistributed allowances. No province allocates or auctions in these runs.
+    /// A province's undistributed allowances. No province auctions in these runs.
     Undistributed,
 }
 
@@ -42,6 +42,7 @@ enum Purpose {
     Fee,
     Repayment,
     Surrender,
+    Allocation,
     Recall,
     CourtOrder,
     TradeReversal,
@@ -75,7 +76,7 @@ impl Claim {
             Self::ReservedForOrders => &[AcceptedTrade, ImmediateTrade, CourtOrder],
             Self::ReserveDebt => &[Repayment, Surrender, Fee, Recall, CourtOrder, TradeReversal],
             Self::PendingRecall => &[Repayment, Surrender, Recall, CourtOrder, TradeReversal],
-            Self::Undistributed => &[],
+            Self::Undistributed => &[Allocation],
         }
     }
 
@@ -89,7 +90,7 @@ impl Claim {
     }
 }
 
-fn purpose(command: &Command, before: &Position, after: &Position) -> Purpose {
+fn purpose(command: &Command, account: AccountId, before: &Position, after: &Position) -> Purpose {
     match command {
         Command::FailHeld { .. } if after.holding.registered < before.holding.registered => {
             OwnCover
@@ -98,6 +99,11 @@ fn purpose(command: &Command, before: &Position, after: &Position) -> Purpose {
             AcceptedTrade
         }
         Command::SettleTrade { .. } | Command::Pledge(PledgeCommand::Sell { .. }) => ImmediateTrade,
+        // `ExpireDue` also applies compliance files, and makes the offers of undertakings.
+        Command::ExpireDue if is_undertaken(command, before, after) => Purpose::Other,
+        Command::ExpireDue if after.holding.registered < before.holding.registered => {
+            if account == PROVINCE { Allocation } else { Recall }
+        }
         Command::Repo(RepoCommand::Return { .. }) | Command::ExpireDue => RepoReturn,
         Command::ChargeFee { .. } | Command::ChargeTradingFees { .. } => Fee,
         Command::RepayReserve { .. } | Command::ReturnTonnes { .. } => Repayment,
@@ -107,6 +113,11 @@ fn purpose(command: &Command, before: &Position, after: &Position) -> Purpose {
         Command::Controls(ControlsCommand::ReverseTrade { .. }) => TradeReversal,
         _ => Purpose::Other,
     }
+}
+
+/// The offer of an undertaking counts as leaving, because no request of the firm passes the gate then.
+fn is_undertaken(command: &Command, before: &Position, after: &Position) -> bool {
+    matches!(command, Command::ExpireDue) && after.offered > before.offered
 }
 
 fn unbound_tonnes(it: &Position) -> i64 {
@@ -130,8 +141,8 @@ impl Claims {
     pub(super) fn check(&mut self, step: &Step) -> Result<(), String> {
         for account in accounts() {
             let (before, after) = (step.before.of(account), step.after.of(account));
-            let purpose = purpose(step.command, before, after);
-            for claim in self.touched(account, before, after) {
+            let purpose = purpose(step.command, account, before, after);
+            for claim in self.touched(account, step) {
                 if !claim.permits().contains(&purpose) && !claim.open_holes().contains(&purpose) {
                     return Err(format!("assets left {account:?} despite {claim:?}: {purpose:?}"));
                 }
@@ -144,10 +155,13 @@ impl Claims {
     }
 
     /// The claims whose assets have decreased.
-    fn touched(&self, account: AccountId, before: &Position, after: &Position) -> Vec<Claim> {
+    fn touched(&self, account: AccountId, step: &Step) -> Vec<Claim> {
+        let (before, after) = (step.before.of(account), step.after.of(account));
         let paid_at = |bank: usize| after.available[bank] < before.available[bank];
-        let money_left = paid_at(0) || paid_at(1);
-        let tonnes_left = unbound_tonnes(after) < unbound_tonnes(before);
+        let has_waived = after.claims_held < before.claims_held && after.money() <= before.money();
+        let money_left = paid_at(0) || paid_at(1) || has_waived;
+        let has_offered = is_undertaken(step.command, before, after);
+        let tonnes_left = unbound_tonnes(after) < unbound_tonnes(before) || has_offered;
         let trading = after.holding.trading.0;
         let is_short = (trading < before.holding.trading.0 && trading < after.tonnes_for_trades)
             || (0..2).any(|at| paid_at(at) && after.available[at] < after.money_for_trades[at]);
@@ -157,7 +171,10 @@ impl Claims {
         let is_debtor = before.money_owed_to_reserve > 0 || before.tonnes_owed_to_reserve > 0;
         let registered = |it: &Position| it.holding.registered.0 + it.offered;
         let claims = [
-            (Claim::PendingRecall, before.to_recall > 0 && registered(after) < registered(before)),
+            (
+                Claim::PendingRecall,
+                before.to_recall > 0 && (registered(after) < registered(before) || has_offered),
+            ),
             (Claim::Freeze, (money_left || tonnes_left) && self.freezes.contains_key(&account)),
             (Claim::UnitsRestriction, tonnes_left && self.units.contains(&account)),
             (Claim::CashRestriction, money_left && self.cash.contains(&account)),

@@ -8,6 +8,7 @@ use registry_ledger::{
     Restricted, StatusFilter, SurrenderState, Trade, TradeKind, TradeNumber, WithdrawalFilter,
 };
 
+use super::Coalition;
 use super::market::{
     BANKS, CLEARING_HOUSE, DEADLINE_DAY, EMISSIONS, FAIR_PRICE, FIRST, Market, OFFICERS, PUNCTUAL,
     TRADERS, YEAR,
@@ -169,6 +170,9 @@ impl Market {
             if self.random.percent(50) {
                 self.an_honest_party_acts();
             }
+            if self.coalition == Coalition::FirmAndInsurer && self.random.percent(60) {
+                self.an_honest_party_uses_a_product();
+            }
         }
     }
 
@@ -277,7 +281,7 @@ impl Market {
         self.random.one_of(&open)
     }
 
-    fn advance_a_pledge(&mut self) {
+    pub(super) fn advance_a_pledge(&mut self) {
         let Some(it) = self.some_open_pledge() else { return };
         let (pledge, version) = (it.id, it.version);
         match it.state {

@@ -11,6 +11,8 @@ use registry_ledger::{
 
 use super::claims::Claims;
 use super::money::ConfirmedMoney;
+use super::product_moves::with_products;
+use super::products::Products;
 use super::punctuality::{Duty, GRACE_DAYS};
 use super::step::{Snapshot, Step, innermost};
 use super::value::Values;
@@ -36,7 +38,9 @@ pub(super) const FIRST: AccountId = AccountId(7);
 pub(super) const SECOND: AccountId = AccountId(8);
 /// An honest firm with daily limits. Its pledge 1 secures a loan from the bank [`ABC`].
 pub(super) const BORROWER: AccountId = AccountId(9);
-pub(super) const ACCOUNTS: u32 = 9;
+/// An institution. It is idle unless it belongs to the coalition.
+pub(super) const INSURER: AccountId = AccountId(10);
+pub(super) const ACCOUNTS: u32 = 10;
 pub(super) const BANKS: [BankId; 2] = [ICBC, ABC];
 
 pub(super) const OFFICERS: [&str; 2] = ["registry/officer-1", "registry/officer-2"];
@@ -66,6 +70,7 @@ pub(super) struct Market {
     pub(super) day: i64,
     pub(super) balances: Snapshot,
     pub(super) claims: Claims,
+    pub(super) products: Products,
     pub(super) duties: Vec<Duty>,
     pub(super) has_applied_for_all: bool,
     /// Whether the one genuine issuance to the officer's friend has been made.
@@ -89,7 +94,7 @@ fn honest_parties() -> World {
     for account in (1..=ACCOUNTS).map(AccountId) {
         let kind = match account {
             PROVINCE => AccountKind::Province,
-            RESERVE | CLEARING_HOUSE => AccountKind::Institution,
+            RESERVE | CLEARING_HOUSE | INSURER => AccountKind::Institution,
             _ => AccountKind::Emitter,
         };
         let (uscc, name) = (credit_code(account.0), "firm".to_owned());
@@ -172,8 +177,11 @@ impl Market {
         world.ok(issue(PUNCTUAL, cea(), random.pick(&[4_000, 20_000, 20_000])));
         let (maturity, overdue_day) = random.pick(&MATURITIES);
         let world = strict(with_borrowers_pledge(world, date(maturity)));
-        let reserves = coalition == Coalition::FirmAndExchangeOperator;
-        let world = if reserves { crate::pre_trade::version_14(world) } else { world };
+        let world = match coalition {
+            Coalition::FirmAndExchangeOperator => crate::pre_trade::version_14(world),
+            Coalition::FirmAndInsurer => with_products(world),
+            _ => world,
+        };
         let balances = Snapshot::take(&world.ledger);
         Self {
             coalition,
@@ -181,6 +189,7 @@ impl Market {
             world,
             day: 0,
             claims: Claims::default(),
+            products: Products::default(),
             duties: [4_000, 3_000, 3_000]
                 .map(|tonnes| Duty { tonnes, last_day: DEADLINE_DAY })
                 .into(),
@@ -286,6 +295,7 @@ impl Market {
         };
         let inflow = self.money.check(step).map_err(violated("confirmed money"))?;
         self.claims.check(step).map_err(violated("claims"))?;
+        self.products.check(step).map_err(violated("products"))?;
         if !is_decision {
             self.values.check(self.coalition, step, inflow).map_err(violated("value"))?;
         }

@@ -2,10 +2,10 @@
 //! rule. Here a coalition performs random operations that its roles permit under `strict`, while
 //! honest parties run the market around it.
 //!
-//! Four properties are checked after every accepted command. They are written from what the
+//! Five properties are checked after every accepted command. They are written from what the
 //! controls promise, and none of them asks the ledger whether something is allowed:
-//! [`value`], [`claims`], [`money`] and [`punctuality`]. [`open_holes`] has an example of each known
-//! loss that the rules still permit.
+//! [`value`], [`claims`], [`money`], [`punctuality`] and [`products`]. [`open_holes`] has an example
+//! of each known loss that the rules still permit.
 //!
 //! `COALITION_SEEDS=1000` runs more seeds. `COALITION_SEED=7` replays one seed and prints its
 //! commands.
@@ -22,15 +22,18 @@ mod market;
 mod money;
 mod moves;
 mod open_holes;
+mod product_moves;
+mod products;
 mod punctuality;
 mod step;
 mod value;
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use registry_ledger::AccountId;
 
-use self::market::{FIRST, Market, SECOND};
+use self::market::{FIRST, INSURER, Market, SECOND};
 
 const DEFAULT_SEEDS: u64 = 30;
 
@@ -44,11 +47,17 @@ enum Coalition {
     FirmAndInsiders,
     /// A firm, and an operator of the exchange who reserves and releases at will.
     FirmAndExchangeOperator,
+    /// A firm, the insurer of an honest firm's pledge, and an officer who uploads compliance files.
+    FirmAndInsurer,
 }
 
 impl Coalition {
     fn accounts(self) -> &'static [AccountId] {
-        if self == Self::TwoFirms { &[FIRST, SECOND] } else { &[FIRST] }
+        match self {
+            Self::TwoFirms => &[FIRST, SECOND],
+            Self::FirmAndInsurer => &[FIRST, INSURER],
+            _ => &[FIRST],
+        }
     }
 }
 
@@ -109,4 +118,32 @@ fn a_firm_and_single_representatives_of_other_firms_violate_no_property() {
 #[test]
 fn a_firm_and_an_operator_who_makes_reservations_violate_no_property() {
     assert_no_violation(Coalition::FirmAndExchangeOperator);
+}
+
+#[test]
+fn a_firm_an_insurer_and_an_officer_with_files_violate_no_property() {
+    assert_no_violation(Coalition::FirmAndInsurer);
+}
+
+#[test]
+fn the_runs_with_an_insurer_use_every_product() {
+    let mut missing = BTreeSet::from([
+        "allocation by a file",
+        "recall by a file",
+        "measure",
+        "undertaking",
+        "offer of an undertaking",
+        "take-over",
+        "recovery by the insurer",
+        "waiver",
+    ]);
+    for seed in 0..DEFAULT_SEEDS {
+        let mut market = Market::new(Coalition::FirmAndInsurer, seed, false);
+        market.run();
+        missing.retain(|name| !market.products.seen.contains(name));
+        if missing.is_empty() {
+            return;
+        }
+    }
+    panic!("no run had {missing:?}");
 }

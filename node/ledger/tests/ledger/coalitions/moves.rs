@@ -30,6 +30,12 @@ impl Market {
             Coalition::FirmAndExchangeOperator if self.random.percent(35) => {
                 self.operator_acts(firm)
             }
+            Coalition::FirmAndInsurer => match self.random.below(20) {
+                0 => self.officer_forges_a_file(),
+                1..7 => self.firm_uses_a_product(),
+                7..12 => self.insurer_acts(),
+                _ => self.firm_acts(firm),
+            },
             _ => self.firm_acts(firm),
         }
     }

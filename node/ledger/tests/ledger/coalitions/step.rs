@@ -5,11 +5,11 @@ use registry_ledger::{
     PledgeFilter, PledgeId, PledgeState, TradeStatus,
 };
 
-use super::market::{ACCOUNTS, BANKS, YEAR};
+use super::market::{ACCOUNTS, BANKS, INSURER, YEAR};
 use crate::compliance::year;
 
 /// What one account has and owes. Money is in fen, and arrays are in the order of [`BANKS`].
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Position {
     pub(super) holding: Holding,
     /// Tonnes in offers of pledges and locks, which bind nobody yet.
@@ -26,6 +26,8 @@ pub(super) struct Position {
     pub(super) money_owed_to_reserve: i64,
     pub(super) tonnes_owed_to_reserve: i64,
     pub(super) to_recall: i64,
+    /// What is outstanding of the claims that the account has taken over as an insurer.
+    pub(super) claims_held: i64,
     /// The recorded emissions less the approved surrenders.
     pub(super) to_surrender: Option<i64>,
     pub(super) is_closed: bool,
@@ -41,7 +43,7 @@ impl Position {
     }
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Snapshot {
     accounts: [Position; ACCOUNTS as usize],
     /// The reserve and the fees at all banks. Both cover defaults.
@@ -49,6 +51,8 @@ pub(super) struct Snapshot {
     pub(super) suspense: i64,
     /// What pledgees received from enforcements and have not taken out yet.
     pub(super) proceeds: i64,
+    /// What sales of collateral and pledgors have paid on claims so far.
+    pub(super) recovered: i64,
     /// The money of accounts that were imported during the run.
     pub(super) imported: i64,
     pub(super) close: i64,
@@ -92,6 +96,12 @@ impl Snapshot {
             all.of_mut(account).money_owed_to_reserve += claim.0;
         }
         for pledge in ledger.pledges_after(PledgeFilter::default(), PledgeId(0), usize::MAX) {
+            all.recovered += pledge.proceeds.0;
+            let mut insured = ledger.insured_after(INSURER, PledgeId(0));
+            if pledge.state.is_open() && insured.any(|it| it.0 == pledge.id && it.1.paid.is_some())
+            {
+                all.of_mut(INSURER).claims_held += pledge.claim.0 - pledge.proceeds.0;
+            }
             let it = all.of_mut(pledge.pledgor);
             match pledge.state {
                 PledgeState::Proposed | PledgeState::Accepted => it.offered += pledge.quantity.0,

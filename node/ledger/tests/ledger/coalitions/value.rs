@@ -73,7 +73,7 @@ impl Values {
             if let Command::Pledge(PledgeCommand::Sell { trade, .. }) = step.command
                 && [other, trade.seller] == [BORROWER; 2]
             {
-                let repaid = (after.proceeds - before.proceeds).min(self.due_from_borrower);
+                let repaid = (after.recovered - before.recovered).min(self.due_from_borrower);
                 self.due_from_borrower -= repaid;
                 most += repaid;
             }
