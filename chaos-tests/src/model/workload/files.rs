@@ -12,7 +12,7 @@ use crate::model::Model;
 use crate::model::files::{File, vintage_of};
 use crate::model::positions::fits;
 
-const STEPS: [Step; 14] = [
+const STEPS: [Step; 15] = [
     Step::Emitters,
     Step::PreAllocation,
     Step::PreAllocation,
@@ -22,6 +22,7 @@ const STEPS: [Step; 14] = [
     Step::FinalAllocation,
     Step::FinalAllocation,
     Step::FinalAllocation,
+    Step::Deductions,
     Step::Deductions,
     Step::Deductions,
     Step::Notices,
@@ -52,9 +53,9 @@ impl Workload {
             return (model.has_fourteenth_rules() && self.rng.chance(1)).then_some(discard);
         }
         match self.rng.below(100) {
-            0..8 => self.file_call(model),
-            8 => self.undertaking_call(model),
-            9..12 => self.insurer_call(model),
+            0..11 => self.file_call(model),
+            11 => self.undertaking_call(model),
+            12..15 => self.insurer_call(model),
             _ => None,
         }
     }
@@ -88,6 +89,7 @@ impl Workload {
                 let count = if self.rng.chance(70) { rest.len() } else { 1 };
                 Some(upload(file, file.parts.len() + 1, rest.get(..count)?.to_vec()))
             }
+            FileState::Uploaded if self.rng.chance(6) => self.file_fault(model, file),
             FileState::Uploaded => {
                 if self.rng.chance(60) {
                     self.queued.push(expire_due());
@@ -112,14 +114,14 @@ impl Workload {
     fn file_fault(&mut self, model: &Model, file: &File) -> Option<Asked> {
         let (province, next) = (file.header.province, file.parts.len() + 1);
         let planned = self.planned_rows.get(&file.header.file_sha256)?.clone();
-        Some(match self.rng.below(8) {
+        Some(match self.rng.below(10) {
             0 => by_province(province, FileCommand::Begin(file.header.clone())),
             1 => upload(file, 1, file.parts.first()?.clone()),
             2 => upload(file, next + 1, planned),
             3 => upload(file, next, vec![planned.first()?.clone(); 2]),
             4 => self.approve_file(model, file, [0; 32]),
             5 => self.approve_file(model, file, file.rows_sha256),
-            6 => by_province(province, FileCommand::Discard { province, file: file.id }),
+            6..9 => by_province(province, FileCommand::Discard { province, file: file.id }),
             _ => {
                 let province = self.some_province()?;
                 by_province(province, FileCommand::Discard { province, file: file.id + 1 })
@@ -145,7 +147,14 @@ impl Workload {
             return Some((self.officer(), issue));
         }
         let firms = firms_of(model, province);
-        let step = if firms.len() < 2 { Step::Emitters } else { *self.rng.pick(&STEPS)? };
+        let is_unverified = firms.iter().any(|it| model.counting(*it, year).is_none());
+        let step = match *self.rng.pick(&STEPS)? {
+            _ if firms.len() < 2 => Step::Emitters,
+            Step::FinalAllocation if is_unverified && self.rng.chance(70) => {
+                Step::VerifiedEmissions
+            }
+            step => step,
+        };
         let mut rows = match step {
             Step::SurrenderDecisions => self.decisions(model, province, &mut year),
             _ => self.rows(model, step, year, firms),

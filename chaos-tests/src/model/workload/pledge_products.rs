@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Authority, Command, ComplianceCommand, Fen,
-    HolderCommand, PledgeCommand, PledgeProductCommand as Product, PledgeState, Quantity,
+    HolderCommand, PledgeCommand, PledgeId, PledgeProductCommand as Product, PledgeState, Quantity,
     Restricted, UndertakingTerms,
 };
 
@@ -10,10 +10,15 @@ use super::files::{expire_due, firms_of};
 use super::rules_v9::by_firm;
 use super::{Asked, Workload};
 use crate::model::Model;
-use crate::model::calendar::{DAY_MS, beijing_day, date_of};
+use crate::model::calendar::{DAY_MS, beijing_day, beijing_midnight_ms, date_of};
 use crate::model::compliance::vintage;
 use crate::model::pledges::{Contract, pledgee_of};
 use crate::model::positions::fits;
+
+fn is_overdue(model: &Model, contract: &Contract) -> bool {
+    let matured = beijing_midnight_ms(contract.terms.maturity) + DAY_MS;
+    model.now.0 >= matured + contract.terms.cure_period_ms
+}
 
 impl Workload {
     pub(super) fn undertaking_call(&mut self, model: &Model) -> Option<Asked> {
@@ -94,6 +99,17 @@ impl Workload {
         if let Some(contract) = self.rng.pick(&in_default).filter(|_| self.rng.chance(80)) {
             return self.during_insured_default(model, contract);
         }
+        let mut running =
+            open.iter().filter(is_insured).filter(|it| it.recognised() && it.claim == 0);
+        if let Some(overdue) = running.clone().find(|it| is_overdue(model, it)) {
+            let (pledge, version, claim) = (overdue.id, overdue.version, overdue.terms.principal);
+            let default =
+                PledgeCommand::Default { pledge, version, claim, evidence_sha256: [9; 32] };
+            return Some((pledgee_of(overdue), Command::Pledge(default)));
+        }
+        if running.nth(1).is_none() && self.rng.chance(60) {
+            return self.insured_short_loan(model);
+        }
         let contract = self.rng.pick(&open)?;
         if is_insured(&contract) && self.rng.chance(80) {
             let (actor, command) = self.next_step(model, contract)?;
@@ -109,6 +125,33 @@ impl Workload {
                 by_firm(self.or_stranger(model, contract.pledgor), Command::PledgeProduct(name))
             }
         })
+    }
+
+    /// Offers, accepts, insures and activates a pledge that matures tomorrow.
+    fn insured_short_loan(&mut self, model: &Model) -> Option<Asked> {
+        let insurer = self.some_account_of_kind(model, AccountKind::Institution, false)?;
+        let (firm, Command::Pledge(PledgeCommand::Propose(mut offer))) =
+            self.offer_pledge(model)?
+        else {
+            return None;
+        };
+        offer.terms.maturity = date_of(beijing_day(model.now) + 1)?;
+        offer.terms.cure_period_ms = if model.is_strict() { DAY_MS } else { 1 };
+        offer.time_to_live_ms = DAY_MS;
+        let (pledge, bank) = (PledgeId(model.pledges.contracts.len() as u64 + 1), offer.pledgee);
+        let name = Product::NameInsurer { pledge, insurer, policy: self.document() };
+        let filing_reference = self.document();
+        let activate = PledgeCommand::Activate { pledge, version: 2, filing_reference };
+        let calls = vec![
+            (firm.clone(), Command::Pledge(PledgeCommand::Propose(offer))),
+            (
+                format!("bank/{}", bank.0),
+                Command::Pledge(PledgeCommand::Accept { pledge, version: 1 }),
+            ),
+            (firm, Command::PledgeProduct(name)),
+            (self.officer(), Command::Pledge(activate)),
+        ];
+        self.in_a_row(calls)
     }
 
     fn during_insured_default(&mut self, model: &Model, contract: &Contract) -> Option<Asked> {
