@@ -48,6 +48,12 @@ impl ProofClient {
         certify_surrender(proto::CertifySurrenderRequest) -> proto::CertifyReply;
         /// Records an account's statement for a period as a provable event.
         certify_statement(proto::CertifyStatementRequest) -> proto::CertifyReply;
+        /// Records a firm's emission intensity in a period as a provable event. A bank needs the
+        /// firm's intensity consent.
+        certify_intensity(proto::CertifyIntensityRequest) -> proto::CertifyReply;
+        /// Records the verified change in intensity since a reduction measure as a provable event.
+        /// A bank needs the firm's intensity consent.
+        certify_measure(proto::CertifyMeasureRequest) -> proto::CertifyReply;
     }
     read_calls! { ProofServiceClient at Leader:
         /// Returns an event's proof certificate, which proves that the latest log checkpoint

@@ -42,6 +42,11 @@ pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
              resume from that number"
                 .to_owned()
         }
+        ClientError::Rejected(rejected)
+            if rejected.reason == "FIGURES_DIFFER" && rejected.field.ends_with("amount_yuan") =>
+        {
+            "nothing was paid; check the outstanding claim with `insurer pledges`".to_owned()
+        }
         ClientError::Rejected(rejected) => {
             // Only a rejection that went through the Raft log has a log index. The ledger remembers
             // such a rejection, and returns it for every retry with the same request id.
@@ -187,6 +192,13 @@ pub(crate) fn for_reason(
         "FUTURE_DAY" | "DAY_ORDER" => {
             "settlement days must be opened in order, and not before their date"
         }
+        "TOO_MANY_FILES" => "list the files with `year list`, and remove one with `year discard`",
+        "UNKNOWN_FILE" => "look up the file's number with `year list`",
+        "FILE_STATE" => "check the file's state with `year show`",
+        "ROWS_REFUSED" => {
+            "list the refused rows with `year show`, and remove their causes before the approval"
+        }
+        "DEDUCTION_REMAINS" => "allocate with `year submit`, which withholds the deduction",
         "UNKNOWN_DAY" if asked.task == Task::Prices => {
             "there is no settlement day on that date; `price list` shows the days that have a \
              price"
@@ -331,6 +343,15 @@ pub(crate) fn for_reason(
             "list the pending applications: `carry-over applications`"
         }
         "FIGURES_DIFFER" => "compare the figures with `carry-over limit`, and propose again",
+        "NO_CONSENT" => {
+            "ask the firm for its consent: `consent give` for its obligations, or \
+             `intensity-consent give` for certificates of intensity and of measures"
+        }
+        "UNKNOWN_MEASURE" => "the firm finds the measure's number with `measure list`",
+        "UNKNOWN_UNDERTAKING" => {
+            "list the open undertakings with `undertaking list`; this undertaking may have ended \
+             or become an offer"
+        }
         "UNKNOWN_LOCK" | "LOCK_STATE" => "check the state of the locks: `lock list`",
         "RESERVED_FOR_ORDERS" | "NOT_RESERVED" => "see what is reserved: `pre-trade show`",
         "RESERVE_OWED" => {

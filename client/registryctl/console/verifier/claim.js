@@ -1,6 +1,7 @@
 // Decodes the event of a proof certificate into the facts that src/commands/proof/claim.rs shows, under the same keys.
 // An event is interpreted by its kind alone, because other events contain text that users wrote.
 import { equalBytes, fingerprint } from './crypto.js';
+import { intensity, measure } from './intensity.js';
 import { fewestWitnesses, parsePolicy } from './policy.js';
 import { Reader, ensure } from './reader.js';
 import { Refusal, unlessRefused } from './refusal.js';
@@ -86,7 +87,10 @@ function policySet(from) {
 }
 
 /** @type {Record<number, ((from: Reader) => Claim) | undefined>} */
-const KINDS = { 150: policySet, 151: pledge, 153: compliance, 154: cancellation, 155: surrender, 156: statement };
+const KINDS = {
+  150: policySet, 151: pledge, 153: compliance, 154: cancellation, 155: surrender, 156: statement,
+  216: (from) => intensity(holder(from), from), 218: (from) => measure(holder(from), from),
+};
 
 /** Reads past one posting, which a certificate does not show. @param {Reader} from */
 function skipPosting(from) {

@@ -31,6 +31,15 @@ export class Reader {
     return code;
   }
 
+  flag() {
+    return this.code([0, 1]) === 1;
+  }
+
+  /** @template T @param {() => T} item reads the value, if it is present */
+  optional(item) {
+    return this.flag() ? item() : undefined;
+  }
+
   short(bits = 64n) {
     let value = 0n;
     for (let shift = 0n; ; shift += 7n) {

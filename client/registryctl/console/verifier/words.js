@@ -76,7 +76,8 @@ function formatNumber(key, number) {
 export function shown(key, value) {
   if (typeof value === 'boolean') return value ? t('yes') : t('no');
   if (typeof value !== 'string') return plain(formatNumber(key, BigInt(value)));
-  if (key !== 'status') return plain(value);
-  const en = value.replace('PLEDGE_STATUS_', '');
+  if (key === 'basis') return value === 'VERIFIED' ? t('verified figures') : t('declared, not verified');
+  if (key !== 'status' && key !== 'class') return plain(value);
+  const en = value.replace(/^(PLEDGE_STATUS|INSTALLATION_CLASS)_/, '');
   return { zh: settings.fields[value] ?? en, en };
 }

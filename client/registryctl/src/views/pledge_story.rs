@@ -115,8 +115,32 @@ fn sentence(what: &What) -> String {
         ),
         What::FreezeExpired(of) => format!("freeze {} expired", of.freeze_id),
         What::FreezeLifted(of) => format!("freeze {} was lifted ({})", of.freeze_id, of.document),
-        _ => unknown(),
+        other => of_insurer(other).unwrap_or_else(unknown),
     }
+}
+
+/// Returns the sentence of an event about the pledge's insurer, or `None` for any other event.
+fn of_insurer(what: &What) -> Option<String> {
+    Some(match what {
+        What::InsurerNamed(of) => {
+            let (insurer, policy) = (of.insurer_account_id, &of.policy);
+            format!("the firm named account {insurer} as the insurer (insurance policy {policy})")
+        }
+        What::InsurerRemoved(of) => {
+            format!("the bank removed account {} as the insurer", of.insurer_account_id)
+        }
+        What::ClaimTakenOver(of) => {
+            let (insurer, yuan) = (of.insurer_account_id, grouped(&of.amount_yuan));
+            format!(
+                "the insurer, account {insurer}, paid the bank {yuan} yuan and took over the claim"
+            )
+        }
+        What::ProceedsForwarded(of) => {
+            let (insurer, yuan) = (of.insurer_account_id, grouped(&of.amount_yuan));
+            format!("these {yuan} yuan were passed on to the insurer, account {insurer}")
+        }
+        _ => return None,
+    })
 }
 
 fn offered(offer: &PledgeProposed) -> String {

@@ -3,13 +3,15 @@
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
+use clap::builder::RangedI64ValueParser;
 use clap::{Args, Subcommand};
 use registry_client::ClientError;
 use registry_client::journal::Event;
 use registry_client::proof::{Certificate, ProofClient};
 use registry_client::proto::{
-    CertifyCancellationRequest, CertifyComplianceRequest, CertifyPledgeRequest, CertifyReply,
-    CertifyStatementRequest, CertifySurrenderRequest, GetProofRequest,
+    CertifyCancellationRequest, CertifyComplianceRequest, CertifyIntensityRequest,
+    CertifyMeasureRequest, CertifyPledgeRequest, CertifyReply, CertifyStatementRequest,
+    CertifySurrenderRequest, GetProofRequest, IntensityPeriod,
 };
 
 use super::claim::Claim;
@@ -22,6 +24,8 @@ use crate::exit::{Alarm, UNAVAILABLE};
 use crate::output::{Page, Record};
 use crate::{later, own};
 
+const INTENSITY_READERS: &[&str] = &["registry", "firm", "bank"];
+
 /// Proof certificates that anybody can verify.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CertificateCommand {
@@ -33,6 +37,24 @@ pub(crate) enum CertificateCommand {
     Surrender(OfSurrender),
     /// Certify an account's balances and movements in a period (registry, firm).
     Statement(OfPeriod),
+    /// Certify a firm's emission intensity in a period (registry, firm, bank).
+    ///
+    /// For each class of installation, the certificate shows the tonnes per unit of output, and
+    /// compares them with the benchmark and with a base year. A bank needs the firm's consent from
+    /// `intensity-consent give`.
+    ///
+    /// Only a whole year can have verified figures. Other periods use the firm's monthly
+    /// declarations, which are not verified. The interest on a loan is a matter between the bank and
+    /// the firm.
+    Intensity(OfIntensity),
+    /// Certify the verified change in intensity since a measure (registry, firm, bank).
+    ///
+    /// The installation must have verified figures for the measure's base year and for --year. A
+    /// bank needs the firm's consent from `intensity-consent give`.
+    ///
+    /// A measure never creates allowances. Its certificate does not prove that the measure caused
+    /// the change in intensity.
+    Measure(OfMeasure),
     /// Have a proof certificate signed again with the current keys.
     ///
     /// The certificate's content and the time that it refers to do not change. Anybody who has the
@@ -109,6 +131,40 @@ pub(crate) struct OfPeriod {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct OfIntensity {
+    /// Year of the emissions, such as 2024.
+    #[arg(long)]
+    year: u32,
+    /// First month of the period, 1 to 12.
+    #[arg(long, value_name = "MONTH", default_value_t = 1, value_parser = month())]
+    first_month: u32,
+    /// Last month of the period (included), 1 to 12.
+    #[arg(long, value_name = "MONTH", default_value_t = 12, value_parser = month())]
+    last_month: u32,
+    /// Earlier year with which the period is compared.
+    #[arg(long, value_name = "YEAR")]
+    base_year: u32,
+    #[command(flatten)]
+    holder: Holder,
+}
+
+fn month() -> RangedI64ValueParser<u32> {
+    clap::value_parser!(u32).range(1..=12)
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OfMeasure {
+    /// Number of the measure, as `measure list` shows it.
+    #[arg(long)]
+    measure: u64,
+    /// Verified year that is compared with the measure's base year.
+    #[arg(long)]
+    year: u32,
+    #[command(flatten)]
+    holder: Holder,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct Renew {
     /// File of the proof certificate.
     file: PathBuf,
@@ -162,6 +218,24 @@ impl CertificateCommand {
                 };
                 of.holder.save(global, certify).await
             }
+            Self::Intensity(of) => {
+                let &OfIntensity { year, first_month, last_month, base_year, .. } = of;
+                let period = Some(IntensityPeriod { year, first_month, last_month, base_year });
+                let certify = async |proofs: &ProofClient, account_id| {
+                    let request = CertifyIntensityRequest { request_id, account_id, period };
+                    proofs.certify_intensity(request).await
+                };
+                of.holder.save_as(global, INTENSITY_READERS, certify).await
+            }
+            Self::Measure(of) => {
+                let (measure_id, year) = (of.measure, of.year);
+                let certify = async |proofs: &ProofClient, account_id| {
+                    let request =
+                        CertifyMeasureRequest { request_id, account_id, measure_id, year };
+                    proofs.certify_measure(request).await
+                };
+                of.holder.save_as(global, INTENSITY_READERS, certify).await
+            }
             Self::Renew(renew) => renew.run(global).await,
         }
     }
@@ -174,11 +248,21 @@ impl Holder {
         global: &Global,
         certify: impl AsyncFnOnce(&ProofClient, u64) -> Result<CertifyReply, ClientError>,
     ) -> Result<Page> {
+        self.save_as(global, later::HOLDERS, certify).await
+    }
+
+    /// Works like [`Self::save`], for a proof certificate that `roles` may request.
+    async fn save_as(
+        &self,
+        global: &Global,
+        roles: &[&str],
+        certify: impl AsyncFnOnce(&ProofClient, u64) -> Result<CertifyReply, ClientError>,
+    ) -> Result<Page> {
         self.files.check()?;
         let account_id = own::account(self.account.as_ref(), global).await?;
         let proofs = client(global)?;
         let written = certify(&proofs, account_id).await;
-        let written = written.map_err(later::call_of(global, later::HOLDERS))?;
+        let written = written.map_err(later::call_of(global, roles))?;
         self.files.save_written(&proofs, written).await
     }
 }

@@ -9,6 +9,7 @@ use registry_client::journal::{Event, Movement, PledgeState, StatementFigures, W
 use registry_client::proto::PledgeStatus;
 use sha2::{Digest as _, Sha256};
 
+use super::intensity;
 use crate::output::{Page, Record};
 use crate::views::pledge;
 
@@ -22,7 +23,7 @@ pub(super) struct Wording {
 }
 
 /// Every wording, under the name by which the offline verifier page selects it.
-pub(super) const WORDINGS: [(&str, Wording); 8] = [
+pub(super) const WORDINGS: [(&str, Wording); 11] = [
     ("pledge", PLEDGE),
     ("pledge_not_in_force", PLEDGE_NOT_IN_FORCE),
     ("compliance", COMPLIANCE),
@@ -30,6 +31,9 @@ pub(super) const WORDINGS: [(&str, Wording); 8] = [
     ("cancellation", CANCELLATION),
     ("surrender", SURRENDER),
     ("statement", STATEMENT),
+    ("verified_intensity", intensity::VERIFIED_INTENSITY),
+    ("declared_intensity", intensity::DECLARED_INTENSITY),
+    ("measure", intensity::MEASURE),
     ("policy", POLICY),
 ];
 
@@ -109,7 +113,7 @@ const POLICY: Wording = Wording {
 };
 
 impl Wording {
-    fn claim(&self, record: Record, lists: Vec<(&'static str, Vec<Record>)>) -> Claim {
+    pub(super) fn claim(&self, record: Record, lists: Vec<(&'static str, Vec<Record>)>) -> Claim {
         Claim { title: self.title, record, lists, limits: self.limits.to_vec() }
     }
 }
@@ -135,6 +139,8 @@ impl Claim {
             What::StatementCertified { account, uscc, name, figures } => {
                 Some(of_period(holder(*account, uscc, name), figures))
             }
+            What::IntensityCertified { .. } => intensity::of_intensity(&event.what),
+            What::MeasureCertified { .. } => intensity::of_measure(&event.what),
             What::PolicySet { policy } => {
                 let record = Record::default().with("policy_sha256", hex(&Sha256::digest(policy)));
                 Some(POLICY.claim(record, Vec::new()))
@@ -177,7 +183,7 @@ fn place(event: &Event, origin: &str) -> Record {
         .with("log_index", event.log_index)
 }
 
-fn holder(account: u64, uscc: &str, name: &str) -> Record {
+pub(super) fn holder(account: u64, uscc: &str, name: &str) -> Record {
     Record::default().with("name", name).with("uscc", uscc).with("account_id", account)
 }
 

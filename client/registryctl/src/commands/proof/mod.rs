@@ -2,6 +2,7 @@
 
 pub(crate) mod certificate;
 mod claim;
+mod intensity;
 mod key_files;
 pub(crate) mod monitor;
 mod node_signed;

@@ -8,8 +8,8 @@ use std::path::Path;
 
 use data_encoding::{BASE64, HEXLOWER};
 use registry_client::journal::{
-    Date, Event, Instrument, Movement, PledgeParties, PledgeState, PositionPart, Posting,
-    StatementFigures, What,
+    ClassIntensity, Date, Event, Figure, InstallationClass, Instrument, Intensity, IntensityPeriod,
+    Measure, Movement, PledgeParties, PledgeState, PositionPart, Posting, StatementFigures, What,
 };
 use registry_client::proof::merkle::{leaf_hash, root_of};
 use registry_client::proof::{
@@ -216,6 +216,72 @@ fn other_kinds() -> Vec<Vector> {
     kinds.into_iter().map(|(name, what)| vector(name, "", issued(&event(what)))).collect()
 }
 
+fn intensities() -> Vec<Vector> {
+    use InstallationClass::*;
+    let account = 3_768;
+    let (uscc, name) = (|| "91310000MA1K00001X".to_owned(), || "沪江电力有限公司".to_owned());
+    let figure = |millionths| Figure { millionths };
+    let verified = |millionths| Intensity {
+        value: figure(millionths),
+        verified: true,
+        missing_months: 0,
+        flagged_months: 0,
+    };
+    let declared = |value| Intensity {
+        verified: false,
+        missing_months: 2,
+        flagged_months: 1,
+        ..verified(value)
+    };
+    let class = |class, period, base_year, benchmark: Option<i64>| ClassIntensity {
+        class,
+        period,
+        base_year,
+        benchmark: benchmark.map(figure),
+    };
+    let intensity = |last_month, classes| {
+        let period = IntensityPeriod { year: 2026, first_month: 1, last_month, base_year: 2025 };
+        What::IntensityCertified { account, uscc: uscc(), name: name(), period, classes }
+    };
+    let coal = |period, base| class(CoalLarge, period, Some(base), Some(789_400));
+    let every_class = vec![
+        coal(declared(800_000), verified(826_100)),
+        class(CoalSmall, declared(1_999_900), Some(declared(2_000_000)), Some(798_512)),
+        class(CoalUnconventional, declared(2_999_900), Some(verified(3_000_000)), Some(808_010)),
+        class(Gas, declared(0), Some(verified(0)), Some(0)),
+        class(Clinker, declared(815_800), None, None),
+        class(Steelworks, declared(i64::MAX), Some(verified(100)), None),
+        class(Sintering, declared(-500), None, Some(-1)),
+        class(Ironmaking, declared(900_000), None, Some(950_000)),
+        class(Potline, declared(1_601_800), None, Some(1_560_000)),
+    ];
+    let measure = |description: &str, patent: &str, base| What::MeasureCertified {
+        account,
+        uscc: uscc(),
+        name: name(),
+        measure_id: 5_120,
+        measure: Measure {
+            installation: "1号机组".to_owned(),
+            description: description.to_owned(),
+            patent: patent.to_owned(),
+            start: Date::from_number(20_260_301).expect("a date"),
+            base_year: 2025,
+        },
+        year: 2026,
+        base_intensity: figure(base),
+        intensity: figure(800_000),
+    };
+    let kinds = [
+        ("verified intensity", intensity(12, vec![coal(verified(800_000), verified(826_100))])),
+        ("declared base year", intensity(12, vec![coal(verified(800_000), declared(826_100))])),
+        ("no base year", intensity(12, vec![class(Clinker, verified(815_800), None, None)])),
+        ("declared intensities", intensity(6, every_class)),
+        ("measure", measure("汽轮机通流改造", "ZL202410123456.7", 826_100)),
+        ("measure with a hostile description", measure(HOSTILE, "", 0)),
+    ];
+    kinds.into_iter().map(|(name, what)| vector(name, "", issued(&event(what)))).collect()
+}
+
 /// Returns one genuine certificate as email programs and editors save it.
 fn resaved() -> Vec<Vector> {
     let text = issued(&active());
@@ -404,7 +470,7 @@ fn harmless_changes(certificate: &str, policy: &Policy) -> Value {
 #[test]
 fn verify_gives_the_results_that_the_vectors_record() {
     let (registry, (weak, edge_cases)) = (policy("registry"), edge_cases());
-    let ordinary = [pledges(), other_kinds(), resaved(), refused()].concat();
+    let ordinary = [pledges(), other_kinds(), intensities(), resaved(), refused()].concat();
     let mut vectors: Vec<Value> =
         ordinary.iter().map(|it| judged("registry", &registry, it)).collect();
     vectors.extend(edge_cases.iter().map(|it| judged("weak", &weak, it)));

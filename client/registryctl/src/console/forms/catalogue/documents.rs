@@ -16,8 +16,8 @@ const fn output(flag: &'static str, name: &'static str) -> Input {
     input(flag, "").from(Source::Output(name))
 }
 
-const PROOF: Input = output("out", "certificate.tlog-proof");
-const PRINTED: Input = output("html", PRINTABLE);
+pub(super) const PROOF: Input = output("out", "certificate.tlog-proof");
+pub(super) const PRINTED: Input = output("html", PRINTABLE);
 const ISSUES: &str = "The nodes of both cities sign a proof certificate, which you can save and print. The journal records its issue, and no balance changes.";
 
 pub(super) const OPERATIONS: &[Operation] = &[

@@ -7,12 +7,12 @@ use super::input::{
 use super::settlement::{OPEN_DAY, SINGLE_TRADE};
 use super::{BANK, CLEARING_HOUSE, EXCHANGE, FIRM, Input, Lookup, OFFICER, Operation, Unit, form};
 
-const VERIFY: &str = "pledge verify --pledge={pledge}";
+pub(super) const VERIFY: &str = "pledge verify --pledge={pledge}";
 const OPEN_PLEDGES: Lookup = lookup("pledge list --open --page-size=1000", "pledges", "pledge_id")
     .details(&["status", "pledgor_account", "instrument", "quantity_tco2e"]);
 pub(super) const PLEDGE: Input = input("pledge", "Pledge").chosen(OPEN_PLEDGES);
 
-const fn pledge_that_is(states: &'static [&'static str]) -> Input {
+pub(super) const fn pledge_that_is(states: &'static [&'static str]) -> Input {
     PLEDGE.chosen(OPEN_PLEDGES.only("status", states))
 }
 
