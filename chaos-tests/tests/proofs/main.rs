@@ -2,6 +2,7 @@
 //! participants' signatures, and keys that are worth nothing any more or not yet.
 
 mod certificates;
+mod green_finance;
 mod handovers;
 mod hardware_keys;
 mod keys;

@@ -5,6 +5,7 @@ import { INSTRUMENT as instrument, holder } from '../../market.js';
 import { isWorkbook } from './compliance.js';
 import { BANK, DOCUMENT, EVIDENCE, EXCHANGE, OFFICER, PROVINCE, REASON, booked, firm, shows, skipped, steps, today, upload } from './driver.js';
 import { activePledge, pledgeHas } from './financing.js';
+import { claim, insure } from './green-finance.js';
 import { deposit, hasMoney, holds, openFirm } from './firms.js';
 
 const HEADER = '成交编号,交易方式,交易品种,买方账户,卖方账户,买方结算银行,卖方结算银行,成交量（吨）,成交价（元/吨）,成交时间';
@@ -61,6 +62,7 @@ export async function settlement(t) {
   await byTwo(`parameter set trading-fee 1 --from ${date} --document 通知`);
   const price = Math.floor(market.PRICE) - 2;
   const pledge = await activePledge(forms, pledgor, { 'warning-price': price + 1, 'cure-period': '1s' });
+  const insured = await insure(forms, price + 1);
 
   const row = rowsOf(date, price);
   const held = [row(2, seller, late, 10), row(3, seller, poor, 10), row(4, short, buyer, 10)];
@@ -111,4 +113,5 @@ export async function settlement(t) {
   const proceeds = await nextDay(t, forms, { seller, buyer, short, pledgor, pledge, price });
   await alone(firm(pledgor), 'pledge pay', { pledge, amount: 9000 - proceeds }, pledgeHas(pledge, { status: 'RELEASED' }));
   await alone(BANK, 'pledge take-proceeds', { amount: 9000 }, booked('proceeds_taken', { amount_yuan: '9000.00' }));
+  await claim(forms, insured);
 }
