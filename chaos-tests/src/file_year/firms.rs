@@ -2,7 +2,9 @@
 
 use std::ops::Range;
 
-use crate::market::{credit_code, mix};
+use registry_client::sample::uscc;
+
+use crate::market::mix;
 
 /// A generating unit, a line or a process, with its figures for the year.
 #[derive(Clone, Debug)]
@@ -30,6 +32,14 @@ pub struct Firm {
 /// Returns a number in `range` that depends only on `seed` and the range.
 fn draw(seed: u64, range: Range<u64>) -> u64 {
     range.start + mix(seed ^ mix(range.start)) % (range.end - range.start)
+}
+
+/// Returns a credit code with both check characters. It ascends with the number.
+fn credit_code(number: u64) -> String {
+    let organisation = format!("M{number:07}");
+    let inner = uscc::organisation_check_character(&organisation).unwrap_or('0');
+    let body = format!("91420100{organisation}{inner}");
+    format!("{body}{}", uscc::check_character(&body).unwrap_or('0'))
 }
 
 fn generating_unit(name: &'static str, seed: u64) -> Installation {

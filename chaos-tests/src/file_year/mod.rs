@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
+use registry_client::ReadClient;
 use registry_client::proto::{ComplianceFile, FileState, GetFileRequest};
 use serde_json::Value;
 
@@ -29,17 +30,20 @@ pub struct Desk {
     province: u32,
     folder: PathBuf,
     commands: AtomicUsize,
+    /// An officer's client, which watches the progress of files.
+    reads: ReadClient,
 }
 
 impl Desk {
     /// Creates the province's folder. The province must already have a TLS certificate.
     ///
     /// # Errors
-    /// Fails if the folder cannot be created.
+    /// Fails if the folder cannot be created, or the officer's TLS certificate cannot be read.
     pub fn new(cluster: &Cluster, province: u32) -> anyhow::Result<Self> {
         let folder = cluster.plan().work_dir().join(format!("province-{province}"));
         fs::create_dir_all(&folder)?;
-        Ok(Self { province, folder, commands: AtomicUsize::new(0) })
+        let reads = cluster.registry()?.reads().clone();
+        Ok(Self { province, folder, commands: AtomicUsize::new(0), reads })
     }
 
     /// Returns the province's code.
@@ -115,7 +119,7 @@ impl Desk {
             let id = submitted["proposal_id"].to_string();
             cluster.registryctl(OFFICER, ["control", "show", "--proposal", &id]).await?;
             approve(cluster, &submitted).await?;
-            let file = self.applied(cluster, &submitted).await?;
+            let file = self.applied(&submitted).await?;
             ensure!(file.refused_rows == 0, "{} rows of {step} were refused", file.refused_rows);
         }
         Ok(submitted)
@@ -125,27 +129,19 @@ impl Desk {
     ///
     /// # Errors
     /// Fails if the cluster does not return the file.
-    pub async fn file(
-        &self,
-        cluster: &Cluster,
-        submitted: &Value,
-    ) -> anyhow::Result<ComplianceFile> {
+    pub async fn file(&self, submitted: &Value) -> anyhow::Result<ComplianceFile> {
         let file_id = submitted["file_id"].as_u64().context("the result names no file")?;
         let request = GetFileRequest { province: self.province, file_id, consistency: 0 };
-        Ok(cluster.registry()?.reads().get_file(request).await?.file.unwrap_or_default())
+        Ok(self.reads.get_file(request).await?.file.unwrap_or_default())
     }
 
     /// Waits until the file that `submitted` names is applied.
     ///
     /// # Errors
     /// Fails if that takes more than five minutes.
-    pub async fn applied(
-        &self,
-        cluster: &Cluster,
-        submitted: &Value,
-    ) -> anyhow::Result<ComplianceFile> {
+    pub async fn applied(&self, submitted: &Value) -> anyhow::Result<ComplianceFile> {
         eventually("the file is applied", APPLY_TIMEOUT, || async {
-            let file = self.file(cluster, submitted).await?;
+            let file = self.file(submitted).await?;
             ensure!(file.state() == FileState::Applied, "{} parts are applied", file.applied_parts);
             Ok(Some(file))
         })

@@ -152,6 +152,11 @@ impl Page {
         Some(Alarm { text: texts.join("; "), ..first })
     }
 
+    /// Returns whether the top level of the result has a value with this key.
+    pub(crate) fn has_value(&self, key: &str) -> bool {
+        self.records().any(|record| record.get(key).is_some())
+    }
+
     /// Returns whether there is nothing to print, as after a command that streamed its output.
     pub(super) fn is_empty(&self) -> bool {
         self.sections.is_empty() && self.headline.is_none() && self.alarms.is_empty()

@@ -4,6 +4,7 @@ use registry_client::proto::{ComplianceStep, Consistency, FileApproval, FileStat
 use registry_client::{ClientError, ReadClient};
 
 use super::review::{self, Kind, Review};
+use crate::args::{Global, Origin};
 use crate::language::without_separators;
 use crate::words::grouped;
 
@@ -36,9 +37,9 @@ pub(crate) fn does(approval: &FileApproval) -> String {
 pub(crate) async fn effects(
     reads: &ReadClient,
     approval: &FileApproval,
-    consistency: Consistency,
+    global: &Global,
 ) -> Result<Vec<String>, ClientError> {
-    let review = match reviewed(reads, approval, consistency).await? {
+    let review = match reviewed(reads, approval, global.freshness()).await? {
         Ok(review) => review,
         Err(why) => return Ok(vec![why]),
     };
@@ -50,9 +51,10 @@ pub(crate) async fn effects(
         format!("in line {line}, for {name} ({uscc}), {sentence}")
     }));
     let (province, file) = (review.header.province, approval.file_id);
-    sentences.push(format!(
-        "to see every row, run `year show --province {province} --file {file} --out review.xlsx`"
-    ));
+    sentences.push(match global.origin {
+        Origin::CommandLine => format!("to see every row, run `year show --province {province} --file {file} --out review.xlsx`"),
+        _ => "the form for showing a compliance file saves the results of all rows".to_owned(),
+    });
     Ok(sentences)
 }
 

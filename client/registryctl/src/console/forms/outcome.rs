@@ -22,8 +22,9 @@ pub(super) fn after(
     let is_begun = is_applied || task == Task::Deliver || (task.has_several_steps() && !is_only);
     let error = match result {
         _ if !writes.unresolved.is_empty() => return State::Unknown,
-        // A file whose rows need attention was uploaded, but it cannot be approved as it is.
-        Ok(page) if task == Task::File && page.alarm().is_some() => return State::Stopped,
+        Ok(page) if task == Task::File && is_unproposed(page) => {
+            return if is_only { State::Refused } else { State::Stopped };
+        }
         Ok(page) if page.alarm().is_none() || is_applied => return State::Done,
         // An import that ran to its end lists the entries that it left out.
         Ok(_) if task == Task::Import => return State::Done,
@@ -46,6 +47,11 @@ pub(super) fn after(
         }
         _ => not_applied,
     }
+}
+
+/// Returns whether a file's rows need attention, so that it was only uploaded. That books nothing.
+fn is_unproposed(page: &Page) -> bool {
+    page.alarm().is_some() && !page.has_value("proposal_id")
 }
 
 #[cfg(test)]
@@ -87,6 +93,14 @@ mod tests {
     }
 
     #[test]
+    fn a_file_that_was_uploaded_but_not_proposed_is_not_called_done() {
+        let mut uploaded = WriteSummary::default();
+        uploaded.last_applied = Some("a".to_owned());
+        let state = |is_only| after(&Ok(alarmed()), &uploaded, Task::File, is_only);
+        assert_eq!((state(true), state(false)), (State::Refused, State::Stopped));
+    }
+
+    #[test]
     fn only_a_decision_of_the_log_resolves_a_repeated_request() {
         let state = |result| after(&result, &WriteSummary::default(), Task::Write, false);
         assert_eq!(state(rejected("INSUFFICIENT_CASH", true)), State::Refused);
@@ -101,6 +115,8 @@ mod tests {
         assert_eq!(after(&unavailable(), &applied, Task::Write, true), State::Unknown);
         assert_eq!(after(&rejected("OTHER", true), &applied, Task::Write, true), State::Stopped);
         assert_eq!(after(&Ok(alarmed()), &applied, Task::Write, true), State::Done);
+        let proposed = alarmed().one(crate::output::Record::default().with("proposal_id", 7));
+        assert_eq!(after(&Ok(proposed), &applied, Task::File, true), State::Done);
 
         assert_eq!(
             after(&Ok(alarmed()), &WriteSummary::default(), Task::Import, true),

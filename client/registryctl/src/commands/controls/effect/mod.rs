@@ -126,9 +126,7 @@ impl EffectLookup<'_> {
             Command::CarryOverProcessing(order) => self.processing(order).await,
             Command::AuthorityAuction(order) => self.authority_auction(order).await,
             Command::RulesActivation(order) => Ok(changes_for_callers(order.rules_version)),
-            Command::FileApproval(approval) => {
-                checker::effects(&self.reads, approval, self.global.freshness()).await
-            }
+            Command::FileApproval(of) => checker::effects(&self.reads, of, self.global).await,
             Command::OfficerOrder(order) => self.officer_order(order).await,
             Command::Reversal(Reversal { account_id, .. })
             | Command::SecurityTaking(SecurityTaking { account_id, .. })
