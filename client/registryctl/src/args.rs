@@ -311,6 +311,10 @@ pub(crate) enum Command {
     /// Compliance: obligations, applications, help, and entrusted and completed surrenders add up.
     /// Vintages, offsets, pre-allocation and carry-over follow the parameters.
     ///
+    /// Compliance files: two persons approved the uploaded rows, and each part is applied once, with
+    /// exactly the effects of its rows. Declarations are signed, and undertakings and insurers
+    /// follow their terms. The reason for a refused row is not checked.
+    ///
     /// Parameters: no value starts on a day that is already decided. From version 7 of the rules,
     /// every trade respects its day's price limits, size threshold and trading hours.
     ///
