@@ -2,6 +2,7 @@
 //!
 //! `REGISTRY_MODEL_SEED` and `REGISTRY_MODEL_COMMANDS` choose the first seed
 //! and the number of commands; a failure prints the values that repeat it.
+//! `REGISTRY_MODEL_PLANTED` selects the wrong rules whose names contain its value.
 
 use std::collections::BTreeSet;
 
@@ -354,7 +355,8 @@ fn notice(planted: Planted) -> Option<Box<Failure>> {
 #[test]
 fn a_model_with_one_wrong_rule_is_noticed() {
     let mut seeds = BTreeSet::new();
-    for planted in Planted::ALL {
+    let wanted = std::env::var("REGISTRY_MODEL_PLANTED").unwrap_or_default();
+    for planted in Planted::ALL.iter().filter(|it| format!("{it:?}").contains(&wanted)) {
         let Some(failure) = notice(*planted) else { panic!("{planted:?} was not noticed") };
         seeds.insert(failure.seed);
     }

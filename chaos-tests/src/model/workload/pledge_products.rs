@@ -187,11 +187,13 @@ impl Workload {
             _ => {
                 let amount = Fen(due - i64::from(self.rng.chance(8)));
                 let take_over = Product::TakeOverClaim { insurer, pledge, amount };
-                let funding = self.rng.chance(85).then(|| deposit(insurer));
-                funding
-                    .into_iter()
-                    .chain([by_firm(insurer, Command::PledgeProduct(take_over))])
-                    .collect()
+                let mut calls = Vec::from_iter(self.rng.chance(85).then(|| deposit(insurer)));
+                if !has_paid && self.rng.chance(50) {
+                    let too_early = Product::WaiveClaim { insurer, pledge };
+                    calls.push(by_firm(insurer, Command::PledgeProduct(too_early)));
+                }
+                calls.push(by_firm(insurer, Command::PledgeProduct(take_over)));
+                calls
             }
         };
         self.in_a_row(calls)
