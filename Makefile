@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -190,12 +190,16 @@ test-installation: setup ## Installs the packages on six hosts and follows the r
 		node=$$(.ci/released "$(BASE)") && set -- --previous "$${node%/*}" --previous-commit "$(BASE)" &&) \
 		$(MAKE) --no-print-directory build && deploy/installation/run $(BIN) $(SCENARIOS) "$$@"
 
-lint: setup-quick ## Runs the linters and builds the API documentation; any warning is an error
+lint: lint-scripts lint-rust ## Runs the linters and builds the API documentation; any warning is an error
+
+lint-scripts: setup-quick
 	@.ci/same-features
 	@deploy/containers/lint
 	@deploy/ansible/lint
 	@.ci/setup-console
 	@cd $(CONSOLE) && npx eslint . && npx tsc && npx tsc -p tests && node vendor/make.js --check
+
+lint-rust: setup-quick
 	@$(QUICK) cargo clippy --locked --workspace --all-targets -- -D warnings
 	@$(QUICK) RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps --document-private-items --quiet
 

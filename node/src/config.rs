@@ -355,7 +355,7 @@ impl Default for LimitsConfig {
             request_timeout_ms: 10_000,
             concurrent_requests_per_connection: 512,
             calls_per_second_per_caller: 100,
-            query_ms_per_second: 100,
+            query_ms_per_second: 50,
             max_connections: 16_384,
             connections_per_caller: 256,
             open_calls_per_caller: 2_048,

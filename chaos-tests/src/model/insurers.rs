@@ -69,7 +69,7 @@ impl Model {
         if self.insurers.contains_key(&id) {
             return refuse(Reason::InsurerNamed, "pledge_id");
         }
-        check_text(policy, 200, "policy")?;
+        check_text(policy, 200, "insurance_policy")?;
         self.insurers.insert(id, (insurer, Insurance { policy: policy.to_owned(), paid: None }));
         recorded()
     }

@@ -51,7 +51,7 @@ fn month_on_the_wire(month: &MonthFigures) -> proto::MonthFigures {
         emissions: month.activity.emissions.to_string(),
         output: month.activity.output.to_string(),
         heat: month.activity.heat.to_string(),
-        hours: month.activity.hours.to_string(),
+        running_hours: month.activity.hours.to_string(),
         exemption: month.activity.exemption.clone(),
     };
     proto::MonthFigures {

@@ -89,12 +89,12 @@ def activity(
         emissions=str(rounded(tonnes, 2)),
         output=str(rounded(electricity, 3)),
         heat=str(rounded(heat, 2)),
-        hours=str(rounded(hours, 2)),
+        running_hours=str(rounded(hours, 2)),
     )
 
 
 def figures(of: Activity) -> list[Decimal]:
-    return [Decimal(it or 0) for it in (of.emissions, of.output, of.heat, of.hours)]
+    return [Decimal(it or 0) for it in (of.emissions, of.output, of.heat, of.running_hours)]
 
 
 def coal_oxidation(registry: Registry, year: int) -> str:

@@ -213,7 +213,10 @@ impl Task {
 
     /// Returns whether the command makes several writes, so that a failure can leave it half done.
     pub(crate) fn has_several_steps(self) -> bool {
-        matches!(self, Self::Submit | Self::Deliver | Self::Load | Self::SettleDay | Self::Import | Self::File)
+        matches!(
+            self,
+            Self::Submit | Self::Deliver | Self::Load | Self::SettleDay | Self::Import | Self::File
+        )
     }
 
     /// Rejects `--request-id` for commands that would ignore it.

@@ -29,8 +29,9 @@ pub fn replaced_declaration<'d>(
 /// Returns whether two activities have the same figures, however their decimals are written.
 #[must_use]
 pub fn is_same_activity(one: &Activity, other: &Activity) -> bool {
-    let figures =
-        |it: &Activity| [&it.emissions, &it.output, &it.heat, &it.hours].map(|text| decimal(text));
+    let figures = |it: &Activity| {
+        [&it.emissions, &it.output, &it.heat, &it.running_hours].map(|text| decimal(text))
+    };
     one.exemption == other.exemption && figures(one) == figures(other)
 }
 

@@ -135,9 +135,10 @@ impl MonthSums {
             );
             return refuse(why, "check the amounts, the units and the directions");
         }
-        let [emissions, output, heat, hours] =
+        let [emissions, output, heat, running_hours] =
             [tonnes, output, self.heat, self.hours].map(|figure| figure.normalize().to_string());
-        let activity = Activity { emissions, output, heat, hours, exemption: self.exemption };
+        let activity =
+            Activity { emissions, output, heat, running_hours, exemption: self.exemption };
         Ok(ComputedMonth {
             installation: installation.clone(),
             month,

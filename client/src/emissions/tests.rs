@@ -126,9 +126,9 @@ fn a_chinese_file_gives_the_same_months_as_an_english_file() {
         Unit 1,2025/10/1,供热量,4,万吉焦,,\nUnit 1,202510,运行小时数,700,小时,,\nUnit 1,2,发电量,0,度,,\n";
     let months = read_file(english).expect("months");
     assert_eq!(read_file(chinese).expect("months"), months);
-    let [emissions, output, heat, hours, exemption] =
+    let [emissions, output, heat, running_hours, exemption] =
         ["281754", "250000", "40000", "700", "new unit"].map(str::to_owned);
-    assert_eq!(months[1].activity, Activity { emissions, output, heat, hours, exemption });
+    assert_eq!(months[1].activity, Activity { emissions, output, heat, running_hours, exemption });
     assert_eq!(months.iter().map(|it| (it.month, it.line)).collect::<Vec<_>>(), [(2, 6), (10, 2)]);
 }
 
@@ -211,7 +211,7 @@ fn only_the_declaration_in_force_is_repeated_or_replaced() {
     ));
     assert!(!is_same_activity(
         &month.activity,
-        &Activity { hours: "1".to_owned(), ..Default::default() }
+        &Activity { running_hours: "1".to_owned(), ..Default::default() }
     ));
     assert!(!is_same_activity(
         &month.activity,

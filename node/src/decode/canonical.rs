@@ -63,7 +63,7 @@ const FIGURES: [&str; 6] = [
     "registry.v1.Activity.emissions",
     "registry.v1.Activity.output",
     "registry.v1.Activity.heat",
-    "registry.v1.Activity.hours",
+    "registry.v1.Activity.running_hours",
     "registry.v1.Installation.capacity",
     "registry.v1.Factor.value",
 ];

@@ -38,7 +38,7 @@ pub(super) fn activity(message: Option<&proto::Activity>) -> Result<Activity, Re
         emissions: Figure::parse(&message.emissions, "emissions")?,
         output: Figure::parse(&message.output, "output")?,
         heat: Figure::parse(&message.heat, "heat")?,
-        hours: Figure::parse(&message.hours, "hours")?,
+        hours: Figure::parse(&message.running_hours, "running_hours")?,
         exemption: fields::any_line(&message.exemption, "exemption")?,
     })
 }

@@ -37,13 +37,13 @@ pub(crate) fn end_undertaking(message: &proto::EndUndertakingRequest) -> Decoded
 
 pub(crate) fn set_insurer(message: &proto::SetInsurerRequest) -> Decoded {
     let pledge = pledge(message.pledge_id)?;
-    if message.insurer_account_id == 0 && message.policy.is_empty() {
+    if message.insurer_account_id == 0 && message.insurance_policy.is_empty() {
         return Ok(Command::PledgeProduct(PledgeProductCommand::RemoveInsurer { pledge }));
     }
     Ok(Command::PledgeProduct(PledgeProductCommand::NameInsurer {
         pledge,
         insurer: fields::account(message.insurer_account_id, "insurer_account_id")?,
-        policy: fields::line(&message.policy, "policy")?,
+        policy: fields::line(&message.insurance_policy, "insurance_policy")?,
     }))
 }
 

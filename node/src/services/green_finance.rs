@@ -99,7 +99,7 @@ impl GreenFinanceService for GreenFinance {
                 pledge: Some(pledges::pledge(&view.pledge)),
                 value: Some(pledges::value(view)),
             }),
-            policy: insurance.policy,
+            insurance_policy: insurance.policy,
             paid_yuan: insurance.paid.map(|it| it.on_wire()).unwrap_or_default(),
         });
         let pledges = pledges.collect();

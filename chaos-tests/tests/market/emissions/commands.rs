@@ -256,8 +256,9 @@ async fn the_forecast_of_a_whole_year_is_the_recomputed_allocation(scene: &Scene
         ("Kiln", ["815788.76", "1000000", "", ""]),
     ];
     let verified = verified.map(|(name, figures)| {
-        let [emissions, output, heat, hours] = figures.map(str::to_owned);
-        let activity = Some(Activity { emissions, output, heat, hours, exemption: String::new() });
+        let [emissions, output, heat, running_hours] = figures.map(str::to_owned);
+        let activity =
+            Some(Activity { emissions, output, heat, running_hours, exemption: String::new() });
         VerifiedFigures { installation: name.to_owned(), activity }
     });
     let report_sha256 = vec![2; 32].into();

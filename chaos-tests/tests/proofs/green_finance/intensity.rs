@@ -54,7 +54,7 @@ fn activity([emissions, output, heat, hours]: [i64; 4]) -> Option<Activity> {
         emissions: emissions.to_string(),
         output: output.to_string(),
         heat: heat.to_string(),
-        hours: hours.to_string(),
+        running_hours: hours.to_string(),
         exemption: String::new(),
     })
 }

@@ -138,7 +138,7 @@ fn activity_of(signed: &proto::MonthFigures) -> Option<Activity> {
         emissions: Figure::from_text(&signed.emissions)?,
         output: Figure::from_text(&signed.output)?,
         heat: Figure::from_text(&signed.heat)?,
-        hours: Figure::from_text(&signed.hours)?,
+        hours: Figure::from_text(&signed.running_hours)?,
         exemption: signed.exemption,
     })
 }

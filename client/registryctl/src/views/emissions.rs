@@ -15,13 +15,13 @@ pub(crate) fn activity_of(declaration: &Declaration) -> Activity {
 }
 
 fn figures(figures: &InstallationActivity) -> Record {
-    let Activity { emissions, output, heat, hours, exemption } =
+    let Activity { emissions, output, heat, running_hours, exemption } =
         figures.activity.clone().unwrap_or_default();
     Record::default()
         .with("emissions_tco2e", emissions)
         .with("output", output)
         .with_wide("heat_gj", heat)
-        .with_wide("running_hours", hours)
+        .with_wide("running_hours", running_hours)
         .with_wide("exemption", exemption)
 }
 

@@ -83,7 +83,7 @@ pub(crate) fn insured_pledge(insured: &InsuredPledge) -> Record {
     pledge::pledge(&of, found.value.as_ref())
         .with("outstanding_yuan", outstanding_yuan(&of).unwrap_or_default())
         .with("paid_yuan", insured.paid_yuan.as_str())
-        .with("insurance_policy", insured.policy.as_str())
+        .with("insurance_policy", insured.insurance_policy.as_str())
         .and(pledge::terms(&of.terms.unwrap_or_default()))
         .narrowed_to(&NARROW)
 }

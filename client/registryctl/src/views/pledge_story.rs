@@ -123,7 +123,7 @@ fn sentence(what: &What) -> String {
 fn of_insurer(what: &What) -> Option<String> {
     Some(match what {
         What::InsurerNamed(of) => {
-            let (insurer, policy) = (of.insurer_account_id, &of.policy);
+            let (insurer, policy) = (of.insurer_account_id, &of.insurance_policy);
             format!("the firm named account {insurer} as the insurer (insurance policy {policy})")
         }
         What::InsurerRemoved(of) => {

@@ -47,18 +47,24 @@ impl Figure {
         if text.is_empty() {
             return Ok(Self::ZERO);
         }
-        let refuse = |reason, why| Err(Rejection::new(reason, field, format!("{field} {why}")));
+        let refuse = |reason, message: String| Err(Rejection::new(reason, field, message));
         let (whole, part) = text.split_once('.').unwrap_or((text, "0"));
         let is_digits = |it: &str| !it.is_empty() && it.bytes().all(|byte| byte.is_ascii_digit());
         if !is_digits(whole) || !is_digits(part) {
-            return refuse(Reason::NotADecimal, "must be a number without a sign, such as 1234.5");
+            return refuse(
+                Reason::NotADecimal,
+                format!("{field} must be a number without a sign, such as 1234.5"),
+            );
         }
         let (whole, part) = (whole.trim_start_matches('0'), part.trim_end_matches('0'));
         if whole.len() > WHOLE_DIGITS {
-            return refuse(Reason::OutOfRange, "must be less than 10,000,000,000");
+            return refuse(Reason::OutOfRange, format!("{field} must be less than 10,000,000,000"));
         }
         if part.len() > DECIMALS as usize {
-            return refuse(Reason::TooManyDecimals, "has more than six decimals; round it");
+            return refuse(
+                Reason::TooManyDecimals,
+                format!("{field} has more than six decimals; round it"),
+            );
         }
         let millionths = format!("{whole}{part:0<6}").parse().unwrap_or_default();
         Ok(Self(Decimal::new(millionths, DECIMALS)))

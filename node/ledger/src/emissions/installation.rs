@@ -147,12 +147,12 @@ impl Installation {
         if activity.hours > period_hours {
             let message =
                 format!("{name} cannot run for more than the period's {period_hours} hours");
-            return Err(Rejection::new(Reason::OutOfRange, "hours", message));
+            return Err(Rejection::new(Reason::OutOfRange, "running_hours", message));
         }
         let has_run = activity.output > Figure::ZERO;
         if class.is_conventional_coal() && has_run && activity.hours == Figure::ZERO {
             let message = format!("the peak factor of {name} needs its running hours");
-            return Err(Rejection::new(Reason::FieldMissing, "hours", message));
+            return Err(Rejection::new(Reason::FieldMissing, "running_hours", message));
         }
         if class.sector() != Sector::Power && activity.heat > Figure::ZERO {
             let message = format!("{name} is not a generating unit; leave the heat empty");

@@ -86,7 +86,7 @@ impl Ledger {
             let message = format!("pledge {} has an insurer; the bank must remove it first", id.0);
             return Err(Rejection::new(Reason::InsurerNamed, FIELD, message));
         }
-        text::check_line(policy, "policy")?;
+        text::check_line(policy, "insurance_policy")?;
         let (pledge, policy) = (pledge.to_ref(), policy.to_owned());
 
         self.put(record::Insurer(id), insurer);

@@ -72,24 +72,42 @@ impl UndertakingTerms {
         text::check_line(&self.contract, "contract")?;
         let is_share = |bp: u32, most: u32| (1..=most).contains(&bp);
         let conditions = [
-            (self.instrument.vintage().is_some(), "instrument", "must be a vintage of allowances"),
-            (self.principal.0 > 0, "principal_yuan", "must be greater than 0"),
-            (self.ceiling >= self.principal, "max_secured_yuan", "must be at least the principal"),
-            (self.maturity > today, "maturity_date", "must be later than today"),
-            (is_share(self.loan_to_value_bp, 10_000), "loan_to_value_bp", "must be 1 to 10,000"),
-            (is_share(self.warning_bp, 10_000), "warning_bp", "must be 1 to 10,000"),
-            (is_share(self.disposal_bp, self.warning_bp), "disposal_bp", "must be 1 to warning_bp"),
+            (
+                self.instrument.vintage().is_some(),
+                "instrument",
+                "the instrument must be a vintage of allowances",
+            ),
+            (self.principal.0 > 0, "principal_yuan", "the principal must be greater than 0"),
+            (
+                self.ceiling >= self.principal,
+                "max_secured_yuan",
+                "the maximum secured amount must be at least the principal",
+            ),
+            (self.maturity > today, "maturity_date", "the maturity date must be later than today"),
+            (
+                is_share(self.loan_to_value_bp, 10_000),
+                "loan_to_value_bp",
+                "a share must be 1 to 10,000 basis points",
+            ),
+            (
+                is_share(self.warning_bp, 10_000),
+                "warning_bp",
+                "a share must be 1 to 10,000 basis points",
+            ),
+            (
+                is_share(self.disposal_bp, self.warning_bp),
+                "disposal_bp",
+                "the disposal price must be above 0 and at most the warning price",
+            ),
             (
                 (DAY_MS..=CURE_PERIOD_LIMIT_MS).contains(&self.cure_period_ms),
                 "cure_period_ms",
-                "must be 1 to 90 days",
+                "the cure period must be 1 to 90 days",
             ),
         ];
         match conditions.into_iter().find(|(holds, ..)| !holds) {
             None => Ok(()),
-            Some((_, field, rule)) => {
-                Err(Rejection::new(Reason::OutOfRange, field, format!("{field} {rule}")))
-            }
+            Some((_, field, rule)) => Err(Rejection::new(Reason::OutOfRange, field, rule)),
         }
     }
 }

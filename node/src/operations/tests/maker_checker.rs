@@ -48,10 +48,6 @@ impl Messages {
             (".ReleaseReservationsRequest", "bank_id"),
             (".ReleaseReservationsRequest", "amount_yuan"),
             (".ReleaseReservationsRequest", "all_accounts"),
-            // The examples of these two names are for other messages.
-            (".Activity", "hours"),
-            (".SetInsurerRequest", "policy"),
-            (".SetInsurerRequest", "insurer_account_id"),
         ];
         let fits = |field: &&FieldDescriptorProto| {
             !left_out.iter().any(|(of, name)| message.ends_with(of) && field.name() == *name)
@@ -91,10 +87,12 @@ const CONTENT: &str = "registry.v1.ControlledCommand";
 fn text(field: &str) -> &'static str {
     match field {
         "uscc" => CODE,
-        "value" | "capacity" | "emissions" | "output" | "heat" => "10",
+        "value" | "capacity" | "emissions" | "output" | "heat" | "running_hours" => "10",
         "hours" => "10:00-11:00",
         "policy" => include_str!("../../../../client/proof/tests/example/policy.txt"),
-        "public_key" | "signing_key" => "c376957fd36f2739c8414b5b2aa42678ec8365191dc1e8c12171e41e3cdd17ac",
+        "public_key" | "signing_key" => {
+            "c376957fd36f2739c8414b5b2aa42678ec8365191dc1e8c12171e41e3cdd17ac"
+        }
         "holder" => "bank/102",
         "role" => "bank",
         _ if field.ends_with("instrument") => "CEA-2020",

@@ -63,7 +63,7 @@ messages! {
         emissions: it.emissions.on_wire(),
         output: it.output.on_wire(),
         heat: it.heat.on_wire(),
-        hours: it.hours.on_wire(),
+        running_hours: it.hours.on_wire(),
         exemption: it.exemption.clone(),
     };
     InstallationActivity => proto::InstallationActivity: |it| proto::InstallationActivity {

@@ -380,7 +380,7 @@ events! {
         undertaking_id: undertaking, account_id: account, bank_id: bank, pledge_id: pledge
     };
     UndertakingPostponed { undertaking_id: undertaking, account_id: account, reason: reason };
-    InsurerNamed { pledge: pledge, insurer_account_id: insurer, policy: policy };
+    InsurerNamed { pledge: pledge, insurer_account_id: insurer, insurance_policy: policy };
     InsurerRemoved { pledge: pledge, insurer_account_id: insurer };
     ClaimTakenOver { pledge: pledge, insurer_account_id: insurer, amount_yuan: amount };
     ProceedsForwarded { pledge: pledge, insurer_account_id: insurer, amount_yuan: amount };

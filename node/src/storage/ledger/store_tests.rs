@@ -137,7 +137,10 @@ fn records_of_payments_have_a_format_that_earlier_programs_refuse() {
         let mark = AppliedMark { format, ..Default::default() };
         check_format(&mark, "the ledger").is_ok()
     });
-    assert_eq!(checked, [false, true, true, true, true, true, true, true, true, true, true, true, false]);
+    assert_eq!(
+        checked,
+        [false, true, true, true, true, true, true, true, true, true, true, true, false]
+    );
 }
 
 #[test]

@@ -9,7 +9,9 @@ use registry_client::pki::{self, LaterRole, Role};
 use registry_client::proof::{KeyKind, NamedKey, ProofClient, PublicKey};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
-use registry_client::{BridgeClient, ClearingClient, ClientError, FirmClient, GreenFinanceClient, proto};
+use registry_client::{
+    BridgeClient, ClearingClient, ClientError, FirmClient, GreenFinanceClient, proto,
+};
 
 const NOBODY: u64 = 4_000_000;
 const UNKNOWN_INSTRUMENT: &str = "CEA-2099";

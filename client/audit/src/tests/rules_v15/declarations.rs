@@ -38,7 +38,13 @@ fn signature(declarations: &[Declaration]) -> Change {
         let Activity { emissions, output, heat, hours, .. } = it.figures.activity;
         let [emissions, output, heat, hours] =
             [emissions, output, heat, hours].map(|it| it.to_string());
-        let activity = wire::Activity { emissions, output, heat, hours, exemption: String::new() };
+        let activity = wire::Activity {
+            emissions,
+            output,
+            heat,
+            running_hours: hours,
+            exemption: String::new(),
+        };
         wire::MonthFigures {
             installation: it.figures.installation.to_lowercase(),
             month: it.month,

@@ -136,7 +136,7 @@ impl Name {
             request_id: global.write_id(),
             pledge_id: self.pledge,
             insurer_account_id,
-            policy: self.insurance_policy.clone(),
+            insurance_policy: self.insurance_policy.clone(),
         };
         let reply = client(global)?.set_insurer(request).await;
         let reply = reply.map_err(later::call_of(global, FIRM))?;

@@ -65,8 +65,8 @@ fn essence(row: &FirmRow) -> FirmRow {
     let mut row = FirmRow { line: 0, ..row.clone() };
     let capacities = row.installations.iter_mut().map(|it| &mut it.capacity);
     let activities = row.verified.iter_mut().filter_map(|it| it.activity.as_mut());
-    let figures =
-        activities.flat_map(|it| [&mut it.emissions, &mut it.output, &mut it.heat, &mut it.hours]);
+    let figures = activities
+        .flat_map(|it| [&mut it.emissions, &mut it.output, &mut it.heat, &mut it.running_hours]);
     for figure in capacities.chain(figures) {
         let (whole, decimals) = figure.split_once('.').unwrap_or((figure, ""));
         *figure = format!("{}.{}", whole.trim_start_matches('0'), decimals.trim_end_matches('0'));

@@ -174,7 +174,7 @@ impl FirmLines {
             emissions: figure(row, "emissions")?,
             output: figure(row, "output")?,
             heat: figure(row, "heat")?,
-            hours: figure(row, "hours")?,
+            running_hours: figure(row, "hours")?,
             exemption: exemption(row)?,
         };
         self.row.verified.push(VerifiedFigures { installation, activity: Some(activity) });

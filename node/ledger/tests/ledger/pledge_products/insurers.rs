@@ -53,9 +53,9 @@ fn each_invalid_naming_is_rejected_with_its_field() {
         (name_insurer(ACTIVE, NOBODY), (Reason::UnknownAccount, "insurer_account_id")),
         (name_insurer(ACTIVE, BUYER), (Reason::AccountKind, "insurer_account_id")),
         (name_insurer(ACTIVE, OWN), (Reason::AccountKind, "insurer_account_id")),
-        (under(" "), (Reason::FieldMissing, "policy")),
-        (under(&"x".repeat(201)), (Reason::TooLong, "policy")),
-        (under("a\u{202e}b"), (Reason::BadCharacter, "policy")),
+        (under(" "), (Reason::FieldMissing, "insurance_policy")),
+        (under(&"x".repeat(201)), (Reason::TooLong, "insurance_policy")),
+        (under("a\u{202e}b"), (Reason::BadCharacter, "insurance_policy")),
     ] {
         assert_rejected(&mut world, PLEDGOR, command, expected);
     }

@@ -56,8 +56,8 @@ fn an_impossible_month_rejects_the_whole_request_and_names_the_field() {
         (usual(13), Reason::OutOfRange, "month"),
         (month("1 号机组", 1, usual(1).activity), Reason::Malformed, "month"),
         (month("2号机组", 2, usual(2).activity), Reason::UnknownInstallation, "installation"),
-        (month("1号机组", 2, activity(["1", "1", "", "673"])), Reason::OutOfRange, "hours"),
-        (month("1号机组", 2, activity(["1", "1", "", ""])), Reason::FieldMissing, "hours"),
+        (month("1号机组", 2, activity(["1", "1", "", "673"])), Reason::OutOfRange, "running_hours"),
+        (month("1号机组", 2, activity(["1", "1", "", ""])), Reason::FieldMissing, "running_hours"),
         (month("Kiln A", 2, activity(["1", "1", "1", ""])), Reason::OutOfRange, "heat"),
     ] {
         let refused = world.declare_months(2026, vec![usual(1), bad]).unwrap_err();

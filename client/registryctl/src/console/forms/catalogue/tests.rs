@@ -125,7 +125,8 @@ fn a_form_needs_a_confirmation_exactly_if_its_command_writes() {
         let task = Task::of(&command.expect(operation.command));
         assert_eq!(task.is_read(), operation.is_read(), "{}", operation.command);
         // The sender knows how to repeat only these kinds of command.
-        let is_repeatable = matches!(task, Task::Submit | Task::Import | Task::File | Task::Deliver);
+        let is_repeatable =
+            matches!(task, Task::Submit | Task::Import | Task::File | Task::Deliver);
         assert!(task.is_read() || task.is_single_write() || is_repeatable);
     });
 }
