@@ -5,7 +5,7 @@ use std::time::Duration;
 use registry_chaos_tests::cluster::{Cluster, Layout, find_binary};
 use registry_chaos_tests::file_year::firms::{self, Firm};
 use registry_chaos_tests::file_year::{Desk, OFFICER, VINTAGE, YEAR, approve, submit_line, tonnes};
-use registry_chaos_tests::market::{Market, credit_code, open_day};
+use registry_chaos_tests::market::{Market, credit_code, open_day, opening_ms};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
@@ -31,13 +31,27 @@ struct Bed {
 impl Bed {
     async fn start(name: &str, rtt_ms: u64) -> anyhow::Result<Self> {
         let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
-        let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(rtt_ms)).await?;
+        Self::of(Cluster::start_bootstrapped(plan, Duration::from_millis(rtt_ms)).await?)
+    }
+
+    fn of(cluster: Cluster) -> anyhow::Result<Self> {
         let (year, desk) = (YearEnd::new(&cluster, YEAR, &[HUBEI])?, Desk::new(&cluster, HUBEI)?);
         Ok(Self { cluster, year, desk })
     }
 
     async fn run(&self, line: &str) -> anyhow::Result<Value> {
         self.desk.run(&self.cluster, line).await
+    }
+
+    async fn complete(&self, step: &str, content: &str) -> anyhow::Result<()> {
+        let name = format!("{step}.csv");
+        self.desk.write(&name, content)?;
+        self.desk.complete(&self.cluster, step, &name).await.map(drop)
+    }
+
+    async fn move_to(&mut self, date: &str) -> anyhow::Result<()> {
+        self.cluster.restart_at(opening_ms(date)?).await?;
+        self.cluster.leader().await.map(drop)
     }
 
     /// Runs a command that must be rejected without making a proposal.
@@ -99,8 +113,7 @@ async fn a_file_is_proposed_only_when_it_is_in_order_and_is_booked_once() -> any
     let firms: Vec<Firm> = (1..=210).map(Firm::with_one_unit).collect();
     bed.year.register(VINTAGE).await?;
     let own = bed.year.open_authority(HUBEI, credit_code(999)).await?;
-    bed.desk.write("emitters.csv", &firms::emitters(&firms))?;
-    bed.desk.complete(&bed.cluster, "emitters", "emitters.csv").await?;
+    bed.complete("emitters", &firms::emitters(&firms)).await?;
     let total = i64::try_from(firms.iter().map(Firm::pre_allocation).sum::<u64>())?;
     bed.year.issue(own, VINTAGE, total - 1).await?;
 
@@ -224,6 +237,50 @@ async fn a_large_file_is_applied_once_across_a_trade_and_a_leader_change() -> an
     let shown = bed.run(&format!("year show --file {} --wait 60s", submitted["file_id"])).await?;
     assert_eq!((&shown["changed_count"], &shown["refused_count"]), (&json!(FIRMS), &json!(0)));
     assert_eq!(bed.audit().await?, 4 + FIRMS);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_report_shows_the_books_at_the_end_of_an_earlier_day() -> anyhow::Result<()> {
+    let plan = scratch::plan("file-year-report", Layout::DualCity, |_| {})?;
+    let mut cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
+    cluster.restart_at(opening_ms("2026-06-01")?).await?;
+    cluster.bootstrap().await?;
+    let mut bed = Bed::of(cluster)?;
+    let firms = [Firm::with_one_unit(1), Firm::with_one_unit(2)];
+    let emitted = i64::try_from(firms.iter().map(Firm::emissions).sum::<u64>())?;
+    let deducted = i64::try_from(firms[0].emissions() / 100)?;
+    let held = i64::try_from(firms.iter().map(Firm::pre_allocation).sum::<u64>())? - deducted;
+    bed.year.register(VINTAGE).await?;
+    let own = bed.year.open_authority(HUBEI, credit_code(999)).await?;
+    bed.year.issue(own, VINTAGE, emitted).await?;
+    bed.complete("emitters", &firms::emitters(&firms)).await?;
+    bed.complete("deductions", &firms::deductions(&firms)).await?;
+    let listed = bed.run("emissions installations").await?;
+    assert_eq!(tonnes(&listed["deductions"][0], "deduction_remaining_tco2e")?, deducted);
+
+    bed.move_to("2026-06-02").await?;
+    bed.complete("pre-allocation", &firms::pre_allocation(&firms)).await?;
+    bed.complete("verified-emissions", &firms::verified_emissions(&firms)).await?;
+
+    // Nobody has surrendered anything when the deadline passes.
+    bed.move_to("2027-01-04").await?;
+    let notices = bed.desk.complete(&bed.cluster, "notices", "--from-registry").await?;
+    for (date, expected) in [
+        ("2026-06-01", [0, 0, 0]),
+        ("2026-06-02", [held, emitted, 0]),
+        ("2027-01-03", [held, emitted, emitted]),
+    ] {
+        let report = bed.run(&format!("year report --year {YEAR} --as-of {date}")).await?;
+        let keys = ["holdings_tco2e", "obligation_tco2e", "arrears_tco2e"];
+        assert_eq!(keys.map(|key| tonnes(&report, key).ok()), expected.map(Some), "{date}");
+    }
+
+    bed.run(&format!("year documents --file {} --out notices", notices["file_id"])).await?;
+    for firm in &firms {
+        let notice = bed.desk.path(&format!("notices/{YEAR}-notice-{}.txt", firm.uscc));
+        assert!(std::fs::read_to_string(notice)?.contains(&firm.uscc));
+    }
     Ok(())
 }
 

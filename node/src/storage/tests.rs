@@ -412,7 +412,8 @@ async fn a_snapshot_that_cannot_be_read_costs_a_node_nothing() {
     super::ledger::records::flush(&db).expect("flushed");
     drop(db);
     let meta = as_snapshot(unreadable.clone()).expect("its manifest is whole").meta;
-    let error = machine.install_snapshot(&meta, unreadable).await.expect_err("another format");
+    let error =
+        Box::pin(machine.install_snapshot(&meta, unreadable)).await.expect_err("another format");
     assert!(error.to_string().contains(&format!("has format {}", mark.format)), "{error}");
     // Its records, in memory and on disk, and its snapshot are what they were.
     assert_eq!(machine.applied_state().await.expect("state").0, Some(log_id(1, 3)));
@@ -420,7 +421,7 @@ async fn a_snapshot_that_cannot_be_read_costs_a_node_nothing() {
     assert_eq!(kept.meta.last_log_id, Some(log_id(1, 3)));
     let good = arrived(&snapshots, 7).await;
     let meta = as_snapshot(good.clone()).expect("whole").meta;
-    machine.install_snapshot(&meta, good).await.expect("the next one is taken");
+    Box::pin(machine.install_snapshot(&meta, good)).await.expect("the next one is taken");
     assert_eq!(machine.applied_state().await.expect("state").0, Some(log_id(1, 7)));
     machine.flush().await.expect("its records can still be written");
     drop(machine);

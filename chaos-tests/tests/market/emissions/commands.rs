@@ -21,8 +21,8 @@ use sha2::{Digest as _, Sha256};
 
 use crate::rules_v9::{CHECKER, HUBEI, OFFICER, Scene, approval, column};
 
-const YEAR: u32 = 2025;
-const FIRM: &str = "firm-2";
+pub(super) const YEAR: u32 = 2025;
+pub(super) const FIRM: &str = "firm-2";
 const PROVINCE: &str = "province-42";
 const HEADER: &str = "设施名称,月份,项目,数量,单位,收到基元素碳含量\n";
 
@@ -48,7 +48,11 @@ fn detailed_file(scene: &Scene, last: u32, edit: (&str, &str)) -> Result<(String
 }
 
 /// Uploads a compliance file, and returns the command that would apply it.
-async fn upload(scene: &Scene, step: Step, mut rows: Vec<FirmRow>) -> Result<FileApproval> {
+pub(super) async fn upload(
+    scene: &Scene,
+    step: Step,
+    mut rows: Vec<FirmRow>,
+) -> Result<FileApproval> {
     let registry = scene.year.registry();
     rows.sort_by(|one, other| one.uscc.cmp(&other.uscc));
     let header = Some(FileHeader {
@@ -72,7 +76,7 @@ async fn upload(scene: &Scene, step: Step, mut rows: Vec<FirmRow>) -> Result<Fil
     Ok(FileApproval { file_id, header, rows_sha256: file.context("the file")?.rows_sha256 })
 }
 
-async fn apply(scene: &Scene, step: Step, rows: Vec<FirmRow>) -> Result<()> {
+pub(super) async fn apply(scene: &Scene, step: Step, rows: Vec<FirmRow>) -> Result<()> {
     let approval = upload(scene, step, rows).await?;
     let request =
         GetFileRequest { province: HUBEI, file_id: approval.file_id, ..Default::default() };
@@ -88,12 +92,12 @@ async fn apply(scene: &Scene, step: Step, rows: Vec<FirmRow>) -> Result<()> {
     tokio::time::timeout(Duration::from_secs(60), applied).await?
 }
 
-fn row(account: u64) -> FirmRow {
+pub(super) fn row(account: u64) -> FirmRow {
     FirmRow { line: 2, uscc: credit_code(account), ..Default::default() }
 }
 
 /// Account 1 is Hubei's. Firm 3 has a gas unit, and never declares.
-async fn start() -> Result<Scene> {
+pub(super) async fn start() -> Result<Scene> {
     let plan = scratch::plan("emissions", Layout::DualCity, |_| {})?;
     let cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
     cluster.bootstrap().await?;

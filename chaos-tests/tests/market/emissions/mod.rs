@@ -3,6 +3,7 @@
 mod commands;
 mod examples;
 mod reference;
+mod refusals;
 
 use registry_client::proto::Factor;
 use registry_ledger::{ComplianceYear, Ledger};

@@ -81,6 +81,7 @@ async fn position(scene: &Scene) -> anyhow::Result<Value> {
 async fn an_insurer_reads_only_its_own_pledge(scene: &Scene) -> anyhow::Result<()> {
     let name = |pledge| format!("insurer name --pledge {pledge} --insurer 6 --insurance-policy P1");
     scene.ok("firm-1", &name(1)).await?;
+    scene.fails("firm-1", &name(1), (3, "INSURER_NAMED")).await?;
     let named = scene.ok("firm-2", &name(3)).await?;
     assert!(named.to_string().contains("is unsettled"), "{named}");
     let insured = scene.ok(INSURER, "insurer pledges").await?;

@@ -145,6 +145,8 @@ pub(super) async fn only_the_intensity_consent_gives_a_bank_certificates(
     scene.ok(BANK, &format!("{measure} --year 2025 --out measure.txt --html measure.html")).await?;
     let unverified = format!("{measure} --year 2026 --out refused.txt");
     scene.fails(BANK, &unverified, (3, "NO_FIGURES")).await?;
+    let unknown = "certificate measure --account 1 --measure 1 --year 2025 --out refused.txt";
+    scene.fails(BANK, unknown, (3, "UNKNOWN_MEASURE")).await?;
 
     scene.ok("firm-1", "intensity-consent end --bank 102").await?;
     is_refused(BANK).await?;

@@ -40,7 +40,8 @@ async fn only_events_behind_the_state_are_read() {
         assert_eq!(before.event_count(), events as u64);
         let mut seen = Vec::new();
         let on_progress = |done, _| seen.push(done);
-        let audited = audit_node_from(&serving(&node), LINEARIZABLE, before, on_progress).await;
+        let audited =
+            Box::pin(audit_node_from(&serving(&node), LINEARIZABLE, before, on_progress)).await;
         let (report, after) = audited.expect("right");
         assert_eq!(seen, (events as u64 + 1..=45).collect::<Vec<_>>());
         assert_eq!((&report.counts, report.accounts), (&whole.counts, whole.accounts));

@@ -34,7 +34,7 @@ pub struct YearPosition {
 impl YearPosition {
     /// Returns what the firm will still receive of an allocation after deductions. It is negative
     /// for a recall, which never exceeds what the firm has received.
-    pub(crate) fn to_come(&self, allocation: Quantity) -> Quantity {
+    pub(crate) fn still_due(&self, allocation: Quantity) -> Quantity {
         let rest = allocation.0.saturating_sub(self.received.0).saturating_sub(self.withheld.0);
         Quantity(match rest > 0 {
             true => rest.saturating_sub(self.deduction_remaining.0).max(0),
@@ -43,7 +43,7 @@ impl YearPosition {
     }
 
     pub(crate) fn gap(&self, emissions: Quantity, allocation: Quantity) -> Quantity {
-        let covered = [self.surrendered, self.usable, self.to_come(allocation)];
+        let covered = [self.surrendered, self.usable, self.still_due(allocation)];
         Quantity(covered.into_iter().map(|it| it.0).fold(emissions.0, i64::saturating_sub))
     }
 

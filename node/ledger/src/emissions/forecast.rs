@@ -169,7 +169,7 @@ impl ForecastInput {
             emissions,
             allocation,
             position,
-            to_come: position.to_come(allocation.expected),
+            to_come: position.still_due(allocation.expected),
             ccer_room: position.ccer_room(emissions.expected),
             gap,
             gap_value: position
