@@ -5,13 +5,23 @@ import re
 from base64 import b64decode
 from dataclasses import asdict
 from datetime import datetime, timedelta, timezone
+from decimal import Decimal
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from carbon_registry.proof import InvalidProofError, PledgeClaim, Policy, PolicyClaim, verify
+from carbon_registry.proof import (
+    Intensity,
+    IntensityClaim,
+    InvalidProofError,
+    MeasureClaim,
+    PledgeClaim,
+    Policy,
+    PolicyClaim,
+    verify,
+)
 
 CLIENT = Path(__file__).parents[2]
 RECORDED = json.loads((CLIENT / "registryctl/console/verifier/tests/vectors.json").read_bytes())
@@ -41,6 +51,20 @@ def escaped(letter: str) -> str:
     return letter if letter.isprintable() else f"\\u{{{ord(letter):x}}}"
 
 
+def assert_intensities(claim: IntensityClaim, tables: dict[str, Any]) -> None:
+    def recorded(row: dict[str, str]) -> tuple[str, Intensity]:
+        counts = int(row["missing months"]), int(row["flagged months"])
+        figures = Intensity(Decimal(row["intensity"]), row["basis"] == "verified figures", *counts)
+        return "INSTALLATION_CLASS_" + row["class"], figures
+
+    in_period = [dict(row) for row in tables["intensity in period"]]
+    in_base_year = dict(recorded(dict(row)) for row in tables.get("intensity in base year", []))
+    for found, row in zip(claim.classes, in_period, strict=True):
+        assert (found.installation_class, found.in_period) == recorded(row)
+        assert found.in_base_year == in_base_year.get(found.installation_class)
+        assert found.benchmark == (Decimal(row["benchmark"]) if row["benchmark"] else None)
+
+
 @pytest.mark.parametrize("name", [name for name, it in VECTORS.items() if "cause" in it])
 def test_a_file_that_proves_nothing_is_refused_for_the_recorded_cause(name: str) -> None:
     vector = VECTORS[name]
@@ -63,6 +87,15 @@ def test_a_genuine_certificate_states_the_recorded_facts(name: str) -> None:
     facts |= facts.pop("claim")
     if isinstance(proof.claim, PledgeClaim):
         facts["recognised"] = proof.claim.recognised
+    if isinstance(proof.claim, IntensityClaim):
+        del facts["classes"]
+        assert sorted(shown(*fact) for fact in facts.items()) == sorted(expected["facts"])
+        assert_intensities(proof.claim, dict(expected["lists"]))
+        return
+    if isinstance(proof.claim, MeasureClaim):
+        before, after = proof.claim.base_intensity, proof.claim.intensity
+        facts["change_percent"] = f"{(after / before - 1) * 100:.2f}" if before > 0 else ""
+        facts |= {"base_intensity": f"{before:.4f}", "intensity": f"{after:.4f}"}
     lists = {key: facts.pop(key) for key, value in list(facts.items()) if isinstance(value, tuple)}
     assert sorted(shown(*fact) for fact in facts.items()) == sorted(expected["facts"])
     tables = [[key, [[shown(*it) for it in row.items()] for row in lists[key]]] for key in lists]

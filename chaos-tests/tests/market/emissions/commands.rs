@@ -60,7 +60,7 @@ pub(super) async fn upload(
         step: step.into(),
         year: YEAR,
         document: "letter 1".to_owned(),
-        file_sha256: vec![1; 32].into(),
+        file_sha256: Sha256::digest(format!("{rows:?}")).to_vec().into(),
         row_count: u32::try_from(rows.len())?,
     });
     let begin = BeginFileRequest { header: header.clone(), ..Default::default() };
@@ -97,8 +97,8 @@ pub(super) fn row(account: u64) -> FirmRow {
 }
 
 /// Account 1 is Hubei's. Firm 3 has a gas unit, and never declares.
-pub(super) async fn start() -> Result<Scene> {
-    let plan = scratch::plan("emissions", Layout::DualCity, |_| {})?;
+pub(super) async fn start(name: &str) -> Result<Scene> {
+    let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
     let cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
     cluster.bootstrap().await?;
     let year = YearEnd::new(&cluster, YEAR, &[HUBEI, 31])?;
@@ -135,7 +135,7 @@ async fn declarations(scene: &Scene, flags: &str) -> Result<Value> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_firm_declares_each_month_once_and_its_forecast_becomes_the_final_figure() -> Result<()> {
-    let scene = start().await?;
+    let scene = start("emissions").await?;
     only_the_firm_declares_and_only_with_its_key(&scene).await?;
     months_are_declared_once_and_changed_only_on_purpose(&scene).await?;
     the_province_sees_its_firms_at_risk(&scene).await?;

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    Activity, BeginFileRequest, ComplianceStep as Step, DiscardFileRequest, FirmRow,
+    Activity, BeginFileRequest, ComplianceStep as Step, DiscardFileRequest, FileHeader, FirmRow,
     GetFilePartRequest, MonthFigures, PreviewDeclarationsRequest, UploadFilePartRequest,
 };
 use registry_client::{ClientError, FirmClient};
@@ -15,7 +15,7 @@ use crate::rules_v9::{HUBEI, Scene};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn wrong_files_and_declarations_are_rejected_with_their_reasons() -> Result<()> {
-    let scene = start().await?;
+    let scene = start("emissions-refusals").await?;
     scene.year.issue(1, "CEA-2025", 1_000).await?;
     let tonnes = |quantity_tco2e| FirmRow { quantity_tco2e, ..row(2) };
     apply(&scene, Step::PreAllocation, vec![tonnes(500)]).await?;
@@ -34,17 +34,21 @@ async fn wrong_files_and_declarations_are_rejected_with_their_reasons() -> Resul
     let part = GetFilePartRequest { province, file_id, part: 1, ..Default::default() };
     let result = registry.reads().get_file_part(part).await?.rows.remove(0).result;
     assert_eq!(result.unwrap_or_default().refusal_reason, "ALREADY_ALLOCATED");
-    let begin = BeginFileRequest { header: lower.header.clone(), ..Default::default() };
+    let header = lower.header.clone().unwrap_or_default();
+    let begin = |row_count| {
+        let header = Some(FileHeader { row_count, ..header.clone() });
+        registry.begin_file(BeginFileRequest { header, ..Default::default() })
+    };
     let approved = scene.year.officers().carry_out("", Command::FileApproval(lower)).await;
-    for _ in 1..8 {
-        registry.begin_file(begin.clone()).await?;
+    for row_count in 2..=8 {
+        begin(row_count).await?;
     }
 
     let mut refusals = Refusals::begin(&scene.cluster).await?;
     let expected = (FailedPrecondition, "ROWS_REFUSED", "file_id");
     refusals.row("the approval of a refused row", approved, expected).await;
     let expected = (FailedPrecondition, "TOO_MANY_FILES", "province");
-    refusals.row("a ninth open file", registry.begin_file(begin).await, expected).await;
+    refusals.row("a ninth open file", begin(9).await, expected).await;
     let rows = vec![row(3)];
     let part = UploadFilePartRequest { province, file_id, part: 2, rows, ..Default::default() };
     let expected = (FailedPrecondition, "FILE_STATE", "part");

@@ -16,6 +16,11 @@ _SALT_BYTES = 16
 # The states of a pledge, in the order of their codes from 1.
 _IN_FORCE = ("ACTIVE", "MARGIN_CALL", "DEFAULTED", "ENFORCING")
 _STATES = ("PROPOSED", "ACCEPTED", *_IN_FORCE, "DISPOSED", "RELEASED", "DECLINED", "EXPIRED")
+# The classes of installation, in the order of their codes from 1.
+_CLASSES = (
+    *("COAL_LARGE", "COAL_SMALL", "COAL_UNCONVENTIONAL", "GAS"),
+    *("CLINKER", "STEELWORKS", "SINTERING", "IRONMAKING", "POTLINE"),
+)
 # The codes of the balances that each kind of posting can change.
 _BALANCE_CODES = {1: range(1, 7), 2: (1, 10, 11, 12, 13), 3: (1, 2), 4: range(1, 8)}
 
@@ -130,6 +135,57 @@ class StatementClaim(_Holder):
 
 
 @dataclass(frozen=True)
+class Intensity:
+    """Tonnes emitted per MWh for a generating unit, and otherwise per tonne of the product."""
+
+    value: Decimal
+    verified: bool
+    """False if the figures are the firm's own declarations, which nobody has verified."""
+    missing_months: int
+    flagged_months: int
+
+
+@dataclass(frozen=True)
+class ClassIntensity:
+    """The intensity of a firm's installations of one class."""
+
+    installation_class: str
+    """The name of an `InstallationClass`, such as `INSTALLATION_CLASS_GAS`."""
+    in_period: Intensity
+    in_base_year: Intensity | None
+    benchmark: Decimal | None
+
+
+@dataclass(frozen=True)
+class IntensityClaim(_Holder):
+    """A firm's emission intensity in some months of a year. Both months are inclusive."""
+
+    year: int
+    first_month: int
+    last_month: int
+    base_year: int
+    classes: tuple[ClassIntensity, ...]
+
+
+@dataclass(frozen=True)
+class MeasureClaim(_Holder):
+    """An installation's verified intensity before and after a reduction measure.
+
+    The certificate does not prove that the measure caused the change.
+    """
+
+    measure_id: int
+    installation: str
+    description: str
+    patent: str
+    start_date: str
+    base_year: int
+    year: int
+    base_intensity: Decimal
+    intensity: Decimal
+
+
+@dataclass(frozen=True)
 class PolicyClaim:
     """The registry set a new policy. Review its text before you trust it."""
 
@@ -142,6 +198,8 @@ Claim: TypeAlias = (
     | CancellationClaim
     | SurrenderClaim
     | StatementClaim
+    | IntensityClaim
+    | MeasureClaim
     | PolicyClaim
 )
 
@@ -196,6 +254,31 @@ def _statement(it: Reader) -> Claim:
     return StatementClaim(*holder, *period, *events, goods, cash)
 
 
+def _intensity_figures(it: Reader) -> Intensity:
+    return Intensity(it.figure(), it.flag(), it.unsigned(32), it.unsigned(32))
+
+
+def _class_intensity(it: Reader) -> ClassIntensity:
+    return ClassIntensity(
+        installation_class="INSTALLATION_CLASS_"
+        + _CLASSES[it.code(range(1, len(_CLASSES) + 1)) - 1],
+        in_period=_intensity_figures(it),
+        in_base_year=it.optional(_intensity_figures),
+        benchmark=it.optional(Reader.figure),
+    )
+
+
+def _intensity(it: Reader) -> Claim:
+    holder, year, months = _holder(it), it.unsigned(), (it.unsigned(32), it.unsigned(32))
+    return IntensityClaim(*holder, year, *months, it.unsigned(), it.items(_class_intensity))
+
+
+def _measure(it: Reader) -> Claim:
+    holder, number, texts = _holder(it), it.unsigned(), (it.string(), it.string(), it.string())
+    start_date, years = it.date(), (it.unsigned(), it.unsigned())
+    return MeasureClaim(*holder, number, *texts, start_date, *years, it.figure(), it.figure())
+
+
 _KINDS: dict[int, Callable[[Reader], Claim]] = {
     150: lambda it: PolicyClaim(it.string()),
     151: _pledge,
@@ -203,6 +286,8 @@ _KINDS: dict[int, Callable[[Reader], Claim]] = {
     154: _cancellation,
     155: _surrender,
     156: _statement,
+    216: _intensity,
+    218: _measure,
 }
 
 

@@ -53,6 +53,16 @@ class Reader:
     def yuan(self) -> Decimal:
         return from_fen(self.signed())
 
+    def figure(self) -> Decimal:
+        """Reads a number with six decimals."""
+        return Decimal(f"{self.signed()}e-6")
+
+    def flag(self) -> bool:
+        return self.code((0, 1)) == 1
+
+    def optional(self, read: Callable[["Reader"], Item]) -> Item | None:
+        return read(self) if self.flag() else None
+
     def string(self) -> str:
         try:
             return self.take(self.unsigned()).decode()

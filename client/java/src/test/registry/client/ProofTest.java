@@ -9,6 +9,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.BeforeClass;
 import org.junit.Test;
@@ -27,6 +29,7 @@ import registry.client.proof.Claim;
 import registry.client.proof.Policy;
 import registry.client.proof.ProofCertificate;
 import registry.client.proof.ProofException;
+import registry.v1.Emissions.InstallationClass;
 import registry.v1.PledgeOuterClass.PledgeStatus;
 
 /** Compares the verifier with the verdicts that were recorded from {@code registryctl verify}. */
@@ -167,6 +170,34 @@ public final class ProofTest {
             List.of(new Claim.GoodsMovement("CEA-2021", -5, 123_456_789, 0, 123_456_784)),
             List.of(cash(102), cash(308))),
         verify("statement").claim());
+  }
+
+  @Test
+  public void intensitiesHaveTheRecordedFigures() throws ProofException {
+    Claim.Holder firm = new Claim.Holder(3768, "91310000MA1K00001X", "沪江电力有限公司");
+    BigDecimal before = new BigDecimal("0.826100");
+    BigDecimal after = new BigDecimal("0.800000");
+    Claim.ClassIntensity coal =
+        new Claim.ClassIntensity(
+            InstallationClass.INSTALLATION_CLASS_COAL_LARGE,
+            new Claim.IntensityFigures(after, true, 0, 0),
+            Optional.of(new Claim.IntensityFigures(before, true, 0, 0)),
+            Optional.of(new BigDecimal("0.789400")));
+    assertEquals(
+        new Claim.Intensity(firm, 2026, 1, 12, 2025, List.of(coal)),
+        verify("verified intensity").claim());
+    assertEquals(
+        new Claim.ClassIntensity(
+            InstallationClass.INSTALLATION_CLASS_CLINKER,
+            new Claim.IntensityFigures(new BigDecimal("0.815800"), false, 2, 1),
+            Optional.empty(),
+            Optional.empty()),
+        ((Claim.Intensity) verify("declared intensities").claim()).classes().get(4));
+    LocalDate start = LocalDate.of(2026, 3, 1);
+    assertEquals(
+        new Claim.Measure(
+            firm, 5120, "1号机组", "汽轮机通流改造", "ZL202410123456.7", start, 2025, 2026, before, after),
+        verify("measure").claim());
   }
 
   private static Claim.Allowances tonnes(long tonnes) {

@@ -4,6 +4,8 @@ import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.List;
+import java.util.Optional;
+import registry.v1.Emissions.InstallationClass;
 import registry.v1.PledgeOuterClass.PledgeStatus;
 
 /**
@@ -88,6 +90,47 @@ public sealed interface Claim {
   /** A statement's totals at one bank, in yuan. */
   record CashMovement(
       long bankId, BigDecimal opening, BigDecimal added, BigDecimal removed, BigDecimal closing) {}
+
+  /** A firm's emission intensity in some months of a year. Both months are inclusive. */
+  record Intensity(
+      Holder holder,
+      long year,
+      long firstMonth,
+      long lastMonth,
+      long baseYear,
+      List<ClassIntensity> classes)
+      implements Claim {}
+
+  /** The intensity of a firm's installations of one class. */
+  record ClassIntensity(
+      InstallationClass installationClass,
+      IntensityFigures inPeriod,
+      Optional<IntensityFigures> inBaseYear,
+      Optional<BigDecimal> benchmark) {}
+
+  /**
+   * Tonnes emitted per MWh for a generating unit, and otherwise per tonne of the product. If {@code
+   * isVerified} is false, the figures are the firm's own declarations.
+   */
+  record IntensityFigures(
+      BigDecimal value, boolean isVerified, long missingMonths, long flaggedMonths) {}
+
+  /**
+   * An installation's verified intensity before and after a reduction measure. The certificate does
+   * not prove that the measure caused the change.
+   */
+  record Measure(
+      Holder holder,
+      long measureId,
+      String installation,
+      String description,
+      String patent,
+      LocalDate start,
+      long baseYear,
+      long year,
+      BigDecimal baseIntensity,
+      BigDecimal intensity)
+      implements Claim {}
 
   /**
    * The keys of the trusted policy have signed this later policy. Review it before you adopt it.

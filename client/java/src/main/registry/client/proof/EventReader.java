@@ -1,5 +1,6 @@
 package registry.client.proof;
 
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -8,8 +9,10 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import registry.client.Yuan;
+import registry.v1.Emissions.InstallationClass;
 import registry.v1.PledgeOuterClass.PledgeStatus;
 
 /** Decodes an event that certifies a fact, as docs/formats.md defines it. */
@@ -17,6 +20,7 @@ final class EventReader {
   private static final int SALTED_FORMAT = 2;
   private static final int SALT_BYTES = 16;
   private static final int INSTRUMENT_BYTES = 8;
+  private static final int FIGURE_DECIMALS = 6;
 
   /** The states of a pledge, in the order of their codes from 1. */
   private static final List<PledgeStatus> PLEDGE_STATES =
@@ -31,6 +35,19 @@ final class EventReader {
           PledgeStatus.PLEDGE_STATUS_RELEASED,
           PledgeStatus.PLEDGE_STATUS_DECLINED,
           PledgeStatus.PLEDGE_STATUS_EXPIRED);
+
+  /** The classes of installation, in the order of their codes from 1. */
+  private static final List<InstallationClass> CLASSES =
+      List.of(
+          InstallationClass.INSTALLATION_CLASS_COAL_LARGE,
+          InstallationClass.INSTALLATION_CLASS_COAL_SMALL,
+          InstallationClass.INSTALLATION_CLASS_COAL_UNCONVENTIONAL,
+          InstallationClass.INSTALLATION_CLASS_GAS,
+          InstallationClass.INSTALLATION_CLASS_CLINKER,
+          InstallationClass.INSTALLATION_CLASS_STEELWORKS,
+          InstallationClass.INSTALLATION_CLASS_SINTERING,
+          InstallationClass.INSTALLATION_CLASS_IRONMAKING,
+          InstallationClass.INSTALLATION_CLASS_POTLINE);
 
   /** The valid codes of a posting's position, for each of the posting's tags from 1. */
   private static final List<Set<Integer>> POSTING_CODES =
@@ -86,6 +103,21 @@ final class EventReader {
               unsigned(),
               list(this::goods),
               list(this::cash));
+      case 216 ->
+          new Claim.Intensity(
+              holder(), unsigned(), count(), count(), unsigned(), list(this::classIntensity));
+      case 218 ->
+          new Claim.Measure(
+              holder(),
+              unsigned(),
+              string(),
+              string(),
+              string(),
+              date(),
+              unsigned(),
+              unsigned(),
+              figure(),
+              figure());
       default -> throw notACertificate();
     };
   }
@@ -136,6 +168,17 @@ final class EventReader {
         Yuan.ofFen(signed()));
   }
 
+  private Claim.ClassIntensity classIntensity() throws ProofException {
+    int code = u8();
+    require(code >= 1 && code <= CLASSES.size());
+    return new Claim.ClassIntensity(
+        CLASSES.get(code - 1), intensity(), optional(this::intensity), optional(this::figure));
+  }
+
+  private Claim.IntensityFigures intensity() throws ProofException {
+    return new Claim.IntensityFigures(figure(), flag(), count(), count());
+  }
+
   /** Tags 1 and 3 name an account. Tags 1 and 2 name an instrument, and the other tags a bank. */
   private long postingAmount() throws ProofException {
     int tag = u8();
@@ -179,6 +222,27 @@ final class EventReader {
   private long signed() throws ProofException {
     long zigzag = unsigned();
     return (zigzag >>> 1) ^ -(zigzag & 1);
+  }
+
+  /** Reads a varint that must fit 32 bits. */
+  private long count() throws ProofException {
+    long value = unsigned();
+    require(value >>> Integer.SIZE == 0);
+    return value;
+  }
+
+  private BigDecimal figure() throws ProofException {
+    return BigDecimal.valueOf(signed(), FIGURE_DECIMALS);
+  }
+
+  private boolean flag() throws ProofException {
+    int value = u8();
+    require(value <= 1);
+    return value == 1;
+  }
+
+  private <T> Optional<T> optional(Item<T> item) throws ProofException {
+    return flag() ? Optional.of(item.read()) : Optional.empty();
   }
 
   private Instant time() throws ProofException {
