@@ -89,6 +89,10 @@ impl Template {
     /// Matches `text` against this template, and returns the name and value of each placeholder.
     /// Returns `None` if the text does not match.
     pub(super) fn matched<'t>(&self, text: &'t str) -> Option<Vec<(&str, &'t str)>> {
+        // A text is tried against every template. Its end rules out most of them without a search.
+        if matches!(self.0.last(), Some(Part::Literal(last)) if !text.ends_with(last.as_str())) {
+            return None;
+        }
         let mut found = Vec::new();
         let is_short = text.len() <= LONGEST;
         (is_short && matched(&self.0, text, &mut found)).then_some(found)
