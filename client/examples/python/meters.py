@@ -94,7 +94,9 @@ def activity(
 
 
 def figures(of: Activity) -> list[Decimal]:
-    return [Decimal(it or 0) for it in (of.emissions, of.output, of.heat, of.running_hours)]
+    return [
+        Decimal(it or 0) for it in (of.emissions, of.output, of.heat, of.running_hours)
+    ]
 
 
 def coal_oxidation(registry: Registry, year: int) -> str:
