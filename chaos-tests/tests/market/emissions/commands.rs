@@ -8,6 +8,7 @@ use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::proving::give_signing_key;
 use registry_chaos_tests::scratch;
+use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::hex;
 use registry_client::proto::controlled_command::Command;
@@ -81,15 +82,11 @@ pub(super) async fn apply(scene: &Scene, step: Step, rows: Vec<FirmRow>) -> Resu
     let request =
         GetFileRequest { province: HUBEI, file_id: approval.file_id, ..Default::default() };
     scene.year.officers().carry_out("", Command::FileApproval(approval)).await?;
-    let applied = async {
-        let reads = scene.year.registry().reads();
-        while reads.get_file(request).await?.file.unwrap_or_default().state() != FileState::Applied
-        {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-        Ok(())
-    };
-    tokio::time::timeout(Duration::from_secs(60), applied).await?
+    eventually("the file is applied", Duration::from_secs(60), || async {
+        let file = scene.year.registry().reads().get_file(request).await?.file;
+        Ok((file.unwrap_or_default().state() == FileState::Applied).then_some(()))
+    })
+    .await
 }
 
 pub(super) fn row(account: u64) -> FirmRow {
