@@ -234,6 +234,14 @@ async fn a_large_file_is_applied_once_across_a_trade_and_a_leader_change() -> an
     assert_eq!(file.state(), FileState::Applying, "the trade waited for the file");
     assert!(file.applied_parts + 2 < file.uploaded_parts, "the leader died too late: {file:?}");
 
+    // The next step needs the firm in the file's last row, so both commands must wait for the file.
+    let last = firms.iter().max_by_key(|it| &it.uscc).into_iter().cloned().collect::<Vec<_>>();
+    bed.desk.write("verified.csv", &firms::verified_emissions(&last))?;
+    let check = submit_line("verified-emissions", "verified.csv --check");
+    let prepare = format!("year prepare pre-allocation --year {YEAR} --out next.xlsx");
+    let (checked, prepared) = tokio::try_join!(bed.run(&check), bed.run(&prepare))?;
+    assert_eq!((&checked["changed_count"], &prepared["row_count"]), (&json!(1), &json!(FIRMS)));
+
     let shown = bed.run(&format!("year show --file {} --wait 60s", submitted["file_id"])).await?;
     assert_eq!((&shown["changed_count"], &shown["refused_count"]), (&json!(FIRMS), &json!(0)));
     assert_eq!(bed.audit().await?, 4 + FIRMS);

@@ -1,5 +1,6 @@
 //! `year`: each step of a compliance year as one file with one approval, and the yearly report.
 
+mod approved;
 pub(crate) mod checker;
 pub(crate) mod classes;
 mod columns;

@@ -9,6 +9,7 @@ use registry_client::proto::{
 };
 use registry_client::{ClientError, ReadClient};
 
+use super::approved::wait_until_applied;
 use super::content::Content;
 use super::step::Step;
 use crate::args::Global;
@@ -33,6 +34,7 @@ pub(super) async fn entries(
     province: u32,
     year: u32,
 ) -> Result<Vec<Entry>> {
+    wait_until_applied(reads, province).await?;
     let firms = emitters(reads, province, year).await?;
     let entry = |account: u64, quantity_tco2e| {
         let emitter: &Emitter = firms.get(&account)?;

@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use registry_client::proto::{ComplianceFile, DiscardFileRequest, FileState};
 
+use super::approved::POLL_INTERVAL;
 use super::results;
 use super::review::{self, Review};
 use crate::args::Global;
@@ -18,8 +19,6 @@ use crate::output::{Page, Record};
 use crate::own;
 use crate::views::stamp;
 use crate::words::grouped;
-
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Debug, Args)]
 pub(crate) struct List {

@@ -10,6 +10,7 @@ use registry_client::proto::{
 };
 use registry_client::{RegistryClient, hex};
 
+use super::approved::wait_until_applied;
 use super::content::Content;
 use super::proposal::{OpenProposal, open_proposals, propose_once};
 use super::review::{self, Kind, Review};
@@ -99,6 +100,7 @@ impl Submit {
             let page = Page::default().with_headline(headline.to_owned());
             return Ok(page.one(Record::default().with("row_count", 0)));
         }
+        wait_until_applied(client.reads(), header.province).await?;
         let file = upload::upload(&client, &header, &content).await?;
         let id = file.file_id;
         let Some(review) = Review::read(client.reads(), file, Some(&content), FRESH).await? else {
