@@ -1,6 +1,7 @@
 //! Runs the steps of a compliance year through `registryctl`, for the tests and the demo.
 
 pub mod firms;
+pub mod library;
 
 use std::fs;
 use std::path::PathBuf;

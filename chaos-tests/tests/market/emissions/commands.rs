@@ -5,17 +5,15 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use registry_chaos_tests::cluster::{Cluster, Layout};
+use registry_chaos_tests::file_year::library::SmallFile;
 use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::proving::give_signing_key;
 use registry_chaos_tests::scratch;
-use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::hex;
-use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    Activity, BeginFileRequest, ComplianceStep as Step, FileApproval, FileHeader, FileState,
-    FirmRow, GetFilePartRequest, GetFileRequest, Installation, InstallationClass as Class,
-    UploadFilePartRequest, VerifiedFigures,
+    Activity, ComplianceStep as Step, FirmRow, GetFilePartRequest, Installation,
+    InstallationClass as Class, VerifiedFigures,
 };
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -48,45 +46,12 @@ fn detailed_file(scene: &Scene, last: u32, edit: (&str, &str)) -> Result<(String
     Ok((format!("emissions declare {} --year {YEAR}", path.display()), sha256))
 }
 
-/// Uploads a compliance file, and returns the command that would apply it.
-pub(super) async fn upload(
-    scene: &Scene,
-    step: Step,
-    mut rows: Vec<FirmRow>,
-) -> Result<FileApproval> {
-    let registry = scene.year.registry();
-    rows.sort_by(|one, other| one.uscc.cmp(&other.uscc));
-    let header = Some(FileHeader {
-        province: HUBEI,
-        step: step.into(),
-        year: YEAR,
-        document: "letter 1".to_owned(),
-        file_sha256: Sha256::digest(format!("{rows:?}")).to_vec().into(),
-        row_count: u32::try_from(rows.len())?,
-    });
-    let begin = BeginFileRequest { header: header.clone(), ..Default::default() };
-    let file_id = registry.begin_file(begin).await?.file_id;
-    let part =
-        UploadFilePartRequest { province: HUBEI, file_id, part: 1, rows, ..Default::default() };
-    registry.upload_file_part(part).await?;
-    let file = registry
-        .reads()
-        .get_file(GetFileRequest { province: HUBEI, file_id, ..Default::default() })
-        .await?
-        .file;
-    Ok(FileApproval { file_id, header, rows_sha256: file.context("the file")?.rows_sha256 })
+pub(super) fn file(step: Step, rows: Vec<FirmRow>) -> SmallFile {
+    SmallFile { province: HUBEI, step, year: YEAR, rows }
 }
 
 pub(super) async fn apply(scene: &Scene, step: Step, rows: Vec<FirmRow>) -> Result<()> {
-    let approval = upload(scene, step, rows).await?;
-    let request =
-        GetFileRequest { province: HUBEI, file_id: approval.file_id, ..Default::default() };
-    scene.year.officers().carry_out("", Command::FileApproval(approval)).await?;
-    eventually("the file is applied", Duration::from_secs(60), || async {
-        let file = scene.year.registry().reads().get_file(request).await?.file;
-        Ok((file.unwrap_or_default().state() == FileState::Applied).then_some(()))
-    })
-    .await
+    file(step, rows).apply(scene.year.officers()).await
 }
 
 pub(super) fn row(account: u64) -> FirmRow {
@@ -266,7 +231,8 @@ async fn the_forecast_of_a_whole_year_is_the_recomputed_allocation(scene: &Scene
     let firm =
         FirmRow { quantity_tco2e: 3_211_589, report_sha256, verified: verified.to_vec(), ..row(2) };
     apply(scene, Step::VerifiedEmissions, vec![firm]).await?;
-    let file_id = upload(scene, Step::FinalAllocation, vec![row(2)]).await?.file_id;
+    let file_id =
+        file(Step::FinalAllocation, vec![row(2)]).upload(scene.year.registry()).await?.file_id;
     let request = GetFilePartRequest { province: HUBEI, file_id, part: 1, ..Default::default() };
     let result = scene.year.registry().reads().get_file_part(request).await?.rows.remove(0).result;
     let result = result.context("a result")?;

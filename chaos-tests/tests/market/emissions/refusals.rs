@@ -9,7 +9,7 @@ use registry_client::proto::{
 use registry_client::{ClientError, FirmClient};
 use tonic::Code::{FailedPrecondition, NotFound};
 
-use super::commands::{FIRM, YEAR, apply, row, start, upload};
+use super::commands::{FIRM, YEAR, apply, file, row, start};
 use crate::refusal::Refusals;
 use crate::rules_v9::{HUBEI, Scene};
 
@@ -29,7 +29,7 @@ async fn wrong_files_and_declarations_are_rejected_with_their_reasons() -> Resul
     assert_eq!(reason, "DEDUCTION_REMAINS", "{bypass:#}");
 
     // The row states less than the firm was given.
-    let lower = upload(&scene, Step::PreAllocation, vec![tonnes(499)]).await?;
+    let lower = file(Step::PreAllocation, vec![tonnes(499)]).upload(scene.year.registry()).await?;
     let (registry, province, file_id) = (scene.year.registry(), HUBEI, lower.file_id);
     let part = GetFilePartRequest { province, file_id, part: 1, ..Default::default() };
     let result = registry.reads().get_file_part(part).await?.rows.remove(0).result;

@@ -2,51 +2,26 @@
 
 use anyhow::Context as _;
 use registry_chaos_tests::beijing;
+use registry_chaos_tests::file_year::library::SmallFile;
 use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::proving::give_signing_key;
-use registry_chaos_tests::wait::eventually;
 use registry_client::FirmClient;
-use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
-    Activity, BeginFileRequest, ComplianceStep, DeclareEmissionsRequest, FileApproval, FileHeader,
-    FileState, FirmRow, GetFileRequest, Installation, InstallationClass, MonthFigures,
-    UploadFilePartRequest, VerifiedFigures,
+    Activity, ComplianceStep, DeclareEmissionsRequest, FirmRow, Installation, InstallationClass,
+    MonthFigures, VerifiedFigures,
 };
 use serde_json::{Value, json};
 
 use super::{OTHER_BANK, PROVINCE, column};
-use crate::{ANYBODY, BANK, DEADLINE, OFFICER, Scene};
+use crate::{ANYBODY, BANK, OFFICER, Scene};
 
 const UNIT: &str = "1号机组";
 const NO_CONSENT: (i32, &str) = (3, "NO_CONSENT");
 
 /// Applies a compliance file whose only row is about firm 1.
 async fn apply(scene: &Scene, step: ComplianceStep, year: u32, row: FirmRow) -> anyhow::Result<()> {
-    let (officers, province) = (scene.cluster.officers()?, PROVINCE);
-    let registry = officers.maker();
-    let header = Some(FileHeader {
-        province,
-        step: step.into(),
-        year,
-        document: format!("decision {year}"),
-        file_sha256: vec![1; 32].into(),
-        row_count: 1,
-    });
-    let begin = BeginFileRequest { header: header.clone(), ..Default::default() };
-    let file_id = registry.begin_file(begin).await?.file_id;
     let rows = vec![FirmRow { line: 2, uscc: credit_code(1), ..row }];
-    let part = UploadFilePartRequest { province, file_id, part: 1, rows, ..Default::default() };
-    registry.upload_file_part(part).await?;
-    let file = || async {
-        let request = GetFileRequest { province, file_id, ..Default::default() };
-        registry.reads().get_file(request).await?.file.context("a file")
-    };
-    let approval = FileApproval { file_id, header, rows_sha256: file().await?.rows_sha256 };
-    officers.carry_out("", Command::FileApproval(approval)).await?;
-    eventually("the applied file", DEADLINE, || async {
-        Ok((file().await?.state() == FileState::Applied).then_some(()))
-    })
-    .await
+    SmallFile { province: PROVINCE, step, year, rows }.apply(&scene.cluster.officers()?).await
 }
 
 fn activity([emissions, output, heat, hours]: [i64; 4]) -> Option<Activity> {
