@@ -21,7 +21,7 @@ pub const UNITS: &[(&str, &[&str])] = &[
     ("tCO2", &["吨二氧化碳", "吨二氧化碳当量", "tCO2e", "tCO₂", "tCO₂e"]),
 ];
 
-/// What an item's amount measures.
+/// The physical quantity that an item's amount measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dimension {
     Mass,

@@ -192,7 +192,7 @@ pub enum Problem {
     /// The cells are well formed, but the caller cannot use them.
     #[error("{why}")]
     Unusable {
-        /// What is wrong.
+        /// The cause.
         why: String,
         /// How to correct the file.
         remedy: String,

@@ -1,5 +1,5 @@
-//! A row states a firm's whole allocation. The difference from what the firm was given is withheld,
-//! allocated or recalled.
+//! A row states a firm's whole allocation. The difference from the firm's earlier allocations is
+//! withheld, allocated or recalled.
 
 use registry_ledger::{
     AccountId, AllocationKind, ComplianceCommand, FileHeader, Giver, InstrumentCode, ProvinceCode,
@@ -52,7 +52,7 @@ impl Model {
         self.controls.recalls.get(&(firm, of)).map_or(0, |it| it.0.into())
     }
 
-    /// What a firm has received of a vintage and does not have to give back.
+    /// Returns the tonnes of a vintage that a firm has received and does not have to give back.
     fn received(&self, firm: AccountId, of: InstrumentCode) -> i128 {
         let allocations = self.compliance.allocations.iter();
         let (recalls, additions): (Vec<_>, Vec<_>) = allocations
@@ -145,7 +145,7 @@ impl Model {
         Ok(Booked { changes: more > 0, allocated, withheld, ..Booked::default() })
     }
 
-    /// Takes what the firm has received. The rest of the excess was withheld, and goes back on record.
+    /// Recalls the received tonnes. The rest of the excess was withheld, and goes back on record.
     fn take_back(
         &mut self,
         header: &FileHeader,

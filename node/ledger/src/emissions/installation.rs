@@ -82,7 +82,7 @@ pub struct Installation {
     pub is_retired: bool,
 }
 
-/// What an installation emitted and produced in a period.
+/// An installation's emissions and output in a period.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Activity {
     /// Tonnes of CO2 equivalent.

@@ -26,7 +26,7 @@ const IN_DEFAULT: [PledgeState; 2] = [PledgeState::Defaulted, PledgeState::Enfor
 pub struct Insurance {
     /// Reference of the insurance policy.
     pub policy: String,
-    /// What the insurer paid for the claim, once it has taken the claim over.
+    /// The insurer's payment for the claim, once it has taken the claim over.
     pub paid: Option<Fen>,
 }
 

@@ -97,7 +97,7 @@ pub struct FirmRow {
     pub reason: String,
 }
 
-/// What a row does, or did.
+/// The effect of a row: expected before the approval, and actual after it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RowResult {
     /// `None` if the account does not exist yet, or the row is refused.
