@@ -9,7 +9,7 @@ use registry_client::proto::{SellPledgedRequest, Trade, TradeKind};
 use registry_client::{BankClient, FirmClient};
 use serde_json::{Value, json};
 
-use super::{by_two_representatives, column};
+use super::{by_two_representatives, column, inbox_item};
 use crate::{BANK, OFFICER, Scene};
 
 const INSURER: &str = "firm-6";
@@ -101,8 +101,13 @@ pub(super) async fn an_insurer_pays_the_bank_and_receives_later_proceeds(
 ) -> anyhow::Result<()> {
     set_up(scene).await?;
     an_insurer_reads_only_its_own_pledge(scene).await?;
+    let claim = || inbox_item(scene, INSURER, "for_me", "insured_claim");
+    assert!(claim().await?.is_null());
     declare_default(scene).await?;
     assert_eq!(position(scene).await?, json!(["20000.00", "15000.00"]));
+    let values = json!({ "pledge": "3", "amount": "15000.00" });
+    let actions = json!([{ "command": "insurer take-over", "values": values }]);
+    assert_eq!(claim().await?["actions"], actions);
 
     let take_over = "insurer take-over --pledge 3 --amount";
     scene.fails(INSURER, &format!("{take_over} 14999.99"), (3, "FIGURES_DIFFER")).await?;
@@ -117,6 +122,9 @@ pub(super) async fn an_insurer_pays_the_bank_and_receives_later_proceeds(
     scene.ok("firm-2", &format!("pledge pay {} --amount 1000", current(scene).await?)).await?;
     sell(scene).await?;
     assert_eq!(position(scene).await?, json!(["10000.00", "10000.00"]));
+    assert!(claim().await?.is_null());
+    let recourse = inbox_item(scene, INSURER, "waiting", "recourse").await?;
+    assert!(recourse["what"].to_string().contains("owes you 10,000.00 yuan"), "{recourse}");
     let taken = scene.ok(BANK, "pledge take-proceeds --bank 102 --amount 15000").await?;
     assert_eq!(taken["left_yuan"], "0.00");
 

@@ -21,6 +21,19 @@ fn column(result: &Value, list: &str, key: &str) -> Vec<Value> {
     result[list].as_array().into_iter().flatten().map(|row| row[key].clone()).collect()
 }
 
+/// Returns the first item of a kind in a list of the user's inbox, or null. Also checks that the
+/// Chinese inbox does not show the item's English sentence.
+async fn inbox_item(scene: &Scene, user: &str, list: &str, kind: &str) -> anyhow::Result<Value> {
+    let inbox = scene.ok(user, "inbox").await?;
+    let Some(item) = inbox[list].as_array().into_iter().flatten().find(|it| it["kind"] == kind)
+    else {
+        return Ok(Value::Null);
+    };
+    let chinese = scene.cluster.registryctl(user, ["inbox", "--lang", "zh"]).await?;
+    assert!(!chinese.contains(", and ") && !chinese.contains(", which "), "{chinese}");
+    Ok(item.clone())
+}
+
 /// Has one representative of an account propose an order, and another review and approve it.
 /// Returns what the checker saw, and the result of the approval.
 async fn by_two_representatives(

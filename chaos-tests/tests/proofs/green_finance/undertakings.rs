@@ -5,7 +5,7 @@ use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
 use serde_json::json;
 
-use super::{OTHER_BANK, PROVINCE, by_two_representatives, column};
+use super::{OTHER_BANK, PROVINCE, by_two_representatives, column, inbox_item};
 use crate::{BANK, DEADLINE, Scene};
 
 pub(super) async fn an_undertaking_becomes_an_offer(
@@ -33,6 +33,12 @@ pub(super) async fn an_undertaking_becomes_an_offer(
     assert_eq!(open(BANK).await?, [ended["undertaking_id"].clone(), approved["event"].clone()]);
     assert!(open(OTHER_BANK).await?.is_empty());
 
+    let values = json!({ "account": "1", "undertaking": ended["undertaking_id"].to_string() });
+    for user in ["firm-1", BANK] {
+        let item = inbox_item(scene, user, "waiting", "undertaking").await?;
+        assert_eq!(item["actions"], json!([{ "command": "undertaking end", "values": values }]));
+    }
+
     let end = format!("undertaking end --account 1 --undertaking {}", ended["undertaking_id"]);
     scene.fails(OTHER_BANK, &end, (3, "UNKNOWN_UNDERTAKING")).await?;
     scene.ok(BANK, &end).await?;
@@ -42,6 +48,7 @@ pub(super) async fn an_undertaking_becomes_an_offer(
     year.allocate(PROVINCE, 1, INSTRUMENT, 5_000).await?;
     let is_closed = || async { Ok(open(BANK).await?.is_empty().then_some(())) };
     eventually("the offer", DEADLINE, is_closed).await?;
+    assert!(inbox_item(scene, BANK, "waiting", "undertaking").await?.is_null());
     assert_eq!(column(&scene.ok(BANK, "pledge list").await?, "pledges", "pledge_id"), [1, 2]);
     // The lines are 80 % and 70 % of the close of 43.06 yuan, rounded down.
     let offer = scene.ok(BANK, "pledge verify --pledge 2").await?;

@@ -8,6 +8,7 @@ mod carry_over;
 mod certificate;
 mod day;
 mod held_trades;
+mod insured;
 mod item;
 mod locks;
 mod names;
@@ -22,6 +23,7 @@ mod repos;
 mod surrenders;
 #[cfg(test)]
 mod tests;
+mod undertakings;
 mod withdrawals;
 
 use anyhow::Result;
@@ -70,6 +72,8 @@ impl Inbox {
 enum Source {
     Proposals,
     Pledges,
+    Undertakings,
+    Insured,
     Repos,
     Overview,
     Surrenders,
@@ -88,13 +92,15 @@ impl Source {
             Role::Firm(_) => &[
                 Self::Proposals,
                 Self::Pledges,
+                Self::Undertakings,
+                Self::Insured,
                 Self::Repos,
                 Self::Overview,
                 Self::Withdrawals,
                 Self::CarryOver,
                 Self::Locks,
             ],
-            Role::Bank(_) => &[Self::Pledges, Self::Withdrawals],
+            Role::Bank(_) => &[Self::Pledges, Self::Undertakings, Self::Withdrawals],
             Role::Province(_) => &[Self::Proposals, Self::Surrenders, Self::Obligations],
             Role::Registry => {
                 &[Self::Proposals, Self::Day, Self::Objections, Self::Pledges, Self::CarryOver]
@@ -111,6 +117,8 @@ impl Source {
         match self {
             Self::Proposals => Box::pin(proposals::read(reader)),
             Self::Pledges => Box::pin(pledges::read(reader)),
+            Self::Undertakings => Box::pin(undertakings::read(reader)),
+            Self::Insured => Box::pin(insured::read(reader)),
             Self::Repos => Box::pin(repos::read(reader)),
             Self::Overview => Box::pin(overview::read(reader)),
             Self::Surrenders => Box::pin(surrenders::read(reader)),
@@ -128,6 +136,8 @@ impl Source {
         match self {
             Self::Proposals => ("proposals", "the open proposals"),
             Self::Pledges => ("pledges", "the open pledges"),
+            Self::Undertakings => ("undertakings", "the open undertakings"),
+            Self::Insured => ("insured_pledges", "the insured pledges"),
             Self::Repos => ("repos", "the list of repos"),
             Self::Overview => {
                 ("overview", "the account's surrenders, obligations, held trades and objections")

@@ -9,6 +9,7 @@ use registry_client::proto::{
 use super::action::Action;
 use super::item::{Findings, Item, List, Step};
 use super::reader::{Entries, PAGE_SIZE, Reader, Role, end_of};
+use crate::views::green_finance::outstanding_yuan;
 use crate::words::{grouped, moment};
 
 pub(super) async fn read(reader: &Reader) -> Result<Findings> {
@@ -187,18 +188,18 @@ impl OpenPledge {
 
     fn default(&self) -> Item {
         let (id, tonnes, instrument, _) = self.facts();
-        let fen = |yuan: &str| parse_fen(yuan).unwrap_or_default();
-        let unpaid = format_fen(fen(&self.pledge.claim_yuan) - fen(&self.pledge.proceeds_yuan));
+        let unpaid = outstanding_yuan(&self.pledge).unwrap_or_default();
         let yuan = grouped(&unpaid);
         let is_enforced = self.pledge.status() == PledgeStatus::Enforcing;
         let list = List::by_turn(!self.is_bank());
+        // The sentences name no creditor, because an insurer may have taken over the bank's claim.
         let item = self.item(list, "pledge_default", move |firm, bank| match is_enforced {
             true => format!(
-                "{firm} still owes {yuan} yuan to {bank} after the default on pledge {id}, and the \
-                 exchange may now sell the {tonnes} t of {instrument}"
+                "{firm} still owes {yuan} yuan after the default on its pledge {id} to {bank}, and \
+                 the exchange may now sell the {tonnes} t of {instrument}"
             ),
             false => format!(
-                "{firm} owes {yuan} yuan to {bank} after the default on pledge {id}, and the \
+                "{firm} owes {yuan} yuan after the default on its pledge {id} to {bank}, and the \
                  registry can allow the sale of the {tonnes} t of {instrument}"
             ),
         });

@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result};
 use registry_client::proto::Stamp;
 use registry_client::sample::BEIJING;
-use registry_client::{Holder, ReadClient};
+use registry_client::{ClientError, Holder, ReadClient};
 use time::Date;
 use time::macros::format_description;
 
@@ -11,6 +11,7 @@ use super::item::{Findings, Item};
 use crate::account_arg::own_account;
 use crate::args::Global;
 use crate::commands::cluster::drill::now_ms;
+use crate::later::is_unknown_call;
 
 /// The largest page that most lists allow.
 pub(super) const PAGE_SIZE: u32 = 1_000;
@@ -136,6 +137,12 @@ impl<T> Entries<T> {
         let items = self.entries.into_iter().flat_map(items).collect();
         Findings { items, stamp: self.stamp, is_cut: self.is_cut, proposed: Vec::new() }
     }
+}
+
+/// Returns an empty page if the node is too old for the call. The rules that create the list's
+/// entries cannot be active while such a node serves.
+pub(super) fn empty_if_unknown<T: Default>(page: Result<T, ClientError>) -> Result<T, ClientError> {
+    page.or_else(|error| if is_unknown_call(&error) { Ok(T::default()) } else { Err(error) })
 }
 
 /// Returns the metadata of the less fresh response, because a combined result is only as fresh as
