@@ -10,6 +10,7 @@ use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::journal::audit_node;
+use registry_client::pki::{self, Role};
 use registry_client::proto::{
     ApproveRequest, BeginFileRequest, ComplianceStep, Consistency, FileHeader, FileState, FirmRow,
     ListProposalsRequest, SettleTradeRequest, UploadFilePartRequest,
@@ -34,6 +35,14 @@ impl Bed {
         Self::of(Cluster::start_bootstrapped(plan, Duration::from_millis(rtt_ms)).await?)
     }
 
+    async fn start_on(name: &str, date: &str) -> anyhow::Result<Self> {
+        let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
+        let mut cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
+        cluster.restart_at(opening_ms(date)?).await?;
+        cluster.bootstrap().await?;
+        Self::of(cluster)
+    }
+
     fn of(cluster: Cluster) -> anyhow::Result<Self> {
         let (year, desk) = (YearEnd::new(&cluster, YEAR, &[HUBEI])?, Desk::new(&cluster, HUBEI)?);
         Ok(Self { cluster, year, desk })
@@ -41,6 +50,11 @@ impl Bed {
 
     async fn run(&self, line: &str) -> anyhow::Result<Value> {
         self.desk.run(&self.cluster, line).await
+    }
+
+    async fn run_as(&self, user: &str, line: &str) -> anyhow::Result<Value> {
+        let line = format!("{line} --output json");
+        Ok(serde_json::from_str(&self.cluster.registryctl(user, words(&line)).await?)?)
     }
 
     async fn complete(&self, step: &str, content: &str) -> anyhow::Result<()> {
@@ -250,11 +264,7 @@ async fn a_large_file_is_applied_once_across_a_trade_and_a_leader_change() -> an
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_report_shows_the_books_at_the_end_of_an_earlier_day() -> anyhow::Result<()> {
-    let plan = scratch::plan("file-year-report", Layout::DualCity, |_| {})?;
-    let mut cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
-    cluster.restart_at(opening_ms("2026-06-01")?).await?;
-    cluster.bootstrap().await?;
-    let mut bed = Bed::of(cluster)?;
+    let mut bed = Bed::start_on("file-year-report", "2026-06-01").await?;
     let firms = [Firm::with_one_unit(1), Firm::with_one_unit(2)];
     let emitted = i64::try_from(firms.iter().map(Firm::emissions).sum::<u64>())?;
     let deducted = i64::try_from(firms[0].emissions() / 100)?;
@@ -290,6 +300,49 @@ async fn a_report_shows_the_books_at_the_end_of_an_earlier_day() -> anyhow::Resu
         assert!(std::fs::read_to_string(notice)?.contains(&firm.uscc));
     }
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn strict_controls_allow_a_year_with_a_key_and_a_declined_surrender() -> anyhow::Result<()> {
+    const FIRM: &str = "firm-2";
+    let bed = Bed::start_on("file-year-strict", "2026-06-01").await?;
+    let firms = [Firm::with_one_unit(1)];
+    let (uscc, emitted) = (&firms[0].uscc, firms[0].emissions());
+    bed.year.register(VINTAGE).await?;
+    let own = bed.year.open_authority(HUBEI, credit_code(999)).await?;
+    bed.year.issue(own, VINTAGE, i64::try_from(emitted)?).await?;
+    let strict = bed.run_as("registry-officer-2", "parameter set controls strict --document d");
+    approve(&bed.cluster, &strict.await?).await?;
+
+    // The list of emitters registers the key with which the firm signs its requests.
+    let pki = bed.cluster.plan().pki_dir();
+    pki::issue_user(&pki, Role::Firm, "2")?;
+    let key = pki::new_signing_key(&pki.join(format!("users/{FIRM}.signing.key")))?.to_string();
+    let emitters = firms::emitters(&firms);
+    let lines = emitters.lines().zip(["signing_key", &key]).map(|(line, it)| [line, it].join(","));
+    bed.complete("emitters", &lines.collect::<Vec<_>>().join("\n")).await?;
+    let keys = &bed.run_as(FIRM, "signing list").await?["keys"];
+    assert_eq!((&keys[0]["holder"], &keys[0]["public_key"]), (&json!("firm/2"), &json!(key)));
+
+    bed.complete("pre-allocation", &firms::pre_allocation(&firms)).await?;
+    bed.complete("verified-emissions", &firms::verified_emissions(&firms)).await?;
+    bed.desk.write("final.csv", &firms::final_allocation(&firms))?;
+    bed.desk.complete(&bed.cluster, "final-allocation", "final.csv --accept-differences").await?;
+
+    let mut decisions = "uscc,surrender_id,quantity_tco2e,decision,reason\n".to_owned();
+    for (quantity, decision) in [(100, "decline,年度有误"), (emitted - 100, "approve,")] {
+        let what = format!("--year {YEAR} --instrument {VINTAGE} --quantity {quantity}");
+        let applied = bed.run_as(FIRM, &format!("compliance apply --account 2 {what}")).await?;
+        decisions += &format!("{uscc},{},{quantity},{decision}\n", applied["surrender_id"]);
+    }
+    bed.complete("surrender-decisions", &decisions).await?;
+    let listed = bed.run_as(FIRM, "compliance surrenders --account 2").await?;
+    let decided = |at: usize| ["state", "reason"].map(|key| &listed["surrenders"][at][key]);
+    assert_eq!(json!([decided(0), decided(1)[0]]), json!([["DECLINED", "年度有误"], "APPROVED"]));
+    for key in ["holdings_tco2e", "shortfall_tco2e"] {
+        assert_eq!(bed.report(key).await?, 100, "{key}");
+    }
+    bed.audit().await.map(drop)
 }
 
 #[tokio::test]
