@@ -253,6 +253,12 @@ fixes! {
     ImportsBringNoMoney,
     /// Control: a delay by officers or by a province does not make a firm late.
     DelaysAreExcused,
+    /// Control: an insurer can pay a bank's claim only once.
+    ClaimIsPaidOnce,
+    /// Control: only an insurer that has paid the claim can waive it.
+    WaiverNeedsPayment,
+    /// Control: the proceeds of a pledge go to the insurer that has paid the claim.
+    ProceedsGoToInsurer,
 }
 
 thread_local! {

@@ -57,6 +57,10 @@ impl Ledger {
 
     /// Rejects a step of the pledgee after it has been paid by the insurer.
     pub(super) fn require_claim_with_pledgee(&self, id: PledgeId) -> Result<(), Rejection> {
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::ClaimIsPaidOnce) {
+            return Ok(());
+        }
         let Some(insurer) = self.claim_holder(id) else { return Ok(()) };
         let message =
             format!("account {} has paid and taken over the claim of pledge {}", insurer.0, id.0);
@@ -179,7 +183,11 @@ impl Ledger {
         let pledge = self.insured_pledge(insurer, id)?;
         require_state(&pledge, &IN_DEFAULT)?;
         require_no_stay(&pledge)?;
-        if self.claim_holder(id).is_none() {
+        let has_paid = self.claim_holder(id).is_some();
+        #[cfg(feature = "planted")]
+        let has_paid =
+            has_paid || crate::planted::is_disabled(crate::planted::Fix::WaiverNeedsPayment);
+        if !has_paid {
             let message =
                 format!("account {} has not taken over the claim of pledge {}", insurer.0, id.0);
             return Err(Rejection::new(Reason::NotCounterparty, FIELD, message));
@@ -193,6 +201,10 @@ impl Ledger {
     /// Passes proceeds that the pledgee has just been credited on to the insurer, if the insurer holds
     /// the claim.
     pub(super) fn forward_proceeds(&mut self, pledge: PledgeRef, amount: Fen) {
+        #[cfg(feature = "planted")]
+        if crate::planted::is_disabled(crate::planted::Fix::ProceedsGoToInsurer) {
+            return;
+        }
         let Some(insurer) = self.claim_holder(pledge.id) else { return };
         let (bank, held) = (pledge.pledgee, self.cash_of(insurer, pledge.pledgee));
         // Neither sum can overflow, because the money is part of the bank's deposits.

@@ -9,11 +9,12 @@ use registry_ledger::planted::{self, Fix};
 use super::{Coalition, run, seeds};
 
 const SEEDS_LIMIT: u64 = 500;
-const COALITIONS: [Coalition; 4] = [
+const COALITIONS: [Coalition; 5] = [
     Coalition::OneOfficer,
     Coalition::TwoFirms,
     Coalition::FirmAndBank,
     Coalition::FirmAndInsiders,
+    Coalition::FirmAndInsurer,
 ];
 
 #[test]
