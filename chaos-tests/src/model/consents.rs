@@ -4,7 +4,7 @@ use registry_ledger::{AccountId, BankId, Date, Ledger, MarketReceipt, Reason};
 
 use super::calendar::{beijing_day, date_of, day_number};
 use super::compare::{Difference, same};
-use super::{Model, Outcome, Planted, refuse};
+use super::{Model, Outcome, Planted, Refused, refuse};
 
 impl Model {
     pub(super) fn consent(
@@ -14,17 +14,27 @@ impl Model {
         until: Option<Date>,
     ) -> Outcome {
         self.check_rules_v9()?;
-        self.check_open(account, "account_id")?;
-        self.check_bank(bank)?;
+        self.check_consent(account, bank, until)?;
         if let Some(until) = until {
-            if !(0..=1_096).contains(&(day_number(until) - beijing_day(self.now))) {
-                return refuse(Reason::OutOfRange, "until_date");
-            }
             self.consents.insert((account, bank), until);
         } else if !self.plants(Planted::ConsentNeverEnds) {
             self.consents.remove(&(account, bank));
         }
         Ok(MarketReceipt::Consent { account, bank, until }.into())
+    }
+
+    pub(super) fn check_consent(
+        &self,
+        account: AccountId,
+        bank: BankId,
+        until: Option<Date>,
+    ) -> Result<(), Refused> {
+        self.check_open(account, "account_id")?;
+        self.check_bank(bank)?;
+        match until.map_or(0, |until| day_number(until) - beijing_day(self.now)) {
+            0..=1_096 => Ok(()),
+            _ => refuse(Reason::OutOfRange, "until_date"),
+        }
     }
 }
 

@@ -1,8 +1,9 @@
 //! Maker-checker: one list of what waits.
 
 use registry_ledger::{
-    Approval, CarryOverCommand, ClusterCommand, Command, ComplianceCommand, FileCommand,
-    InclusiveCommand, LedgerTime, PledgeCommand, ProofCommand, ProposalId, Reason, Receipt,
+    Approval, CarryOverCommand, ClusterCommand, Command, ComplianceCommand, EmissionsCommand,
+    FileCommand, InclusiveCommand, LedgerTime, PledgeCommand, ProofCommand, ProposalId, Reason,
+    Receipt,
 };
 use sha2::{Digest as _, Sha256};
 
@@ -112,6 +113,7 @@ impl Model {
                         | ProofCommand::Demand { .. }
                 )
                 | Command::File(FileCommand::Approve { .. })
+                | Command::Emissions(EmissionsCommand::SetFactor(_))
                 | Command::Freeze(_)
                 | Command::Holder(_)
                 | Command::Controls(_)

@@ -29,6 +29,7 @@ mod deeds;
 mod defaults;
 mod delivery;
 mod disposal;
+mod emissions;
 mod encumbered;
 mod entrusted;
 mod fees;
@@ -239,6 +240,10 @@ impl Model {
             }
             return self.answer(entry, refuse(Reason::RequestIdReused, "request_id"));
         }
+        // This rejection is not stored, so that the signed request can use the same id.
+        if emissions::is_unsigned_declaration(entry) {
+            return self.answer(entry, refuse(Reason::SignatureNeeded, "signature"));
+        }
         let outcome = self.decide_entry(entry);
         let answer = self.answer(entry, outcome);
         if self.bootstrapped
@@ -405,8 +410,7 @@ impl Model {
             Command::PreTrade(command) => self.decide_pre_trade(*command),
             Command::File(command) => self.decide_file(command),
             Command::PledgeProduct(command) => self.decide_pledge_product(actor, command),
-            // Emission figures move no asset, so only the ledger's own tests have their rules.
-            Command::Emissions(_) => self.check_fifteenth_rules().map(|()| Receipt::Done),
+            Command::Emissions(command) => self.decide_emissions(command),
             Command::AnnounceAuction { notice, province } => self.announce(notice, *province),
             Command::SetPreviousClose { date, instrument, price, document } => {
                 self.set_previous_close(*date, *instrument, *price, document)

@@ -101,7 +101,9 @@ impl Model {
             }
             CertificateSubject::Statement { account, .. } => exists(*account),
             // The model has no figures of installations, and the workload requests none of these.
-            CertificateSubject::Intensity { .. } | CertificateSubject::Measure { .. } => {
+            CertificateSubject::Intensity { account, .. }
+            | CertificateSubject::Measure { account, .. } => {
+                exists(*account)?;
                 refuse(Reason::NoFigures, "year")
             }
         }
