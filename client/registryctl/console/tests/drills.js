@@ -7,6 +7,22 @@ import { DESK, PHONE, axe, look, overflows, picture, sees, serve } from './brows
 import { OUT, program, run } from './cluster.js';
 
 export function drills() {
+  it('extends the time axis to a gap or a change that was observed after the drill had ended', async (t) => {
+    const page = await look(t, await serve(t, 'operator-1'), 'drills');
+    await sees(page, '.reports', 'No report yet');
+    for (const [gap, downAt, end] of [[[8_000, 9_000], 1_000, '9.0 s'], [[1_000, 2_000], 7_000, '7.0 s']]) {
+      const changes = [{ state: 'leader', at_ms: 0 }, { state: 'down', at_ms: downAt }];
+      const probes = [{ city: 'shanghai', answered: [], gaps_ms: [gap] }];
+      await page.evaluate(async ([session, ...modules]) => {
+        const [{ html, render }, { Timeline }] = await Promise.all(modules.map((path) => import(new URL(path, location.href))));
+        document.querySelector('#trial')?.remove();
+        render(html`<${Timeline} session=${session} />`, document.body.appendChild(Object.assign(document.createElement('section'), { id: 'trial' })));
+      }, [{ lasted_ms: 4_000, steps: [], probes, nodes: [{ name: 'sh-1', city: 'shanghai', changes }] }, 'vendor/ui.js', 'pages/drills/timeline.js']);
+      await sees(page, '#trial .axis small:last-child', end);
+      assert.ok(!(await overflows(page)));
+    }
+  });
+
   it('shows the outage as a gap while it runs and in its report, and no report that was changed', async (t) => {
     const site = await serve(t, 'operator-1');
     const page = await look(t, site, 'drills');

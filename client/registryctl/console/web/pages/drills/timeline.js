@@ -29,9 +29,19 @@ function gaps(probe, lasted) {
   return times.slice(1).map((until, place) => [times[place] + BUCKET_MS, until]).filter(([from, until]) => until - from > GAP_MS);
 }
 
+/**
+ * Returns the time of the last observation. The probes and the watch of the nodes stop only after the drill has ended.
+ * @param {Row} session
+ */
+const lastObserved = ({ lasted_ms: lasted, probes, nodes }) => Math.max(
+  lasted,
+  ...probes.map((/** @type {Row} */ probe) => probe.gaps_ms?.at(-1)?.[1] ?? 0),
+  ...nodes.map((/** @type {Row} */ node) => node.changes.at(-1)?.at_ms ?? 0),
+);
+
 /** @param {{ session: Row }} props */
 export function Timeline({ session }) {
-  const lasted = session.lasted_ms;
+  const lasted = lastObserved(session);
   const width = Math.max(lasted, LEAST_MS);
   /** @param {number} from @param {number} until */
   const span = (from, until) => ({ left: `${(100 * from) / width}%`, width: `${(100 * (Math.min(until, width) - from)) / width}%` });
