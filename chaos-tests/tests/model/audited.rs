@@ -394,6 +394,7 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "UndertakingFulfilled",
         "UndertakingPostponed",
         "InsurerNamed",
+        "InsurerRemoved",
         "ClaimTakenOver",
         "ProceedsForwarded",
     ];

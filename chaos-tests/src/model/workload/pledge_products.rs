@@ -117,9 +117,15 @@ impl Workload {
         }
         let institution = self.some_account_of_kind(model, AccountKind::Institution, false)?;
         let (pledge, insurer) = (contract.id, self.or_stranger(model, institution));
+        // Only a pledge that has an insurer can lose it.
+        let removals = if is_insured(&contract) { 8 } else { 1 };
         Some(match self.rng.below(12) {
-            0 => (pledgee_of(contract), Command::PledgeProduct(Product::RemoveInsurer { pledge })),
-            1 => by_firm(insurer, Command::PledgeProduct(Product::WaiveClaim { insurer, pledge })),
+            choice if choice < removals => {
+                (pledgee_of(contract), Command::PledgeProduct(Product::RemoveInsurer { pledge }))
+            }
+            choice if choice == removals => {
+                by_firm(insurer, Command::PledgeProduct(Product::WaiveClaim { insurer, pledge }))
+            }
             _ => {
                 let name = Product::NameInsurer { pledge, insurer, policy: self.document() };
                 by_firm(self.or_stranger(model, contract.pledgor), Command::PledgeProduct(name))
