@@ -13,8 +13,8 @@ use tokio::time::{Instant, sleep};
 use crate::commands::common::notes;
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// The registry applies the files of all provinces in the order of their approval. A file of the
-/// largest size takes about 100 seconds, so this allows for several files ahead of the province's.
+/// The registry applies the files of all provinces in the order of their approval. This timeout
+/// therefore allows for several large files of other provinces that were approved earlier.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Returns when the registry has applied every approved file of the province.
