@@ -11,6 +11,7 @@ use super::{Module, PIN, WRONG_PIN};
 use crate::{ANYBODY, BANK, DEADLINE, Scene};
 
 const ALARM: &str = "KEY_MODULE_FAILS";
+const FIRM: &str = "firm-1";
 
 fn key_file(scene: &Scene, node: u64, name: &str) -> anyhow::Result<PathBuf> {
     let node = &scene.cluster.config(node)?.node.name;
@@ -48,11 +49,11 @@ async fn await_alarm(scene: &Scene, node: u64, cause: Option<&str>) -> anyhow::R
     scene.cluster.with_logs(found.await)
 }
 
-/// Records a new event, and waits for a proof certificate of it that verifies.
-async fn await_proof(scene: &Scene) -> anyhow::Result<()> {
+/// Requests a proof certificate as `user`, and waits until the certificate verifies.
+async fn await_proof(scene: &Scene, user: &str) -> anyhow::Result<()> {
     let request =
         registry_client::proto::CertifyPledgeRequest { pledge_id: 1, ..Default::default() };
-    let proofs = registry_client::proof::ProofClient::new(scene.cluster.connect_as(BANK)?);
+    let proofs = registry_client::proof::ProofClient::new(scene.cluster.connect_as(user)?);
     let certified = proofs.certify_pledge(request).await?;
     let policy = scene.read("policy.txt")?.parse()?;
     let found = eventually("a proof certificate that verifies", DEADLINE, || async {
@@ -72,7 +73,7 @@ async fn keys_move_into_modules_and_hanging_modules_delay_only_proofs() -> anyho
     let modules = move_keys(&scene, &nodes).await?;
     scene.set_policy("policy.txt").await?;
     scene.handed_over(1).await?;
-    await_proof(&scene).await?;
+    await_proof(&scene, BANK).await?;
 
     modules.values().try_for_each(|module| module.set_fault("hang"))?;
     scene.deposits(20).await?;
@@ -83,13 +84,15 @@ async fn keys_move_into_modules_and_hanging_modules_delay_only_proofs() -> anyho
     scene.cluster.restart(follower).await?;
     await_alarm(&scene, leader, Some("did not respond")).await?;
     scene.deposits(20).await?;
-    scene.fails(BANK, "pledge certificate --pledge 1 --out a.txt", (4, "did not respond")).await?;
+    // The firm's request records a new event. For a minute, the bank would get its earlier event
+    // again, which was signed before the modules hung.
+    scene.fails(FIRM, "pledge certificate --pledge 1 --out a.txt", (4, "did not respond")).await?;
 
     modules.values().try_for_each(|module| module.set_fault(""))?;
     for node in nodes {
         await_alarm(&scene, node, None).await?;
     }
-    await_proof(&scene).await
+    await_proof(&scene, FIRM).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -132,7 +135,7 @@ async fn modules_that_are_slower_than_a_round_still_sign() -> anyhow::Result<()>
     scene.set_policy("policy.txt").await?;
     modules.values().try_for_each(|module| module.set_fault("slow"))?;
     await_alarm(&scene, 12, Some("more than a second")).await?;
-    await_proof(&scene).await
+    await_proof(&scene, BANK).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
