@@ -108,6 +108,8 @@ pub(super) async fn an_insurer_pays_the_bank_and_receives_later_proceeds(
     let values = json!({ "pledge": "3", "amount": "15000.00" });
     let actions = json!([{ "command": "insurer take-over", "values": values }]);
     assert_eq!(claim().await?["actions"], actions);
+    let notice = scene.ok(INSURER, "inbox").await?["notice"].to_string();
+    assert!(notice.contains("priority over other creditors is not assured"), "{notice}");
 
     let take_over = "insurer take-over --pledge 3 --amount";
     scene.fails(INSURER, &format!("{take_over} 14999.99"), (3, "FIGURES_DIFFER")).await?;

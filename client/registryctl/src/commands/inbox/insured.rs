@@ -20,7 +20,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
         let page = empty_if_unknown(reader.reads.list_insured_pledges(request).await)?;
         Ok((page.pledges, page.next_after_pledge_id, page.stamp))
     });
-    Ok(pledges.await?.findings(item))
+    Ok(pledges.await?.findings(|insured| Some(item(insured)?.about_pledge(true))))
 }
 
 fn item(insured: InsuredPledge) -> Option<Item> {
