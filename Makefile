@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -47,6 +47,9 @@ test-release: setup ## Runs the drills, the nemesis, the long random searches an
 
 planted-controls: setup-quick ## Disables each financial control, and shows the property that a coalition then violates
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --features planted --test ledger -- disabled_fixes --nocapture
+
+planted-model: ## Gives the naive model one wrong rule at a time, and checks that the comparison with the ledger notices it
+	@$(MAKE) --no-print-directory test-release ARGS="--test model -- --ignored a_model_with_one_wrong_rule"
 
 test-rules: setup-quick ## Runs only the ledger's tests, for a quick result while a rule is being changed (ARGS=surrender)
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
@@ -120,8 +123,9 @@ fuzz: setup ## Fuzzes the parsers of untrusted input and the ledger's rules (SEC
 	@. $(REGISTRY_CACHE)/build.env && SECONDS_EACH="$(SECONDS_EACH)" INPUT="$(INPUT)" chaos-tests/fuzz/run $(TARGETS)
 
 nightly: ## Runs the checks that take hours: fuzzing, planted bugs, many seeds, faults, an upgrade, installations and benchmarks
+	@$(MAKE) --no-print-directory lint-api-docs
 	@$(MAKE) --no-print-directory fuzz SECONDS_EACH=600
-	@$(MAKE) --no-print-directory planted planted-controls planted-nodes
+	@$(MAKE) --no-print-directory planted planted-controls planted-model planted-nodes
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
 	@$(MAKE) --no-print-directory soak
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
@@ -190,7 +194,7 @@ test-installation: setup ## Installs the packages on six hosts and follows the r
 		node=$$(.ci/released "$(BASE)") && set -- --previous "$${node%/*}" --previous-commit "$(BASE)" &&) \
 		$(MAKE) --no-print-directory build && deploy/installation/run $(BIN) $(SCENARIOS) "$$@"
 
-lint: lint-scripts lint-rust ## Runs the linters and builds the API documentation; any warning is an error
+lint: lint-scripts lint-rust lint-api-docs ## Runs the linters and builds the API documentation; any warning is an error
 
 lint-scripts: setup-quick
 	@.ci/same-features
@@ -201,6 +205,8 @@ lint-scripts: setup-quick
 
 lint-rust: setup-quick
 	@$(QUICK) cargo clippy --locked --workspace --all-targets -- -D warnings
+
+lint-api-docs: setup-quick
 	@$(QUICK) RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps --document-private-items --quiet
 
 fmt: ## Formats the code
