@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use polib::catalog::Catalog;
 use polib::po_file::{self, POParseError, POParseOptions};
 
+use super::index::Index;
 use super::system;
 use super::template::{ENDS, Template};
 
@@ -52,8 +53,7 @@ static PLAIN_ENGLISH: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::load(&[R
 #[derive(Default)]
 struct Catalogue {
     whole: HashMap<String, String>,
-    /// Pairs of source and display templates, with the most specific first.
-    templates: Vec<(Template, Template)>,
+    templates: Index,
     fields: HashMap<String, String>,
     translates_system_errors: bool,
 }
@@ -77,17 +77,16 @@ pub(super) fn entries(text: &str) -> Vec<(String, String)> {
 
 impl Catalogue {
     fn load(files: &[&str]) -> Self {
-        let mut all = Self::default();
+        let (mut whole, mut templates) = (HashMap::new(), Vec::new());
         for file in files {
             for (en, zh) in entries(file) {
                 match (Template::parse(&en), Template::parse(&zh)) {
-                    (Some(en), Some(zh)) if en.has_arguments() => all.templates.push((en, zh)),
-                    _ => drop(all.whole.insert(unescaped(&en), unescaped(&zh))),
+                    (Some(en), Some(zh)) if en.has_arguments() => templates.push((en, zh)),
+                    _ => drop(whole.insert(unescaped(&en), unescaped(&zh))),
                 }
             }
         }
-        all.templates.sort_by_key(|(en, _)| std::cmp::Reverse(en.own_bytes()));
-        all
+        Self { whole, templates: Index::new(templates), ..Self::default() }
     }
 
     /// Splits a composed text at a separator and translates each part.
@@ -137,7 +136,7 @@ impl Catalogue {
 
     fn by_template(&self, text: &str, depth: usize) -> Option<String> {
         let inner = |text: &str| self.sentence(text, depth.checked_sub(1)?);
-        self.templates.iter().find_map(|(en, zh)| {
+        self.templates.candidates(text).find_map(|(en, zh)| {
             let arguments = en.matched(text)?;
             let is_meant = en.admits(zh, &arguments, |text| inner(text).is_some());
             is_meant.then(|| {

@@ -11,6 +11,7 @@
 mod catalogue;
 #[cfg(test)]
 mod found_texts;
+mod index;
 #[cfg(test)]
 mod pages_tests;
 #[cfg(test)]

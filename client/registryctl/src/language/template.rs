@@ -75,11 +75,15 @@ impl Template {
     /// Returns the length in bytes of the template's literal text, excluding placeholders. The
     /// longer that text is, the more reliable a match is.
     pub(super) fn own_bytes(&self) -> usize {
-        let literals = self.0.iter().map(|part| match part {
-            Part::Literal(literal) => literal.len(),
-            Part::Argument(_) => 0,
-        });
-        literals.sum()
+        self.literals().map(str::len).sum()
+    }
+
+    /// Returns the pieces of literal text between the placeholders.
+    pub(super) fn literals(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().filter_map(|part| match part {
+            Part::Literal(literal) => Some(literal.as_str()),
+            Part::Argument(_) => None,
+        })
     }
 
     pub(super) fn has_arguments(&self) -> bool {
@@ -89,7 +93,7 @@ impl Template {
     /// Matches `text` against this template, and returns the name and value of each placeholder.
     /// Returns `None` if the text does not match.
     pub(super) fn matched<'t>(&self, text: &'t str) -> Option<Vec<(&str, &'t str)>> {
-        // A text is tried against every template. Its end rules out most of them without a search.
+        // The end of a text often rules out a template without a search.
         if matches!(self.0.last(), Some(Part::Literal(last)) if !text.ends_with(last.as_str())) {
             return None;
         }
