@@ -34,6 +34,8 @@ pub mod pledging;
 mod prebuilt_libraries_tests;
 pub mod probe;
 pub mod proving;
+#[cfg(test)]
+mod rpc_stack_tests;
 pub mod sample_day;
 pub mod scratch;
 pub mod wait;

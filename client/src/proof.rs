@@ -18,7 +18,6 @@
 
 pub use registry_proof::*;
 use registry_proto::registry as proto;
-use registry_proto::registry::proof_service_client::ProofServiceClient;
 
 use crate::error::ClientError;
 use crate::roles::reads::ReadClient;
@@ -36,7 +35,7 @@ pub struct ProofClient {
 role_client!(ProofClient);
 
 impl ProofClient {
-    write_calls! { ProofServiceClient:
+    write_calls! { proof_service:
         /// Records the current state of a pledge as an event that can be proved.
         certify_pledge(proto::CertifyPledgeRequest) -> proto::CertifyReply;
         /// Records, as a provable event, that a firm has satisfied its surrender obligation for a
@@ -55,14 +54,14 @@ impl ProofClient {
         /// A bank needs the firm's intensity consent.
         certify_measure(proto::CertifyMeasureRequest) -> proto::CertifyReply;
     }
-    read_calls! { ProofServiceClient at Leader:
+    read_calls! { proof_service at Leader:
         /// Returns an event's proof certificate, which proves that the latest log checkpoint
         /// includes the event.
         get_proof(proto::GetProofRequest) -> proto::GetProofReply;
         /// Returns the latest log checkpoint.
         get_checkpoint(proto::GetCheckpointRequest) -> proto::GetCheckpointReply;
     }
-    read_calls! { ProofServiceClient:
+    read_calls! { proof_service:
         /// Returns one tile, which is a fixed-size block of hashes from the journal's Merkle tree.
         get_tile(proto::GetTileRequest) -> proto::GetTileReply;
         /// Returns all policies, oldest first. A policy lists the keys that must sign a log

@@ -5,6 +5,16 @@
 //! - `storage.v1`: the content of the replicated log and of stored metadata.
 //! - `ccer.v1`: the bridge's calls to the registry of certified reductions.
 
+pub mod dispatch;
+pub mod unary;
+
+/// One module for each service of `registry.v1`. It has a [`unary::Method`] for each unary RPC, and
+/// the function `routes` for the [`dispatch::Dispatcher`].
+#[allow(non_upper_case_globals, reason = "a constant has the name of its method")]
+pub mod methods {
+    include!(concat!(env!("OUT_DIR"), "/methods.rs"));
+}
+
 #[allow(
     missing_docs,
     unreachable_pub,
@@ -79,3 +89,7 @@ impl registry::InspectReply {
 
 /// Encoded `FileDescriptorSet` of every proto of the nodes, for gRPC reflection.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
+
+/// The content of [`DESCRIPTORS`] without comments and source locations. Programs decode it when
+/// they start, which is several times faster.
+pub const SCHEMA: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/schema.bin"));

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use prost::Message;
 use registry_keys::{ModuleSigner, SigningKey};
 use registry_proof::request::{HEADER, Operation, RequestSignature, message};
 use registry_proto::registry::{
@@ -60,10 +59,10 @@ impl Signer {
     pub(crate) async fn header(
         connector: &Connector,
         operation: Operation,
-        request: &impl Message,
+        request: &[u8],
     ) -> Result<Option<BinaryMetadataValue>, ClientError> {
         let Some(signer) = Self::of(connector).await? else { return Ok(None) };
-        let signature = signer.sign(operation, &request.encode_to_vec()).await?;
+        let signature = signer.sign(operation, request).await?;
         Ok(Some(BinaryMetadataValue::from_bytes(&signature)))
     }
 

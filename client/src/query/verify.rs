@@ -2,6 +2,7 @@
 //! responses in order, and are retried at another node if the stream breaks.
 
 use futures::future::BoxFuture;
+use registry_proto::methods::pledge_service;
 use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::verify_pledges_reply::Outcome;
 use registry_proto::registry::{
@@ -17,6 +18,7 @@ use crate::transport::shared_stream::{
     Opened, Requests, SharedStreams, StreamedRequest, empty, refused,
 };
 use crate::transport::ticket::AttemptChannel;
+use crate::transport::unary::Unary;
 
 /// A connector sends up to this many concurrent pledge verifications as separate RPCs.
 /// Further verifications share one stream, which costs a tenth as much per request.
@@ -46,11 +48,7 @@ pub(crate) async fn verify_pledge(
     if place.is_err() && request.consistency() != Consistency::StaleOk {
         return connector.call(call, Route::Any, |attempt| streams.ask(attempt, request)).await;
     }
-    let send = |attempt: Attempt| {
-        let message = attempt.message(request);
-        async move { PledgeServiceClient::new(attempt.channel).verify_pledge(message).await }
-    };
-    connector.call(call, Route::Any, send).await
+    Unary::new(pledge_service::verify_pledge, &request).send(connector, call, Route::Any).await
 }
 
 impl StreamedRequest for VerifyPledgeRequest {

@@ -1,8 +1,5 @@
 //! The client of a settlement bank: its queries, and the operations that only a bank may perform.
 
-use registry_proto::registry::cash_service_client::CashServiceClient;
-use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
-use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::{
     Bank, ConfirmWithdrawalRequest, Consistency, DailyPrice, DeclareDefaultRequest, DepositReply,
     DepositRequest, DepositToSuspenseRequest, FundReserveRequest, GetDailyPriceRequest,
@@ -26,7 +23,7 @@ pub struct BankClient {
 role_client!(BankClient);
 
 impl BankClient {
-    write_calls! { CashServiceClient:
+    write_calls! { cash_service:
         /// Under strict controls: credits money that the bank has received for an account.
         deposit(DepositRequest) -> DepositReply;
         /// Under strict controls: books money whose owner is unknown to the suspense account.
@@ -41,7 +38,7 @@ impl BankClient {
         report_balance(ReportBalanceRequest) -> ReportBalanceReply;
     }
 
-    write_calls! { PledgeServiceClient:
+    write_calls! { pledge_service:
         /// Accepts an offered pledge.
         accept_pledge(PledgeRequest) -> PledgeReply, signed as AcceptPledge;
         /// Declines an offered pledge.
@@ -58,7 +55,7 @@ impl BankClient {
         take_proceeds(TakeProceedsRequest) -> TakeProceedsReply;
     }
 
-    write_calls! { InclusiveServiceClient:
+    write_calls! { inclusive_service:
         /// Records that the bank has redeemed a voucher.
         redeem_voucher(RedeemVoucherRequest) -> VoucherReply;
     }

@@ -1,7 +1,6 @@
 //! Calls of the bridge to the CCER registry.
 
 use registry_proto::registry as proto;
-use registry_proto::registry::offset_service_client::OffsetServiceClient;
 
 use crate::roles::reads::ReadClient;
 use crate::transport::calls::{role_client, write_calls};
@@ -17,7 +16,7 @@ pub struct BridgeClient {
 role_client!(BridgeClient);
 
 impl BridgeClient {
-    write_calls! { OffsetServiceClient:
+    write_calls! { offset_service:
         /// Records one item (a quantity of offsets) that the CCER registry has frozen. Sending the
         /// same item again returns the existing offset record.
         receive_offset(proto::ReceiveOffsetRequest) -> proto::OffsetReply;

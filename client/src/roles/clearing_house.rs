@@ -1,7 +1,6 @@
 //! A clearing house's calls for the allowances that are locked for it.
 
 use registry_proto::registry as proto;
-use registry_proto::registry::lock_service_client::LockServiceClient;
 
 use crate::roles::reads::ReadClient;
 use crate::transport::calls::{role_client, write_calls};
@@ -17,7 +16,7 @@ pub struct ClearingClient {
 role_client!(ClearingClient);
 
 impl ClearingClient {
-    write_calls! { LockServiceClient:
+    write_calls! { lock_service:
         /// Accepts an offered lock. From then on, only the clearing house controls the locked
         /// allowances.
         accept_lock(proto::AcceptLockRequest) -> proto::LockReply;

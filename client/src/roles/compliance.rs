@@ -1,6 +1,5 @@
 //! Yearly compliance: the writes of the registry and of firms, and the related queries.
 
-use registry_proto::registry::compliance_service_client::ComplianceServiceClient;
 use registry_proto::registry::{
     ApplySurrenderRequest, AskHelpRequest, AssignProvinceReply, AssignProvinceRequest,
     CancelUnitsReply, CancelUnitsRequest, Cancellation, Consistency, DeclineHelpRequest,
@@ -21,7 +20,7 @@ use crate::transport::calls::{read_calls, write_calls};
 const PAGE_SIZE: u32 = 1_000;
 
 impl RegistryClient {
-    write_calls! { ComplianceServiceClient:
+    write_calls! { compliance_service:
         /// Assigns an account to a province.
         assign_province(AssignProvinceRequest) -> AssignProvinceReply;
         /// Records a firm's verified emissions for a year.
@@ -34,7 +33,7 @@ impl RegistryClient {
 }
 
 impl FirmClient {
-    write_calls! { ComplianceServiceClient:
+    write_calls! { compliance_service:
         /// Asks another holder to surrender allowances on the calling firm's behalf.
         ask_help(AskHelpRequest) -> SurrenderReply;
         /// Agrees to surrender allowances on behalf of the firm that requested them. The allowances
@@ -47,7 +46,7 @@ impl FirmClient {
 }
 
 impl ReadClient {
-    read_calls! { ComplianceServiceClient:
+    read_calls! { compliance_service:
         /// Returns a province's own account and the quantities that it can allocate.
         get_province(GetProvinceRequest) -> GetProvinceReply;
         /// Returns a firm's compliance obligation for a year.

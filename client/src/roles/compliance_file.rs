@@ -1,7 +1,6 @@
 //! Compliance files, each of which holds one step of the year for many firms of a province.
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use registry_proto::registry::compliance_file_service_client::ComplianceFileServiceClient;
 use registry_proto::registry::{
     BeginFileRequest, ComplianceFile, ComplianceReportRow, Consistency, DiscardFileRequest,
     FileReply, GetComplianceReportReply, GetComplianceReportRequest, GetFilePartReply,
@@ -21,7 +20,7 @@ const CONCURRENT_PARTS: usize = 4;
 macro_rules! file_writes {
     ($($client:ident),+) => {$(
         impl $client {
-            write_calls! { ComplianceFileServiceClient:
+            write_calls! { compliance_file_service:
                 /// Begins a compliance file. If a file with the same header is unfinished, or was
                 /// applied without a refused row, this returns that file instead.
                 begin_file(BeginFileRequest) -> FileReply;
@@ -37,7 +36,7 @@ macro_rules! file_writes {
 file_writes!(ProvinceClient, RegistryClient);
 
 impl ReadClient {
-    read_calls! { ComplianceFileServiceClient:
+    read_calls! { compliance_file_service:
         /// Returns a compliance file with its progress.
         get_file(GetFileRequest) -> GetFileReply;
         /// Returns one page of a province's compliance files, oldest first.

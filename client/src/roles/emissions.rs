@@ -1,6 +1,5 @@
 //! Installations, monthly declarations, factors and forecasts.
 
-use registry_proto::registry::emissions_service_client::EmissionsServiceClient;
 use registry_proto::registry::{
     Declaration, DeclarationsReply, DeclareEmissionsRequest, Emitter, Forecast,
     ListDeclarationsReply, ListDeclarationsRequest, ListEmittersReply, ListFactorsReply,
@@ -13,7 +12,7 @@ use crate::roles::reads::ReadClient;
 use crate::transport::calls::{read_calls, write_calls};
 
 impl FirmClient {
-    write_calls! { EmissionsServiceClient:
+    write_calls! { emissions_service:
         /// Records the firm's monthly declarations atomically. The registry refuses the request
         /// unless the identity has a registered signing key.
         declare_emissions(DeclareEmissionsRequest) -> DeclarationsReply, signed as DeclareEmissions;
@@ -21,7 +20,7 @@ impl FirmClient {
 }
 
 impl ReadClient {
-    read_calls! { EmissionsServiceClient:
+    read_calls! { emissions_service:
         /// Returns the declarations that a request would record, with their flags.
         preview_declarations(PreviewDeclarationsRequest) -> DeclarationsReply;
         /// Returns one page of a firm's declarations for a year, including corrected declarations.

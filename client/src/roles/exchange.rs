@@ -1,11 +1,6 @@
 //! The client of the exchange: a day's trades, its manifest, confirmation of clearing, and single
 //! trades.
 
-use registry_proto::registry::auction_service_client::AuctionServiceClient;
-use registry_proto::registry::control_service_client::ControlServiceClient;
-use registry_proto::registry::pledge_service_client::PledgeServiceClient;
-use registry_proto::registry::pre_trade_service_client::PreTradeServiceClient;
-use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
     AmendTradeRequest, AnnounceAuctionReply, AnnounceAuctionRequest, ConfirmClearingRequest,
     ControlReply, DayReply, DeliverDayReply, ProposeReply, ProposeRequest,
@@ -32,7 +27,7 @@ pub struct ExchangeClient {
 role_client!(ExchangeClient);
 
 impl ExchangeClient {
-    write_calls! { SettlementServiceClient:
+    write_calls! { settlement_service:
         /// Submits the day's manifest, which closes the day's trade stream.
         submit_manifest(SubmitManifestRequest) -> DayReply, signed as SubmitManifest;
         /// Submits the clearing hash that the exchange computed from its own books.
@@ -41,7 +36,7 @@ impl ExchangeClient {
         amend_trade(AmendTradeRequest) -> DayReply;
     }
 
-    write_calls! { ControlServiceClient:
+    write_calls! { control_service:
         /// Proposes to impose or lift an exchange restriction on an account. A registry officer
         /// must approve the proposal.
         propose(ProposeRequest) -> ProposeReply;
@@ -49,12 +44,12 @@ impl ExchangeClient {
         withdraw(WithdrawRequest) -> ControlReply;
     }
 
-    write_calls! { PledgeServiceClient:
+    write_calls! { pledge_service:
         /// Settles a sale of pledged allowances during enforcement.
         sell_pledged(SellPledgedRequest) -> SettleTradeReply;
     }
 
-    write_calls! { PreTradeServiceClient:
+    write_calls! { pre_trade_service:
         /// Reserves an account's allowances or money for an order, until the day's delivery ends.
         reserve(ReserveRequest) -> ReservationReply;
         /// Releases reservations, for example when an order is cancelled.
@@ -112,7 +107,7 @@ impl ExchangeClient {
 }
 
 impl ExchangeClient {
-    write_calls! { AuctionServiceClient:
+    write_calls! { auction_service:
         /// Records an auction's notice, which must precede its trades.
         announce_auction(AnnounceAuctionRequest) -> AnnounceAuctionReply;
     }

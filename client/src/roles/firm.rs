@@ -1,13 +1,5 @@
 //! The client of an account holder: its allowances, its money and its pledges.
 
-use registry_proto::registry::account_service_client::AccountServiceClient;
-use registry_proto::registry::carry_over_service_client::CarryOverServiceClient;
-use registry_proto::registry::cash_service_client::CashServiceClient;
-use registry_proto::registry::consent_service_client::ConsentServiceClient;
-use registry_proto::registry::control_service_client::ControlServiceClient;
-use registry_proto::registry::lock_service_client::LockServiceClient;
-use registry_proto::registry::offset_service_client::OffsetServiceClient;
-use registry_proto::registry::pledge_service_client::PledgeServiceClient;
 use registry_proto::registry::{
     AddToPledgeRequest, ApplyCarryOverRequest, ApproveReply, ApproveRequest,
     CarryOverApplicationReply, ControlReply, DeclineCarryOverRequest, DeclineRequest, LockReply,
@@ -32,19 +24,19 @@ pub struct FirmClient {
 role_client!(FirmClient);
 
 impl FirmClient {
-    write_calls! { AccountServiceClient:
+    write_calls! { account_service:
         /// Moves allowances between the registered and the trading position (划转).
         move_holding(MoveHoldingRequest) -> MoveHoldingReply;
     }
 
-    write_calls! { CashServiceClient:
+    write_calls! { cash_service:
         /// Requests a withdrawal of money.
         request_withdrawal(RequestWithdrawalRequest) -> WithdrawalReply;
         /// Repays money that the reserve paid for the account.
         repay_reserve(RepayReserveRequest) -> RepayReserveReply;
     }
 
-    write_calls! { ControlServiceClient:
+    write_calls! { control_service:
         /// Proposes an operation of the firm, for another of its representatives to approve.
         propose(ProposeRequest) -> ProposeReply;
         /// Approves another representative's proposal, which executes it.
@@ -55,7 +47,7 @@ impl FirmClient {
         withdraw(WithdrawRequest) -> ControlReply;
     }
 
-    write_calls! { PledgeServiceClient:
+    write_calls! { pledge_service:
         /// Offers a pledge to a bank. The offered allowances are locked immediately.
         propose_pledge(ProposePledgeRequest) -> PledgeReply;
         /// Withdraws a pledge offer before the pledge is active.
@@ -75,30 +67,30 @@ impl FirmClient {
 /// A registry officer can also make the calls below on a firm's behalf, using this client with the
 /// officer's own identity. The calls for locks and consents are for firms only.
 impl FirmClient {
-    write_calls! { CashServiceClient:
+    write_calls! { cash_service:
         /// Gives back to the reserve the allowances that the reserve delivered on the account's
         /// behalf.
         return_tonnes(ReturnTonnesRequest) -> ReturnTonnesReply;
     }
-    write_calls! { OffsetServiceClient:
+    write_calls! { offset_service:
         /// Instructs the CCER registry to release all or part of an offset's remaining quantity.
         release_offset(ReleaseOffsetRequest) -> OffsetInstructionReply;
     }
-    write_calls! { CarryOverServiceClient:
+    write_calls! { carry_over_service:
         /// Applies to carry over registered allowances (结转). The allowances are set aside until the
         /// decision.
         apply_carry_over(ApplyCarryOverRequest) -> CarryOverApplicationReply;
         /// Withdraws or declines a pending carry-over application.
         decline_carry_over(DeclineCarryOverRequest) -> CarryOverApplicationReply;
     }
-    write_calls! { LockServiceClient:
+    write_calls! { lock_service:
         /// Offers to lock registered allowances as collateral for a clearing house. The allowances
         /// are set aside immediately.
         offer_lock(OfferLockRequest) -> LockReply;
         /// Withdraws a lock offer that the clearing house has not accepted.
         withdraw_lock(WithdrawLockRequest) -> LockReply;
     }
-    write_calls! { ConsentServiceClient:
+    write_calls! { consent_service:
         /// Allows a bank to see the firm's emissions until a given day, or revokes that consent.
         set_consent(SetConsentRequest) -> SetConsentReply;
     }

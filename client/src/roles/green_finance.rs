@@ -1,7 +1,6 @@
 //! The client for green finance: intensity consents, reduction measures, undertakings to pledge, and
 //! the insurers of pledges.
 
-use registry_proto::registry::green_finance_service_client::GreenFinanceServiceClient;
 use registry_proto::registry::{
     Consistency, EndUndertakingRequest, InsuredPledge, ListConsentsReply, ListConsentsRequest,
     ListInsuredPledgesReply, ListInsuredPledgesRequest, ListMeasuresReply, ListMeasuresRequest,
@@ -26,7 +25,7 @@ pub struct GreenFinanceClient {
 role_client!(GreenFinanceClient);
 
 impl GreenFinanceClient {
-    write_calls! { GreenFinanceServiceClient:
+    write_calls! { green_finance_service:
         /// Allows a bank to get certificates of the firm's emission intensity until a given day, or
         /// withdraws that consent. It is separate from [`crate::FirmClient::set_consent`].
         set_intensity_consent(SetIntensityConsentRequest) -> SetConsentReply;
@@ -47,7 +46,7 @@ impl GreenFinanceClient {
 }
 
 impl ReadClient {
-    read_calls! { GreenFinanceServiceClient:
+    read_calls! { green_finance_service:
         /// Returns one page of the consents with which firms allow banks to get certificates of
         /// their emission intensity.
         list_intensity_consents(ListConsentsRequest) -> ListConsentsReply;

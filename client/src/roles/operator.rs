@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use futures::future::{BoxFuture, join_all};
+use registry_proto::methods::cluster_service;
 use registry_proto::registry::cluster_service_client::ClusterServiceClient;
 use registry_proto::registry::{
     AdmitNodeRequest, BootstrapReply, BootstrapRequest, ClusterReply, GetStatusReply,
@@ -17,7 +18,7 @@ use crate::error::{ClientError, Failure, Reach, Retry, classify};
 use crate::transport::calls::write_calls;
 use crate::transport::connect::{Connector, Route};
 use crate::transport::leader::Call;
-use registry_core::ids::new_request_id;
+use crate::transport::unary::{Unary, identified_write};
 
 /// Client for calls made with an operator's identity.
 #[derive(Clone, Debug)]
@@ -186,19 +187,13 @@ impl OperatorClient {
         &self,
         request: BootstrapRequest,
     ) -> Result<BootstrapReply, ClientError> {
-        let call = Call::once("bootstrap");
-        self.connector
-            .call(call, Route::Leader, |attempt| {
-                let message = attempt.message(request.clone());
-                async move {
-                    let mut client = ClusterServiceClient::new(attempt.channel);
-                    client.bootstrap(message).await.map_err(make_unreachable_final)
-                }
-            })
+        Unary::new(cluster_service::bootstrap, &request)
+            .map_status(make_unreachable_final)
+            .send(&self.connector, Call::once("bootstrap"), Route::Leader)
             .await
     }
 
-    write_calls! { ClusterServiceClient:
+    write_calls! { cluster_service:
         /// Adds a running, empty node as a learner, which receives the log but does not vote.
         admit_node(AdmitNodeRequest) -> ClusterReply;
         /// Promotes a learner to voter, either into a free voter slot or in place of another voter
@@ -221,18 +216,10 @@ impl OperatorClient {
         mut request: MoveNodeRequest,
     ) -> BoxFuture<'_, Result<ClusterReply, ClientError>> {
         Box::pin(async move {
-            if request.request_id.is_empty() {
-                request.request_id = new_request_id()?;
-            }
-            let call = Call::write("move_node", &request.request_id);
-            self.connector
-                .call(call, Route::Leader, |attempt| {
-                    let message = attempt.message(request.clone());
-                    async move {
-                        let mut client = ClusterServiceClient::new(attempt.channel);
-                        client.move_node(message).await.map_err(make_unreachable_final)
-                    }
-                })
+            let call = identified_write("move_node", &mut request.request_id)?;
+            Unary::new(cluster_service::move_node, &request)
+                .map_status(make_unreachable_final)
+                .send(&self.connector, call, Route::Leader)
                 .await
         })
     }
@@ -248,11 +235,8 @@ impl OperatorClient {
         to_node_id: u64,
     ) -> Result<HandOverReply, ClientError> {
         let request = HandOverRequest { to_city: to_city.to_owned(), to_node_id };
-        self.connector
-            .call(Call::idempotent("hand_over"), Route::Leader, |attempt| {
-                let message = attempt.message(request.clone());
-                async move { ClusterServiceClient::new(attempt.channel).hand_over(message).await }
-            })
+        Unary::new(cluster_service::hand_over, &request)
+            .send(&self.connector, Call::idempotent("hand_over"), Route::Leader)
             .await
     }
 }

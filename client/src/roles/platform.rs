@@ -2,7 +2,6 @@
 //! and vouchers.
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
 use registry_proto::registry::{
     CreditInclusiveReply, CreditInclusiveRequest, CreditLine, IssueVoucherRequest,
     ListPlatformsRequest, OpenInclusiveAccountsReply, OpenInclusiveAccountsRequest, Platform,
@@ -33,7 +32,7 @@ pub struct PlatformClient {
 role_client!(PlatformClient);
 
 impl PlatformClient {
-    write_calls! { InclusiveServiceClient:
+    write_calls! { inclusive_service:
         /// Opens a batch of personal accounts atomically.
         open_inclusive_accounts(OpenInclusiveAccountsRequest) -> OpenInclusiveAccountsReply;
         /// Credits a batch of personal accounts atomically.

@@ -1,8 +1,6 @@
 //! The client of a provincial authority: allocations, verified emissions and its firms' surrender
 //! applications.
 
-use registry_proto::registry::compliance_service_client::ComplianceServiceClient;
-use registry_proto::registry::control_service_client::ControlServiceClient;
 use registry_proto::registry::{
     ApproveSurrenderRequest, ControlReply, DeclineSurrenderRequest, EmissionsReply, ProposeReply,
     ProposeRequest, RecordEmissionsRequest, SurrenderReply, WithdrawRequest,
@@ -22,7 +20,7 @@ pub struct ProvinceClient {
 role_client!(ProvinceClient);
 
 impl ProvinceClient {
-    write_calls! { ControlServiceClient:
+    write_calls! { control_service:
         /// Proposes an allocation from the province's own account, for a registry officer to
         /// approve.
         propose(ProposeRequest) -> ProposeReply;
@@ -30,7 +28,7 @@ impl ProvinceClient {
         withdraw(WithdrawRequest) -> ControlReply;
     }
 
-    write_calls! { ComplianceServiceClient:
+    write_calls! { compliance_service:
         /// Records a firm's verified emissions for a year.
         record_emissions(RecordEmissionsRequest) -> EmissionsReply;
         /// Approves a firm's surrender application. The approval is final.

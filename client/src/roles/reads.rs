@@ -1,24 +1,5 @@
 //! Queries. Each is available to every role that is authorised to see the record.
 
-use registry_proto::registry::account_service_client::AccountServiceClient;
-use registry_proto::registry::auction_service_client::AuctionServiceClient;
-use registry_proto::registry::carry_over_service_client::CarryOverServiceClient;
-use registry_proto::registry::cash_service_client::CashServiceClient;
-use registry_proto::registry::consent_service_client::ConsentServiceClient;
-use registry_proto::registry::control_service_client::ControlServiceClient;
-use registry_proto::registry::event_service_client::EventServiceClient;
-use registry_proto::registry::inclusive_service_client::InclusiveServiceClient;
-use registry_proto::registry::instrument_service_client::InstrumentServiceClient;
-use registry_proto::registry::lock_service_client::LockServiceClient;
-use registry_proto::registry::offset_service_client::OffsetServiceClient;
-use registry_proto::registry::parameter_service_client::ParameterServiceClient;
-use registry_proto::registry::pledge_service_client::PledgeServiceClient;
-use registry_proto::registry::pre_trade_service_client::PreTradeServiceClient;
-use registry_proto::registry::price_service_client::PriceServiceClient;
-use registry_proto::registry::publication_service_client::PublicationServiceClient;
-use registry_proto::registry::query_service_client::QueryServiceClient;
-use registry_proto::registry::repo_service_client::RepoServiceClient;
-use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
     Account, Candle, ClearingReply, Consistency, DayReply, EventFilter, FindAccountsReply,
     FindAccountsRequest, FindPledgesReply, FindPledgesRequest, GetAccountReply, GetAccountRequest,
@@ -74,7 +55,7 @@ impl ReadClient {
         Self { connector }
     }
 
-    read_calls! { AccountServiceClient:
+    read_calls! { account_service:
         /// Returns one account with its holdings and cash.
         get_account(GetAccountRequest) -> GetAccountReply;
         /// Returns one page of accounts.
@@ -84,7 +65,7 @@ impl ReadClient {
         find_accounts(FindAccountsRequest) -> FindAccountsReply;
     }
 
-    read_calls! { CashServiceClient:
+    read_calls! { cash_service:
         /// Returns all settlement banks.
         list_banks(ListBanksRequest) -> ListBanksReply;
         /// Returns one page of open withdrawals.
@@ -93,12 +74,12 @@ impl ReadClient {
         get_reconciliation(GetReconciliationRequest) -> GetReconciliationReply;
     }
 
-    read_calls! { InstrumentServiceClient:
+    read_calls! { instrument_service:
         /// Returns all instruments.
         list_instruments(ListInstrumentsRequest) -> ListInstrumentsReply;
     }
 
-    read_calls! { SettlementServiceClient:
+    read_calls! { settlement_service:
         /// Returns the status of a settlement day.
         get_day(GetDayRequest) -> DayReply;
         /// Returns a cleared day's obligations per bank.
@@ -112,7 +93,7 @@ impl ReadClient {
         list_trades(ListTradesRequest) -> ListTradesReply;
     }
 
-    read_calls! { PledgeServiceClient:
+    read_calls! { pledge_service:
         /// Returns one page of pledges.
         list_pledges(ListPledgesRequest) -> ListPledgesReply;
         /// Returns one page of the pledges that have a given filing reference.
@@ -121,18 +102,18 @@ impl ReadClient {
         list_freezes(ListFreezesRequest) -> ListFreezesReply;
     }
 
-    read_calls! { ControlServiceClient:
+    read_calls! { control_service:
         /// Returns one page of the proposals that are waiting for a checker.
         list_proposals(ListProposalsRequest) -> ListProposalsReply;
     }
 
-    read_calls! { ParameterServiceClient:
+    read_calls! { parameter_service:
         /// Returns the market parameters in force on a day, and every value with the date from
         /// which it applies. Requires version 7 of the rules.
         list_parameters(ListParametersRequest) -> ListParametersReply;
     }
 
-    read_calls! { PriceServiceClient:
+    read_calls! { price_service:
         /// Returns the price board's entry for an instrument and a date.
         get_daily_price(GetDailyPriceRequest) -> GetDailyPriceReply;
         /// Returns one page of the price board.
@@ -142,7 +123,7 @@ impl ReadClient {
         get_price_board(GetPriceBoardRequest) -> GetPriceBoardReply;
     }
 
-    read_calls! { QueryServiceClient:
+    read_calls! { query_service:
         /// Returns an overview of one account and its open business.
         get_overview(GetOverviewRequest) -> GetOverviewReply;
         /// Returns an account's balances at an earlier point in its history.
@@ -160,12 +141,12 @@ impl ReadClient {
         list_candles(ListCandlesRequest) -> ListCandlesReply;
     }
 
-    read_calls! { RepoServiceClient:
+    read_calls! { repo_service:
         /// Returns one page of repos.
         list_repos(ListReposRequest) -> ListReposReply;
     }
 
-    read_calls! { InclusiveServiceClient:
+    read_calls! { inclusive_service:
         /// Returns one personal account.
         get_inclusive_account(GetInclusiveAccountRequest) -> GetInclusiveAccountReply;
         /// Returns one page of personal accounts.
@@ -176,7 +157,7 @@ impl ReadClient {
         list_vouchers(ListVouchersRequest) -> ListVouchersReply;
     }
 
-    read_calls! { EventServiceClient:
+    read_calls! { event_service:
         /// Returns one page of events, oldest first.
         list_events(ListEventsRequest) -> ListEventsReply;
         /// Returns the size and root of the journal's Merkle tree.
@@ -449,39 +430,39 @@ impl ReadClient {
 }
 
 impl ReadClient {
-    read_calls! { OffsetServiceClient:
+    read_calls! { offset_service:
         /// Returns one page of offsets.
         list_offsets(ListOffsetsRequest) -> ListOffsetsReply;
         /// Returns one page of open or completed instructions to the CCER registry.
         list_offset_instructions(ListOffsetInstructionsRequest) -> ListOffsetInstructionsReply;
     }
-    read_calls! { CarryOverServiceClient:
+    read_calls! { carry_over_service:
         /// Returns how many allowances a firm may carry over, and the figures from which the
         /// registry computed that limit.
         get_carry_over_limit(GetCarryOverLimitRequest) -> GetCarryOverLimitReply;
         /// Returns one page of carry-over applications.
         list_carry_over_applications(ListCarryOverApplicationsRequest) -> ListCarryOverApplicationsReply;
     }
-    read_calls! { AuctionServiceClient:
+    read_calls! { auction_service:
         /// Returns the auction notices of a day.
         list_auctions(ListAuctionsRequest) -> ListAuctionsReply;
     }
-    read_calls! { PreTradeServiceClient:
+    read_calls! { pre_trade_service:
         /// Returns what one account may sell and spend, and what is reserved on it.
         get_pre_trade(GetPreTradeRequest) -> GetPreTradeReply;
     }
-    read_calls! { LockServiceClient:
+    read_calls! { lock_service:
         /// Returns one page of locks.
         list_locks(ListLocksRequest) -> ListLocksReply;
     }
-    read_calls! { ConsentServiceClient:
+    read_calls! { consent_service:
         /// Returns one page of the consents with which firms allow banks to see their emissions.
         list_consents(ListConsentsRequest) -> ListConsentsReply;
         /// Returns a firm's surrender obligations, if the firm has allowed the calling bank to see
         /// them.
         get_consented_obligations(GetConsentedObligationsRequest) -> GetConsentedObligationsReply;
     }
-    read_calls! { PublicationServiceClient:
+    read_calls! { publication_service:
         /// Returns the daily clearing and settlement report (清结算信息日报).
         get_daily_report(GetDailyReportRequest) -> GetDailyReportReply;
         /// Returns one page of the composite index.

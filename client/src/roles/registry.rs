@@ -1,12 +1,6 @@
 //! The client of a registry officer: accounts, banks, instruments and the commands of a settlement
 //! day.
 
-use registry_proto::registry::account_service_client::AccountServiceClient;
-use registry_proto::registry::cash_service_client::CashServiceClient;
-use registry_proto::registry::control_service_client::ControlServiceClient;
-use registry_proto::registry::instrument_service_client::InstrumentServiceClient;
-use registry_proto::registry::pre_trade_service_client::PreTradeServiceClient;
-use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{
     AllocateSuspenseReply, AllocateSuspenseRequest, ApproveReply, ApproveRequest, ChargeFeeReply,
     ChargeFeeRequest, ChargeTradingFeesReply, ChargeTradingFeesRequest, ClearingReply,
@@ -37,14 +31,14 @@ pub struct RegistryClient {
 role_client!(RegistryClient);
 
 impl RegistryClient {
-    write_calls! { AccountServiceClient:
+    write_calls! { account_service:
         /// Opens the account of a legal entity.
         open_account(OpenAccountRequest) -> OpenAccountReply;
         /// Moves allowances between the registered and the trading position (划转).
         move_holding(MoveHoldingRequest) -> MoveHoldingReply;
     }
 
-    write_calls! { CashServiceClient:
+    write_calls! { cash_service:
         /// Admits a settlement bank.
         open_bank(OpenBankRequest) -> OpenBankReply;
         /// Credits money that a bank reports as received for an account.
@@ -67,14 +61,14 @@ impl RegistryClient {
         report_balance(ReportBalanceRequest) -> ReportBalanceReply;
     }
 
-    write_calls! { InstrumentServiceClient:
+    write_calls! { instrument_service:
         /// Registers an instrument.
         register_instrument(RegisterInstrumentRequest) -> RegisterInstrumentReply;
         /// Sets the last day on which an instrument can be used to satisfy obligations.
         set_usable_until(SetUsableUntilRequest) -> SetUsableUntilReply;
     }
 
-    write_calls! { ControlServiceClient:
+    write_calls! { control_service:
         /// Proposes a command that needs a checker's approval.
         propose(ProposeRequest) -> ProposeReply;
         /// Approves another officer's proposal, which executes it.
@@ -85,7 +79,7 @@ impl RegistryClient {
         withdraw(WithdrawRequest) -> ControlReply;
     }
 
-    write_calls! { SettlementServiceClient:
+    write_calls! { settlement_service:
         /// Replaces the list of holidays.
         set_holidays(SetHolidaysRequest) -> DayReply;
         /// Opens a settlement day.
@@ -122,13 +116,13 @@ impl RegistryClient {
 }
 
 impl RegistryClient {
-    write_calls! { CashServiceClient:
+    write_calls! { cash_service:
         /// Charges the fees for an account's trades up to and including a given finalized
         /// settlement day. Each day is charged only once.
         charge_trading_fees(ChargeTradingFeesRequest) -> ChargeTradingFeesReply;
     }
 
-    write_calls! { PreTradeServiceClient:
+    write_calls! { pre_trade_service:
         /// Releases reservations that the exchange made.
         release_reservations(ReleaseReservationsRequest) -> ReservationReply;
     }

@@ -1,6 +1,5 @@
 //! The client for repos (repurchase agreements).
 
-use registry_proto::registry::repo_service_client::RepoServiceClient;
 use registry_proto::registry::{
     AcceptRepoRequest, DeclineRepoRequest, ProposeRepoRequest, RepoReply, ReturnRepoRequest,
 };
@@ -20,7 +19,7 @@ pub struct RepoClient {
 role_client!(RepoClient);
 
 impl RepoClient {
-    write_calls! { RepoServiceClient:
+    write_calls! { repo_service:
         /// Offers a repo, as the seller.
         propose_repo(ProposeRepoRequest) -> RepoReply;
         /// Accepts a repo, as the buyer. The opening leg settles immediately, exchanging allowances

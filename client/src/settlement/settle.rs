@@ -4,19 +4,19 @@
 use futures::future::BoxFuture;
 use prost::Message as _;
 use prost::bytes::Bytes;
+use registry_proto::methods::settlement_service;
 use registry_proto::registry::settle_trades_reply::Outcome;
-use registry_proto::registry::settlement_service_client::SettlementServiceClient;
 use registry_proto::registry::{SettleTradeReply, SettleTradeRequest, SettleTradesReply};
-use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Request, Status};
 
 use crate::error::ClientError;
 use crate::transport::connect::{Connector, Route};
 use crate::transport::encoded::PreEncoded;
-use crate::transport::leader::{Attempt, Call};
+use crate::transport::leader::Call;
 use crate::transport::shared_stream::{Opened, Requests, StreamedRequest, empty, refused};
 use crate::transport::ticket::AttemptChannel;
+use crate::transport::unary::{Unary, ready_client};
 
 /// Maximum size of a request on the shared stream. Larger requests use their own call. A valid
 /// trade is under 300 bytes.
@@ -44,7 +44,9 @@ pub(crate) async fn settle_trade(
     }
     // An oversized request could break the stream for every caller that shares it.
     if request.encoded_len() > SHARED_BYTES {
-        return Box::pin(settle_alone(connector, request)).await;
+        let call = Call::write("settle_trade", &request.request_id);
+        let alone = Unary::new(settlement_service::settle_trade, &request);
+        return alone.send(connector, call, Route::Leader).await;
     }
     let encoded = EncodedTrade(request.encode_to_vec().into());
     let call = Call::write("settle_trade", request_id(request));
@@ -58,19 +60,6 @@ fn request_id(request: SettleTradeRequest) -> String {
     request.request_id
 }
 
-/// Settles a trade with a unary call instead of the shared stream.
-async fn settle_alone(
-    connector: &Connector,
-    request: SettleTradeRequest,
-) -> Result<SettleTradeReply, ClientError> {
-    let call = Call::write("settle_trade", &request.request_id);
-    let send = |attempt: Attempt| {
-        let message = attempt.message(request.clone());
-        async move { SettlementServiceClient::new(attempt.channel).settle_trade(message).await }
-    };
-    connector.call(call, Route::Leader, send).await
-}
-
 impl StreamedRequest for EncodedTrade {
     type Item = SettleTradesReply;
     type Reply = SettleTradeReply;
@@ -80,10 +69,7 @@ impl StreamedRequest for EncodedTrade {
         requests: Request<Requests<Self>>,
     ) -> BoxFuture<'static, Opened<Self>> {
         Box::pin(async {
-            let mut client = Grpc::new(way);
-            // The generated clients report this failure with the same status.
-            let not_ready = |error| Status::unknown(format!("Service was not ready: {error}"));
-            client.ready().await.map_err(not_ready)?;
+            let mut client = ready_client(way).await?;
             let path = PathAndQuery::from_static(SETTLE_TRADES);
             client.streaming(requests, path, PreEncoded::default()).await
         })

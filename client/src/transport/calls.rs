@@ -1,72 +1,47 @@
 //! Macros that turn one line per RPC into a method with leader discovery, retries and a deadline.
 //!
-//! The methods return boxed futures. The body of an `async fn` is compiled again in every crate
-//! that calls it, and each of these bodies contains the whole HTTP/2 stack.
+//! Each method is a thin wrapper of the [shared unary call](super::unary). The first argument of a
+//! macro names the service's module in [`registry_proto::methods`].
 
 /// Defines methods that send a write to the leader.
 ///
 /// An empty request id is replaced with a new one, and every attempt uses the same id. A method
 /// marked `signed as` carries the caller's signature if the caller has a signing key.
 macro_rules! write_calls {
-    ($stub:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty $(, signed as $operation:ident)?;)+) => {
+    ($service:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty $(, signed as $operation:ident)?;)+) => {
         $(
             $(#[$doc])+
             ///
             /// # Errors
             /// Any [`crate::ClientError`]. `Unknown` contains the request id to retry with.
             pub fn $method(&self, mut request: $request) -> futures::future::BoxFuture<'_, Result<$reply, crate::ClientError>> {
-                Box::pin(async move {
-                    if request.request_id.is_empty() {
-                        request.request_id = registry_core::ids::new_request_id()?;
-                    }
-                    $(let operation = registry_proof::request::Operation::$operation;
-                    let signature = crate::identity::signer::Signer::header(&self.connector, operation, &request).await?;)?
-                    let call = crate::transport::leader::Call::write(stringify!($method), &request.request_id);
-                    self.connector
-                        .call(call, crate::transport::connect::Route::Leader, |attempt| {
-                            let message = attempt.message(request.clone());
-                            $(let message = crate::transport::calls::signed!($operation, message, &signature);)?
-                            async move { $stub::new(attempt.channel).$method(message).await }
-                        })
-                        .await
-                })
+                match crate::transport::unary::identified_write(stringify!($method), &mut request.request_id) {
+                    Ok(call) => crate::transport::unary::Unary::new(registry_proto::methods::$service::$method, &request)
+                        $(.signed_as(registry_proof::request::Operation::$operation))?
+                        .send(&self.connector, call, crate::transport::connect::Route::Leader),
+                    Err(error) => Box::pin(std::future::ready(Err(error))),
+                }
             }
         )+
-    };
-}
-
-/// Adds the signature header to a request.
-///
-/// The macro ignores `$operation`. `write_calls!` must pass it, because that argument makes the
-/// call expand only for the methods that are marked `signed as`.
-macro_rules! signed {
-    ($operation:ident, $message:ident, $signature:expr) => {
-        crate::identity::signer::with_header($message, $signature.as_ref())
     };
 }
 
 /// Defines methods that read from the nearest responding node or, with `at Leader`, from the
 /// leader.
 macro_rules! read_calls {
-    ($stub:ident: $($calls:tt)+) => {
-        read_calls! { $stub at Any: $($calls)+ }
+    ($service:ident: $($calls:tt)+) => {
+        read_calls! { $service at Any: $($calls)+ }
     };
-    ($stub:ident at $route:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty;)+) => {
+    ($service:ident at $route:ident: $($(#[$doc:meta])+ $method:ident($request:ty) -> $reply:ty;)+) => {
         $(
             $(#[$doc])+
             ///
             /// # Errors
             /// Any [`crate::ClientError`] except `Unknown`.
             pub fn $method(&self, request: $request) -> futures::future::BoxFuture<'_, Result<$reply, crate::ClientError>> {
-                Box::pin(async move {
-                    let call = crate::transport::leader::Call::read(stringify!($method));
-                    self.connector
-                        .call(call, crate::transport::connect::Route::$route, |attempt| {
-                            let message = attempt.message(request.clone());
-                            async move { $stub::new(attempt.channel).$method(message).await }
-                        })
-                        .await
-                })
+                let call = crate::transport::leader::Call::read(stringify!($method));
+                crate::transport::unary::Unary::new(registry_proto::methods::$service::$method, &request)
+                    .send(&self.connector, call, crate::transport::connect::Route::$route)
             }
         )+
     };
@@ -103,4 +78,4 @@ macro_rules! role_client {
     };
 }
 
-pub(crate) use {read_calls, role_client, signed, write_calls};
+pub(crate) use {read_calls, role_client, write_calls};

@@ -22,4 +22,5 @@ pub(crate) mod ticket;
 pub(crate) mod tls_fault;
 #[cfg(test)]
 mod tls_tests;
+pub(crate) mod unary;
 pub(crate) mod write_tracker;

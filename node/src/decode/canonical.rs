@@ -98,7 +98,7 @@ struct Messages {
 
 static MESSAGES: LazyLock<Messages> = LazyLock::new(|| {
     // Decoding cannot fail: the descriptors come from the same build, and a test decodes them.
-    let protos = FileDescriptorSet::decode(registry_proto::DESCRIPTORS).unwrap_or_default();
+    let protos = FileDescriptorSet::decode(registry_proto::SCHEMA).unwrap_or_default();
     Messages::of(&protos)
 });
 

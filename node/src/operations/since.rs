@@ -182,7 +182,7 @@ impl<'a> Descriptors<'a> {
     fn read(later: &'a [Later]) -> Self {
         let mut all = Self { messages: HashMap::new(), enums: HashMap::new(), later };
         // The descriptors are compiled into this binary. A test would fail if they did not decode.
-        let files = FileDescriptorSet::decode(registry_proto::DESCRIPTORS).unwrap_or_default();
+        let files = FileDescriptorSet::decode(registry_proto::SCHEMA).unwrap_or_default();
         for file in files.file {
             let package = file.package().to_owned();
             let named = |name: &str| format!("{package}.{name}");

@@ -36,33 +36,8 @@ use std::time::Duration;
 use backup::Pins;
 use futures::future::{select, try_join};
 use quota::{Quotas, admit_connections};
-use registry_proto::registry::account_service_server::AccountServiceServer;
-use registry_proto::registry::auction_service_server::AuctionServiceServer;
-use registry_proto::registry::backup_service_server::BackupServiceServer;
-use registry_proto::registry::carry_over_service_server::CarryOverServiceServer;
-use registry_proto::registry::cash_service_server::CashServiceServer;
-use registry_proto::registry::cluster_service_server::ClusterServiceServer;
-use registry_proto::registry::compliance_file_service_server::ComplianceFileServiceServer;
-use registry_proto::registry::compliance_service_server::ComplianceServiceServer;
-use registry_proto::registry::consent_service_server::ConsentServiceServer;
-use registry_proto::registry::control_service_server::ControlServiceServer;
-use registry_proto::registry::emissions_service_server::EmissionsServiceServer;
-use registry_proto::registry::event_service_server::EventServiceServer;
-use registry_proto::registry::green_finance_service_server::GreenFinanceServiceServer;
-use registry_proto::registry::inclusive_service_server::InclusiveServiceServer;
-use registry_proto::registry::instrument_service_server::InstrumentServiceServer;
-use registry_proto::registry::lock_service_server::LockServiceServer;
-use registry_proto::registry::offset_service_server::OffsetServiceServer;
-use registry_proto::registry::parameter_service_server::ParameterServiceServer;
-use registry_proto::registry::pledge_service_server::PledgeServiceServer;
-use registry_proto::registry::pre_trade_service_server::PreTradeServiceServer;
-use registry_proto::registry::price_service_server::PriceServiceServer;
-use registry_proto::registry::proof_service_server::ProofServiceServer;
-use registry_proto::registry::publication_service_server::PublicationServiceServer;
-use registry_proto::registry::query_service_server::QueryServiceServer;
-use registry_proto::registry::recovery_service_server::RecoveryServiceServer;
-use registry_proto::registry::repo_service_server::RepoServiceServer;
-use registry_proto::registry::settlement_service_server::SettlementServiceServer;
+use registry_proto::dispatch::Dispatcher;
+use registry_proto::methods;
 use rpc::gateway::Gateway;
 use rpc::pace::RateLimits;
 use rpc::requests::Requests;
@@ -185,10 +160,9 @@ pub(crate) async fn serve_client_port(
         Replica::Copy(_) => None,
     };
     let idle_pins = pins.clone();
-    let routes = routes(&gateway, pins, Arc::clone(&requests))?.add_service(health_service);
-
-    let routes =
-        MapResponse::new(routes.prepare(), add_cluster_headers(replica.directory().clone()));
+    let standard_services = rpc::reflection::add_to(Routes::new(health_service))?;
+    let routes = dispatcher(&gateway, pins, Arc::clone(&requests), standard_services);
+    let routes = MapResponse::new(routes, add_cluster_headers(replica.directory().clone()));
     let trading = replica.clone();
     let paces =
         RateLimits::new(config.limits.calls_per_second_per_caller, move || trading.is_trading());
@@ -260,70 +234,47 @@ fn add_cluster_headers(directory: Directory) -> impl Fn(Response<Body>) -> Respo
     }
 }
 
-fn routes(
+fn dispatcher(
     gateway: &Gateway,
     pins: Option<Pins>,
     requests: Arc<Requests>,
-) -> Result<Routes, ServeError> {
-    let limit = gateway.config.limits.max_message_bytes;
-    let accounts = AccountServiceServer::new(holder::account::Accounts(gateway.clone()));
-    let cash = CashServiceServer::new(cash::Cash(gateway.clone()));
-    let instruments = InstrumentServiceServer::new(instrument::Instruments(gateway.clone()));
-    let settlement =
-        SettlementServiceServer::new(settlement::Settlement(gateway.clone(), Arc::default()));
-    let pledges = PledgeServiceServer::new(pledge::Pledges(gateway.clone()));
-    let prices = PriceServiceServer::new(query::price::Prices(gateway.clone()));
-    let events = EventServiceServer::new(query::event::Events(gateway.clone()));
-    let control = ControlServiceServer::new(controls::maker_checker::Control(gateway.clone()));
-    let compliance = ComplianceServiceServer::new(compliance::Compliance(gateway.clone()));
-    let parameters = ParameterServiceServer::new(controls::parameter::Parameters(gateway.clone()));
-    let queries = QueryServiceServer::new(query::Queries(gateway.clone()));
+    standard_services: Routes,
+) -> Dispatcher {
     let diagnoser = diagnosis::Diagnoser::new(requests);
-    let cluster = ClusterServiceServer::new(cluster::Cluster(gateway.clone(), diagnoser));
-    let recovery = RecoveryServiceServer::new(cluster::recovery::Recovery(gateway.clone()));
-    let repos = RepoServiceServer::new(repo::Repos(gateway.clone()));
-    let inclusive = InclusiveServiceServer::new(inclusive::Inclusive(gateway.clone()));
-    let backups = BackupServiceServer::new(backup::Backups::new(gateway.clone(), pins));
-    let auctions = AuctionServiceServer::new(settlement::auction::Auctions(gateway.clone()));
-    let carry_overs =
-        CarryOverServiceServer::new(compliance::carry_over::CarryOvers(gateway.clone()));
-    let consents = ConsentServiceServer::new(holder::consent::Consents(gateway.clone()));
-    let locks = LockServiceServer::new(lock::Locks(gateway.clone()));
-    let offsets = OffsetServiceServer::new(compliance::offset::Offsets(gateway.clone()));
-    let publications =
-        PublicationServiceServer::new(query::publication::Publications(gateway.clone()));
-    let pre_trade = PreTradeServiceServer::new(pre_trade::PreTrade(gateway.clone()));
-    let proofs = ProofServiceServer::new(proof::Proofs(gateway.clone()));
-    let files = ComplianceFileServiceServer::new(compliance::files::Files(gateway.clone()));
-    let emissions = EmissionsServiceServer::new(emissions::Emissions(gateway.clone()));
-    let green_finance =
-        GreenFinanceServiceServer::new(green_finance::GreenFinance(gateway.clone()));
-    let routes = Routes::new(accounts.max_decoding_message_size(limit))
-        .add_service(cash.max_decoding_message_size(limit))
-        .add_service(instruments.max_decoding_message_size(limit))
-        .add_service(settlement.max_decoding_message_size(limit))
-        .add_service(pledges.max_decoding_message_size(limit))
-        .add_service(prices.max_decoding_message_size(limit))
-        .add_service(events.max_decoding_message_size(limit))
-        .add_service(control.max_decoding_message_size(limit + PROPOSAL_FRAME_BYTES))
-        .add_service(compliance.max_decoding_message_size(limit))
-        .add_service(parameters.max_decoding_message_size(limit))
-        .add_service(queries.max_decoding_message_size(limit))
-        .add_service(cluster.max_decoding_message_size(limit))
-        .add_service(recovery.max_decoding_message_size(limit))
-        .add_service(inclusive.max_decoding_message_size(limit))
-        .add_service(backups.max_decoding_message_size(limit))
-        .add_service(auctions.max_decoding_message_size(limit))
-        .add_service(carry_overs.max_decoding_message_size(limit))
-        .add_service(consents.max_decoding_message_size(limit))
-        .add_service(locks.max_decoding_message_size(limit))
-        .add_service(offsets.max_decoding_message_size(limit))
-        .add_service(publications.max_decoding_message_size(limit))
-        .add_service(pre_trade.max_decoding_message_size(limit))
-        .add_service(proofs.max_decoding_message_size(limit))
-        .add_service(files.max_decoding_message_size(limit))
-        .add_service(emissions.max_decoding_message_size(limit))
-        .add_service(green_finance.max_decoding_message_size(limit))
-        .add_service(repos.max_decoding_message_size(limit));
-    Ok(rpc::reflection::add_to(routes)?)
+    let services = [
+        methods::account_service::routes(holder::account::Accounts(gateway.clone())),
+        methods::cash_service::routes(cash::Cash(gateway.clone())),
+        methods::instrument_service::routes(instrument::Instruments(gateway.clone())),
+        methods::settlement_service::routes(settlement::Settlement(
+            gateway.clone(),
+            Arc::default(),
+        )),
+        methods::pledge_service::routes(pledge::Pledges(gateway.clone())),
+        methods::price_service::routes(query::price::Prices(gateway.clone())),
+        methods::event_service::routes(query::event::Events(gateway.clone())),
+        methods::compliance_service::routes(compliance::Compliance(gateway.clone())),
+        methods::parameter_service::routes(controls::parameter::Parameters(gateway.clone())),
+        methods::query_service::routes(query::Queries(gateway.clone())),
+        methods::cluster_service::routes(cluster::Cluster(gateway.clone(), diagnoser)),
+        methods::recovery_service::routes(cluster::recovery::Recovery(gateway.clone())),
+        methods::repo_service::routes(repo::Repos(gateway.clone())),
+        methods::inclusive_service::routes(inclusive::Inclusive(gateway.clone())),
+        methods::backup_service::routes(backup::Backups::new(gateway.clone(), pins)),
+        methods::auction_service::routes(settlement::auction::Auctions(gateway.clone())),
+        methods::carry_over_service::routes(compliance::carry_over::CarryOvers(gateway.clone())),
+        methods::consent_service::routes(holder::consent::Consents(gateway.clone())),
+        methods::lock_service::routes(lock::Locks(gateway.clone())),
+        methods::offset_service::routes(compliance::offset::Offsets(gateway.clone())),
+        methods::publication_service::routes(query::publication::Publications(gateway.clone())),
+        methods::pre_trade_service::routes(pre_trade::PreTrade(gateway.clone())),
+        methods::proof_service::routes(proof::Proofs(gateway.clone())),
+        methods::compliance_file_service::routes(compliance::files::Files(gateway.clone())),
+        methods::emissions_service::routes(emissions::Emissions(gateway.clone())),
+        methods::green_finance_service::routes(green_finance::GreenFinance(gateway.clone())),
+    ];
+    let control =
+        methods::control_service::routes(controls::maker_checker::Control(gateway.clone()));
+    let limit = gateway.config.limits.max_message_bytes;
+    let dispatcher = Dispatcher::new(standard_services).with(control, limit + PROPOSAL_FRAME_BYTES);
+    services.into_iter().fold(dispatcher, |dispatcher, routes| dispatcher.with(routes, limit))
 }

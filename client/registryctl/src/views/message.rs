@@ -32,7 +32,7 @@ const LARGE: [&str; 2] = ["_tco2e", "_grams"];
 
 static PROTOS: LazyLock<DescriptorPool> =
     // The descriptors are embedded, and a test fails if they cannot be decoded.
-    LazyLock::new(|| DescriptorPool::decode(registry_proto::DESCRIPTORS).unwrap_or_default());
+    LazyLock::new(|| DescriptorPool::decode(registry_proto::SCHEMA).unwrap_or_default());
 
 /// Returns the named fields of a message, in this order. If the message is absent or hidden from
 /// the caller, tables show blanks and JSON has null instead of zero.

@@ -20,7 +20,7 @@ use crate::language::Language;
 const SHOWN: &str = include_str!("../released/shown.txt");
 
 fn protos() -> DescriptorPool {
-    DescriptorPool::decode(registry_proto::DESCRIPTORS).expect("our own protos")
+    DescriptorPool::decode(registry_proto::SCHEMA).expect("our own protos")
 }
 
 fn filled(descriptor: MessageDescriptor, depth: u32) -> DynamicMessage {

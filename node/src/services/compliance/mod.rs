@@ -277,10 +277,10 @@ struct PageQuery {
 impl Compliance {
     /// Reads one page of a list. A province sees only its own firms, and a firm only its own
     /// account.
-    async fn page<T>(
+    async fn page<T: Send>(
         &self,
         request: &Request<proto::ListComplianceRequest>,
-        look: impl Fn(&Ledger, &PageQuery) -> Vec<T>,
+        look: impl Fn(&Ledger, &PageQuery) -> Vec<T> + Sync,
     ) -> Result<(Option<Stamp>, Vec<T>, bool), Status> {
         let asked = *request.get_ref();
         let (account, province) = (asked.account_id, asked.province);
@@ -290,11 +290,11 @@ impl Compliance {
         self.read_page(asked.consistency, list, look).await
     }
 
-    async fn read_page<T>(
+    async fn read_page<T: Send>(
         &self,
         consistency: i32,
         list: List,
-        look: impl Fn(&Ledger, &PageQuery) -> Vec<T>,
+        look: impl Fn(&Ledger, &PageQuery) -> Vec<T> + Sync,
     ) -> Result<(Option<Stamp>, Vec<T>, bool), Status> {
         let limit = page_size(list.page_size)?;
         let (stamp, (found, more)) = self

@@ -16,12 +16,12 @@ pub(in crate::services) struct Page<T> {
 impl Gateway {
     /// Reads one page of a list. `look` is asked for one item more than the page size, which shows
     /// whether another page follows.
-    pub(in crate::services) async fn page<T>(
+    pub(in crate::services) async fn page<T: Send>(
         &self,
         consistency: i32,
         asked_size: u32,
         number: fn(&T) -> u64,
-        look: impl Fn(&Ledger, usize) -> Result<Vec<T>, Rejection>,
+        look: impl Fn(&Ledger, usize) -> Result<Vec<T>, Rejection> + Sync,
     ) -> Result<Page<T>, Status> {
         let limit = page_size(asked_size)?;
         let (stamp, mut entries) = self.read(consistency, |ledger| look(ledger, limit + 1)).await?;

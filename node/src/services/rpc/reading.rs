@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use registry_ledger::{Date, FetchedDay, Ledger, Reason, Rejection};
 use registry_proto::registry::{Consistency, Stamp};
 use tonic::Status;
@@ -31,13 +33,30 @@ pub(in crate::services) enum Basis {
 
 impl Gateway {
     /// Reads the ledger with the requested consistency.
-    pub(in crate::services) async fn read<T>(
+    pub(in crate::services) async fn read<T: Send>(
         &self,
         consistency: i32,
-        look: impl Fn(&Ledger) -> Result<T, Rejection>,
+        look: impl Fn(&Ledger) -> Result<T, Rejection> + Sync,
     ) -> Result<(Stamp, T), Status> {
-        let look = &look;
-        self.answer(consistency, |basis| self.look(basis, look)).await
+        let result = Mutex::new(None);
+        let store = |ledger: &Ledger| {
+            *result.lock() = Some(look(ledger)?);
+            Ok(())
+        };
+        let (stamp, ()) = self.visit(consistency, &store).await?;
+        match result.into_inner() {
+            Some(result) => Ok((stamp, result)),
+            None => Err(status::fault("a read of the ledger has no result")),
+        }
+    }
+
+    /// The part of every read that is not generic, and is therefore compiled only once.
+    fn visit<'a>(
+        &'a self,
+        consistency: i32,
+        look: &'a (dyn Fn(&Ledger) -> Result<(), Rejection> + Sync),
+    ) -> BoxFuture<'a, Result<(Stamp, ()), Status>> {
+        Box::pin(self.answer(consistency, move |basis| self.look(basis, look)))
     }
 
     /// Runs a read with the requested consistency.

@@ -135,7 +135,7 @@ impl Method {
 /// Returns the names of the methods that respond with a stream.
 fn streaming() -> Vec<String> {
     let descriptors = [
-        registry_proto::DESCRIPTORS,
+        registry_proto::SCHEMA,
         tonic_health::pb::FILE_DESCRIPTOR_SET,
         tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET,
         tonic_reflection::pb::v1alpha::FILE_DESCRIPTOR_SET,

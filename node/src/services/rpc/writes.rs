@@ -7,7 +7,7 @@ use registry_ledger::{ComplianceReceipt, InclusiveReceipt, MarketReceipt, Quanti
 use registry_proto::registry as proto;
 use registry_proto::registry::Stamp;
 use registry_proto::storage::log_command::Command;
-use tonic::{Request, Response, Status};
+use tonic::{Extensions, Request, Response, Status};
 
 use crate::operations;
 use crate::services::compliance::{carry_over, offset};
@@ -191,21 +191,33 @@ pub(in crate::services) fn compliance(receipt: Receipt) -> Result<ComplianceRece
     }
 }
 
+type PendingWrite<'a> = BoxFuture<'a, Result<(Stamp, Receipt), Status>>;
+
+fn reply_to<R: Reply + 'static>(
+    write: PendingWrite<'_>,
+) -> BoxFuture<'_, Result<Response<R>, Status>> {
+    Box::pin(async {
+        let (stamp, receipt) = write.await?;
+        R::of(stamp, receipt).map(Response::new)
+    })
+}
+
 impl Gateway {
     /// Checks that the caller may make the request, executes it and builds the reply.
-    ///
-    /// The future is boxed here, so the compiler proves once for all operations that it is `Send`.
-    pub(in crate::services) fn carry_out<M: Send + 'static, R: Reply + 'static>(
+    pub(in crate::services) fn carry_out<M, R: Reply + 'static>(
         &self,
         request: Request<M>,
         command: fn(M) -> Command,
     ) -> BoxFuture<'_, Result<Response<R>, Status>> {
+        let (_, call, message) = request.into_parts();
+        reply_to(self.authorize_and_write(call, command(message)))
+    }
+
+    /// The part of every write that is not generic, and is therefore compiled only once.
+    fn authorize_and_write(&self, call: Extensions, command: Command) -> PendingWrite<'_> {
         Box::pin(async move {
-            let (_, call, message) = request.into_parts();
-            let command = command(message);
             let caller = operations::caller(&command, &call)?;
-            let (stamp, receipt) = self.write(&caller, command).await?;
-            R::of(stamp, receipt).map(Response::new)
+            self.write(&caller, command).await
         })
     }
 }

@@ -6,8 +6,8 @@ use std::io::ErrorKind;
 use std::path::{Component, Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
+use diffy::{DiffOptions, PatchFormatter};
 use serde::{Deserialize, Serialize};
-use similar::TextDiff;
 
 use super::Files;
 use super::topology::Topology;
@@ -80,7 +80,10 @@ impl Change {
                 Some(text) => (format!("{side}/{}", self.path), text.as_str()),
                 None => ("/dev/null".to_owned(), ""),
             });
-        TextDiff::from_lines(old, new).unified_diff().header(&old_name, &new_name).to_string()
+        let mut options = DiffOptions::new();
+        options.set_original_filename(old_name).set_modified_filename(new_name);
+        let patch = options.create_patch(old, new);
+        PatchFormatter::new().suppress_blank_empty(false).fmt_patch(&patch).to_string()
     }
 }
 

@@ -1,6 +1,9 @@
 //! Compiles the protos without protoc, and saves their descriptors for reflection.
 
+mod methods;
+
 use std::path::PathBuf;
+use std::rc::Rc;
 use std::{env, fs};
 
 use prost::Message as _;
@@ -54,20 +57,25 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut served = descriptors.clone();
     served.file.retain(|file| file.name() != CCER_PROTO);
     // Drop the source locations whose path has an odd length. They locate parts of a declaration,
-    // such as its name or its number. No tool needs them, and every node and `registryctl` would
-    // decode them at startup.
+    // such as its name or its number. No tool needs them, and reflection would keep them in
+    // memory.
     for source in served.file.iter_mut().filter_map(|file| file.source_code_info.as_mut()) {
         source.location.retain(|at| at.path.len() % 2 == 0 || at.leading_comments.is_some());
     }
     fs::write(out.join("descriptors.bin"), served.encode_to_vec())?;
-    let mut names = tonic_prost_build::Config::new();
-    // Code that displays messages looks up their descriptors by type name.
-    names.enable_type_names();
-    tonic_prost_build::configure()
+    served.file.iter_mut().for_each(|file| file.source_code_info = None);
+    fs::write(out.join("schema.bin"), served.encode_to_vec())?;
+    let (tonic, services) = (tonic_prost_build::configure().service_generator(), Rc::default());
+    let collector = methods::ServiceCollector { tonic, services: Rc::clone(&services) };
+    prost_build::Config::new()
+        .service_generator(Box::new(collector))
+        // Code that displays messages looks up their descriptors by type name.
+        .enable_type_names()
         // Decode `bytes` fields as slices of the receive buffer, without copying.
-        .bytes(".")
+        .bytes(["."])
         // Boxed, because few commands have a signature and every command is moved often.
         .boxed(".storage.v1.LogCommand.signature")
-        .compile_fds_with_config(descriptors, names)?;
+        .compile_fds(descriptors)?;
+    fs::write(out.join("methods.rs"), methods::generate(&services.borrow()))?;
     Ok(())
 }
