@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use std::cell::RefCell;
+
 use clap::FromArgMatches as _;
 
 use super::*;
@@ -9,7 +11,8 @@ use crate::help;
 
 fn parse(line: &str) -> Result<Cli, clap::Error> {
     let line = std::iter::once("registryctl").chain(line.split_whitespace());
-    Cli::from_arg_matches(&help::command().try_get_matches_from(line)?)
+    thread_local!(static TREE: RefCell<clap::Command> = RefCell::new(help::command()));
+    Cli::from_arg_matches(&TREE.with_borrow_mut(|tree| tree.try_get_matches_from_mut(line))?)
 }
 
 #[test]

@@ -8,6 +8,8 @@ mod meant;
 mod reference_tests;
 mod refusal;
 #[cfg(test)]
+mod scope_tests;
+#[cfg(test)]
 mod texts_tests;
 mod told;
 mod usage;
@@ -75,17 +77,40 @@ const ORDER: [&str; 41] = [
 /// The command groups that run their `show` subcommand if no subcommand is given.
 const SHOW_ALONE: [&str; 2] = ["day", "price"];
 
-/// Returns the command tree. All parsing, help, completions and manual pages start from it.
+/// The commands of a tree that are completed. Completing all of them takes longer than most
+/// commands run.
+#[derive(Clone, Copy)]
+enum Scope<'a> {
+    All,
+    /// The commands whose name or alias is a word of this command line. A flag's value may name
+    /// another command by chance, which only completes that command too.
+    Named(&'a [OsString]),
+}
+
+impl Scope<'_> {
+    fn includes(self, command: &Command) -> bool {
+        let Self::Named(line) = self else { return true };
+        let mut names = command.get_all_aliases().chain([command.get_name()]);
+        names.any(|name| line.iter().any(|word| word == name))
+    }
+}
+
+/// Returns the complete command tree, for suggestions, completions and manual pages.
 pub(crate) fn command() -> Command {
     command_in(language::chosen())
 }
 
 fn command_in(language: Language) -> Command {
+    tree(Scope::All, Some(language))
+}
+
+/// Builds the command tree. Without a language for its help, the tree is only good for parsing.
+fn tree(scope: Scope<'_>, help: Option<Language>) -> Command {
     let command = Cli::command().mut_subcommands(|group| {
         let place = ORDER.iter().position(|name| *name == group.get_name());
         group.display_order(place.unwrap_or(ORDER.len()))
     });
-    without_repeated_globals(with_help(command.max_term_width(WIDTH), &[], language))
+    without_repeated_globals(complete(command.max_term_width(WIDTH), &[], scope, help), scope)
 }
 
 /// Hides the global flags from the help of every subcommand, so that only the root's help lists
@@ -93,10 +118,13 @@ fn command_in(language: Language) -> Command {
 ///
 /// Each group gets a hidden copy of every global flag. The group's commands then inherit that copy
 /// from clap, instead of the root's visible flag.
-fn without_repeated_globals(root: Command) -> Command {
+fn without_repeated_globals(root: Command, scope: Scope<'_>) -> Command {
     let globals = root.get_arguments().filter(|argument| argument.is_global_set());
     let globals: Vec<Arg> = globals.map(|flag| flag.clone().hide_long_help(true)).collect();
     root.mut_subcommands(|group| {
+        if !scope.includes(&group) {
+            return group;
+        }
         let is_missing =
             |flag: &&Arg| group.get_arguments().all(|own| own.get_id() != flag.get_id());
         let missing: Vec<Arg> = globals.iter().filter(is_missing).cloned().collect();
@@ -115,6 +143,12 @@ pub(crate) fn purposes() -> impl Iterator<Item = (&'static str, &'static str)> {
 /// Parses a command line.
 pub(crate) fn parse<T: Into<OsString>>(line: impl IntoIterator<Item = T>) -> Result<Cli, Refusal> {
     let line: Vec<OsString> = line.into_iter().map(Into::into).collect();
+    let scope = Scope::Named(&line);
+    // A valid command line needs no help, and therefore no examples or translations.
+    if let Ok(cli) = read(tree(scope, None), &line) {
+        return Ok(cli);
+    }
+    let command = || tree(scope, Some(language::chosen()));
     let parsed = read(command(), &line).or_else(|error| match error.kind() {
         // A group without a subcommand should print its help. If an environment variable sets a
         // flag, clap reports an error instead, so parse again without the environment.
@@ -135,22 +169,40 @@ pub(crate) fn parse<T: Into<OsString>>(line: impl IntoIterator<Item = T>) -> Res
 /// Parses the command line again with `show` inserted after the command group, if that group runs
 /// `show` by default.
 fn as_shown(typed: &[OsString]) -> Option<Cli> {
-    let tree = command();
-    let group = line::Line::new(&tree, typed).path;
+    let group = line::Line::new(&tree(Scope::Named(typed), None), typed).path;
     let at = typed.iter().rposition(|word| *word == *group && SHOW_ALONE.contains(&&*group))?;
     let mut line = typed.to_vec();
     line.insert(at + 1, "show".into());
-    read(tree, &line).ok()
+    read(tree(Scope::Named(&line), None), &line).ok()
 }
 
 fn read(command: Command, line: &[OsString]) -> Result<Cli, clap::Error> {
     Cli::from_arg_matches(&command.try_get_matches_from(line)?)
 }
 
-/// Adds usage, examples and translations to a command and its subcommands. `path` leads from the
-/// root to the command.
+/// Completes a command and its subcommands in `scope`. `path` leads from the root to the command.
+fn complete(command: Command, path: &[&str], scope: Scope<'_>, help: Option<Language>) -> Command {
+    let command = with_own_version(command);
+    let command = match help {
+        Some(language) => with_help(command, path, language),
+        None => command,
+    };
+    command.mut_subcommands(|inner| {
+        if scope.includes(&inner) {
+            let name = inner.get_name().to_owned();
+            complete(inner, &[path, &[name.as_str()][..]].concat(), scope, help)
+        } else if help == Some(Language::Zh) {
+            // The help of a group lists the summaries of all its commands.
+            told::with_chinese_summary(inner)
+        } else {
+            inner
+        }
+    })
+}
+
+/// Adds usage, examples and translations to a command.
 fn with_help(command: Command, path: &[&str], language: Language) -> Command {
-    let command = usage::in_short_lines(with_own_version(command.mut_args(shown)), path);
+    let command = usage::in_short_lines(command.mut_args(shown), path);
     let examples = examples::shown(path, command.get_styles());
     let pointer =
         language.say("Run `registryctl --help` for the global options, such as --context.");
@@ -159,14 +211,10 @@ fn with_help(command: Command, path: &[&str], language: Language) -> Command {
         Some(examples) => command.after_help(format!("{pointer}\n\n{}", examples.ansi())),
         None => command.after_help(pointer.into_owned()),
     };
-    let command = match language {
+    match language {
         Language::En => command,
         Language::Zh => told::in_chinese(command),
-    };
-    command.mut_subcommands(|inner| {
-        let name = inner.get_name().to_owned();
-        with_help(inner, &[path, &[name.as_str()][..]].concat(), language)
-    })
+    }
 }
 
 /// Removes clap's built-in `--version` from a command that defines its own flag of that name, as

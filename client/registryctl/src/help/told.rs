@@ -26,13 +26,16 @@ const CLAPS: [(&str, &str); 8] = [
 /// The punctuation after which a line of Chinese help may be broken.
 const BREAK_AFTER: [char; 6] = ['，', '。', '：', '；', '？', '）'];
 
-pub(super) fn in_chinese(command: Command) -> Command {
-    let (about, long) = (told(command.get_about()), told(command.get_long_about()));
-    let command = match about {
+pub(super) fn with_chinese_summary(command: Command) -> Command {
+    match told(command.get_about()) {
         Some(about) => command.about(about),
         None => command,
-    };
-    let command = match long {
+    }
+}
+
+pub(super) fn in_chinese(command: Command) -> Command {
+    let command = with_chinese_summary(command);
+    let command = match told(command.get_long_about()) {
         Some(long) => command.long_about(breakable(&long)),
         None => command,
     };
