@@ -25,11 +25,12 @@ macro_rules! kept {
             fn read(
                 from: &mut $crate::journal::bytes::Reader<'_>,
             ) -> Result<Self, $crate::journal::bytes::DecodeError> {
-                $crate::state::stored_books::Mark::of(stringify!($name $($field)+)).expect_in(from)?;
+                let mark = const { $crate::state::stored_books::Mark::of(stringify!($name $($field)+)) };
+                mark.expect_in(from)?;
                 Ok(Self { $($field: from.read()?,)+ $($($other: Default::default(),)+)? })
             }
             fn put(&self, to: &mut Vec<u8>) {
-                $crate::state::stored_books::Mark::of(stringify!($name $($field)+)).put(to);
+                const { $crate::state::stored_books::Mark::of(stringify!($name $($field)+)) }.put(to);
                 $(self.$field.put(to);)+
             }
         }
@@ -43,14 +44,15 @@ macro_rules! kept {
                 from: &mut $crate::journal::bytes::Reader<'_>,
             ) -> Result<Self, $crate::journal::bytes::DecodeError> {
                 use $crate::state::stored_books::Mark;
-                let first = Mark::of(stringify!($name $($field)+));
-                let second = Mark::of(stringify!($name $($field)+ $($added)+));
-                let third = Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)?));
-                let fourth = stringify!($name $($field)+ $($added)+ $($($later)+)? $($($last)+)?);
-                let fourth = Mark::of(fourth);
-                let whole = Mark::of(stringify!(
-                    $name $($field)+ $($added)+ $($($later)+)? $($($last)+)? $($($new)+)?
-                ));
+                let [first, second, third, fourth, whole] = const {[
+                    Mark::of(stringify!($name $($field)+)),
+                    Mark::of(stringify!($name $($field)+ $($added)+)),
+                    Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)?)),
+                    Mark::of(stringify!($name $($field)+ $($added)+ $($($later)+)? $($($last)+)?)),
+                    Mark::of(stringify!(
+                        $name $($field)+ $($added)+ $($($later)+)? $($($last)+)? $($($new)+)?
+                    )),
+                ]};
                 let mark = Mark::one_of(&[first, second, third, fourth, whole], from)?;
                 Ok(Self {
                     $($field: from.read()?,)+
@@ -68,10 +70,10 @@ macro_rules! kept {
                 })
             }
             fn put(&self, to: &mut Vec<u8>) {
-                let whole = stringify!(
+                const WHOLE: &str = stringify!(
                     $name $($field)+ $($added)+ $($($later)+)? $($($last)+)? $($($new)+)?
                 );
-                $crate::state::stored_books::Mark::of(whole).put(to);
+                const { $crate::state::stored_books::Mark::of(WHOLE) }.put(to);
                 $(self.$field.put(to);)+
                 $(self.$added.put(to);)+
                 $($(self.$later.put(to);)+)?
@@ -91,13 +93,13 @@ macro_rules! kept_variants {
             ) -> Result<Self, $crate::journal::bytes::DecodeError> {
                 use $crate::state::stored_books::Mark;
                 match from.read::<Mark>()? {
-                    $(mark if mark == Mark::of(stringify!($variant)) => Ok(Self::$variant),)+
+                    $(mark if mark == const { Mark::of(stringify!($variant)) } => Ok(Self::$variant),)+
                     _ => from.bad(concat!("unknown variant of ", stringify!($name))),
                 }
             }
             fn put(&self, to: &mut Vec<u8>) {
                 use $crate::state::stored_books::Mark;
-                match self { $(Self::$variant => Mark::of(stringify!($variant)).put(to),)+ }
+                match self { $(Self::$variant => const { Mark::of(stringify!($variant)) }.put(to),)+ }
             }
         }
     };
@@ -110,10 +112,15 @@ pub(crate) use {kept, kept_variants};
 pub(crate) struct Mark([u8; 4]);
 
 impl Mark {
-    /// Hashes `names` with 32-bit FNV-1a.
-    pub(crate) fn of(names: &str) -> Self {
-        let add = |hash: u32, byte: u8| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193);
-        Self(names.bytes().fold(0x811c_9dc5, add).to_be_bytes())
+    /// Hashes `names` with 32-bit FNV-1a. Callers evaluate it at compile time, because every saved
+    /// value has a tag.
+    pub(crate) const fn of(names: &str) -> Self {
+        let (mut hash, mut bytes) = (0x811c_9dc5_u32, names.as_bytes());
+        while let [byte, rest @ ..] = bytes {
+            hash = (hash ^ *byte as u32).wrapping_mul(0x0100_0193);
+            bytes = rest;
+        }
+        Self(hash.to_be_bytes())
     }
 
     pub(crate) fn expect_in(self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
