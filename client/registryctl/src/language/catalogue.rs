@@ -78,8 +78,13 @@ pub(super) fn entries(text: &str) -> Vec<(String, String)> {
 impl Catalogue {
     fn load(files: &[&str]) -> Self {
         let (mut whole, mut templates) = (HashMap::new(), Vec::new());
+        let has_braces = |text: &str| text.contains('{') || text.contains('}');
         for file in files {
             for (en, zh) in entries(file) {
+                if !has_braces(&en) && !has_braces(&zh) {
+                    whole.insert(en, zh);
+                    continue;
+                }
                 match (Template::parse(&en), Template::parse(&zh)) {
                     (Some(en), Some(zh)) if en.has_arguments() => templates.push((en, zh)),
                     _ => drop(whole.insert(unescaped(&en), unescaped(&zh))),

@@ -18,7 +18,7 @@ pub(super) struct Index {
 
 impl Index {
     pub(super) fn new(mut entries: Vec<Entry>) -> Self {
-        entries.sort_by_key(|(source, _)| std::cmp::Reverse(source.own_bytes()));
+        entries.sort_by_cached_key(|(source, _)| std::cmp::Reverse(source.own_bytes()));
         let pairs_of = |(source, _): &Entry| {
             source.literals().fold(0, |all, literal| all | byte_pairs(literal))
         };

@@ -34,7 +34,8 @@ impl Template {
     pub(super) fn parse(text: &str) -> Option<Self> {
         let (mut parts, mut literal, mut unnamed) = (Vec::new(), String::new(), 0);
         let mut rest = text;
-        while let Some(at) = rest.find(['{', '}']) {
+        // A search for one character is much faster than a search for a set of characters.
+        while let Some(at) = rest.find('{').into_iter().chain(rest.find('}')).min() {
             literal.push_str(&rest[..at]);
             rest = &rest[at..];
             if let Some(after) = rest.strip_prefix("{{").or_else(|| rest.strip_prefix("}}")) {
