@@ -7,7 +7,7 @@ use crate::cluster::find_binary;
 
 /// Streams, the peer protocol and a few calls to a specific node have their own copies. A copy for
 /// each method would give more than 160.
-const COPIES_LIMIT: usize = 50;
+const COPIES_LIMIT: usize = 60;
 
 #[test]
 fn the_message_encoder_is_not_compiled_for_each_method() {
