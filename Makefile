@@ -9,7 +9,7 @@ QUICK := . $(REGISTRY_CACHE)/quick.env &&
 CONSOLE := client/registryctl/console
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help setup setup-quick build demo demo-year demo-stop drill test test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
+.PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean
 
 help: ## Lists the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 23
@@ -20,8 +20,9 @@ setup: ## Installs the release build's dependencies (C++ compiler, libclang), an
 setup-quick: ## Installs the quick build's dependencies (C++ compiler, libclang, prebuilt RocksDB)
 	@.ci/setup quick
 
-build: setup ## Builds every program with the release build
-	@$(CARGO) build --locked --release --workspace --bins
+RELEASE_PROGRAMS := registry-node registryctl conformance-driver link-emulator demo bench simulate nemesis
+build: setup ## Builds the programs and the test tools with the release build
+	@$(CARGO) build --locked --release --workspace $(RELEASE_PROGRAMS:%=--bin %)
 
 DEMO_PROGRAMS := --locked --workspace --bin registry-node --bin link-emulator --bin registryctl --bin demo
 demo: $(if $(RELEASE),setup,setup-quick) ## Settles the record trading day of 2021-12-16 on six nodes in two cities (ARGS=--keep adds a year of prices and leaves the nodes running; RELEASE=1 uses the release build)
@@ -38,24 +39,27 @@ demo-stop: ## Stops the cluster that "make demo ARGS=--keep" left running
 drill: build ## Runs every drill on a six-node cluster and a witnessed cluster, and writes target/drill/report.json
 	@promtool=$$(.ci/setup-promtool) && $(BIN)/registryctl drill all --reports target/drill --promtool "$$promtool" $(ARGS)
 
-test: setup-quick ## Runs the Rust tests (ARGS="--test market pledge" selects tests as for "cargo test"; AT="2026-12-31 23:58 +0800" sets the clock)
+test: setup-quick ## Runs the Rust tests (ARGS="--test market pledge" selects tests as for "cargo test"; AT="2026-12-31 23:58 +0800" sets the clock; REWRITE=1 rewrites the results in scenarios)
 	@$(QUICK) AT="$(AT)" .ci/test $(ARGS)
 
+coverage: setup-quick ## Writes the lines of the ledger and the services that real nodes execute to target/coverage.txt (ARGS as for "make test")
+	@$(QUICK) .ci/coverage target/coverage.txt .ci/test $(or $(ARGS),--test market --test proofs --test transcripts)
+
 RELEASE_TESTS := --test drill --test processes --test simulation --test model --test transcripts
-test-release: setup ## Runs the drills, the nemesis, the long random searches and all replays on the release build (ARGS as for "make test")
+test-release: build ## Runs the drills, the nemesis, the long random searches and all replays on the release build (ARGS as for "make test")
 	@. $(REGISTRY_CACHE)/build.env && AT="$(AT)" .ci/test --release $(or $(ARGS),$(RELEASE_TESTS))
 
 planted-controls: setup-quick ## Disables each financial control, and shows the property that a coalition then violates
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --features planted --test ledger -- disabled_fixes --nocapture
 
 planted-model: ## Gives the naive model one wrong rule at a time, and checks that the comparison with the ledger notices it
-	@$(MAKE) --no-print-directory test-release ARGS="--test model -- --ignored a_model_with_one_wrong_rule"
+	@$(MAKE) --no-print-directory test-release ARGS="--test model a_model_with_one_wrong_rule"
 
 test-rules: setup-quick ## Runs only the ledger's tests, for a quick result while a rule is being changed (ARGS=surrender)
 	@$(QUICK) RUSTC_WRAPPER=$(CURDIR)/.ci/rustc-for-tests cargo test --locked -p registry-ledger --lib --test ledger -- $(ARGS)
 
 # Builds the node and registryctl of commit $(1), and runs the ignored transcript test $(2) with them.
-with_release = .ci/released "$(1)" registryctl registryctl >/dev/null && node=$$(.ci/released "$(1)") && \
+with_release = .ci/released "$(1)" registryctl >/dev/null && node=$$(.ci/released "$(1)") && \
 	RELEASED_PROGRAMS=$${node%/*} $(MAKE) --no-print-directory test ARGS="--test transcripts -- --ignored --exact $(2)"
 
 transcript: setup ## Records the transcript of a release with that release's programs (BASE=<commit>)
@@ -103,7 +107,7 @@ simulate: build ## Simulates one cluster per seed (ARGS="--seed N --trace" print
 	@$(BIN)/simulate $(ARGS)
 
 traces: setup ## Fails if the simulation's traces differ from those of another commit (BASE=<commit> SEEDS=200)
-	@before=$$(.ci/released "$(BASE)" registry-reliability simulate) && $(MAKE) --no-print-directory build && \
+	@before=$$(.ci/released "$(BASE)" simulate) && $(MAKE) --no-print-directory build && \
 		.ci/traces "$$before" $(BIN)/simulate $(or $(SEEDS),200)
 
 planted: setup ## Injects deliberate bugs, one at a time, and checks that the simulation finds each bug
@@ -125,14 +129,14 @@ fuzz: setup ## Fuzzes the parsers of untrusted input and the ledger's rules (SEC
 nightly: ## Runs the checks that take hours: fuzzing, planted bugs, many seeds, faults, an upgrade, installations and benchmarks
 	@$(MAKE) --no-print-directory lint-api-docs
 	@$(MAKE) --no-print-directory fuzz SECONDS_EACH=600
-	@$(MAKE) --no-print-directory planted planted-controls planted-model planted-nodes
+	@$(MAKE) --no-print-directory planted planted-controls planted-nodes
 	@$(MAKE) --no-print-directory chaos SEEDS=5000 MINUTES=60
 	@$(MAKE) --no-print-directory soak
 	@$(MAKE) --no-print-directory upgrade BASE=$(or $(BASE),2ef6cba)
 	@$(MAKE) --no-print-directory test-released-changes test-installation
 	@$(MAKE) --no-print-directory bench-guard bench dist test-desktop test-install
 	@$(MAKE) --no-print-directory test-kubernetes
-	@BUDGETS=1 WALL_MINUTES=30 $(MAKE) --no-print-directory test-console
+	@ALL_BROWSER_TESTS=1 BUDGETS=1 WALL_MINUTES=30 $(MAKE) --no-print-directory test-console
 
 bench: build ## Measures settlement speed, and writes report.json and load.svg to target/bench
 	@$(BIN)/bench $(ARGS)
@@ -190,7 +194,7 @@ test-install: setup ## Checks that "cargo install --git" installs the programs w
 test-installation: SCENARIOS ?= all
 test-installation: BASE ?= c16668c9
 test-installation: setup ## Installs the packages on six hosts and follows the runbooks (as root; SCENARIOS=city-loss BASE=<commit>)
-	@$(if $(filter all upgrade,$(SCENARIOS)),.ci/released "$(BASE)" registryctl registryctl >/dev/null && \
+	@$(if $(filter all upgrade,$(SCENARIOS)),.ci/released "$(BASE)" registryctl >/dev/null && \
 		node=$$(.ci/released "$(BASE)") && set -- --previous "$${node%/*}" --previous-commit "$(BASE)" &&) \
 		$(MAKE) --no-print-directory build && deploy/installation/run $(BIN) $(SCENARIOS) "$$@"
 

@@ -10,8 +10,8 @@ use registry_reliability::simulation::{SEPARABLE, run_many};
 
 const SIMULATE: &str = env!("CARGO_BIN_EXE_simulate");
 
-/// As many as CI has time for; `make chaos` runs more.
-const SEEDS: u64 = 100;
+/// The number of simulated clusters in CI. `make nightly` runs more.
+const SEEDS: u64 = 200;
 
 #[test]
 fn the_same_seed_gives_the_same_trace() {

@@ -353,7 +353,6 @@ fn notice(planted: Planted) -> Option<Box<Failure>> {
 }
 
 #[test]
-#[ignore = "takes minutes: make planted-model"]
 fn a_model_with_one_wrong_rule_is_noticed() {
     let mut seeds = BTreeSet::new();
     let wanted = std::env::var("REGISTRY_MODEL_PLANTED").unwrap_or_default();
