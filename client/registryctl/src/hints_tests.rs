@@ -128,19 +128,18 @@ fn the_commands_of_the_readme_can_be_copied() {
     let (readme, makefile) = (read("README.md"), read("Makefile"));
     let blocks = readme.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
     let lines = blocks.flat_map(str::lines).map(|line| shlex::split(line).expect(line));
-    let mut is_installed = false;
+    assert_eq!(lines.clone().take(2).collect::<Vec<_>>(), [["make", "demo"], ["make", "test"]]);
+    let mut is_running = false;
     for words in lines {
         match words.iter().map(String::as_str).collect::<Vec<&str>>()[..] {
-            ["cargo", "install", "--locked", "--path", folder] => {
-                is_installed = root().join(folder).join("src/main.rs").is_file();
-            }
+            ["make", "demo", "ARGS=--keep"] => is_running = true,
             ["make"] => {}
             ["make", target, ..] => assert!(makefile.contains(&format!("\n{target}:")), "{target}"),
-            ["registryctl", "--context", "demo", ..] if is_installed => {
+            ["target/demo/registryctl", ..] if is_running => {
                 assert!(help::parse(words.clone()).is_ok(), "{words:?}");
             }
             _ => panic!("a fresh shell has nothing for {words:?}"),
         }
     }
-    assert!(is_installed);
+    assert!(is_running);
 }
