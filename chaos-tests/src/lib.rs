@@ -11,7 +11,8 @@
 //! [`machine`] how long the machine stood still meanwhile, [`year`] ends a compliance year,
 //! [`file_year`] runs such a year from files,
 //! [`ccer`] is the other registry, [`beijing`] says what day it is; [`model`] is the naive
-//! ledger that the real one is compared with.
+//! ledger that the real one is compared with. Tests of business rules begin with the
+//! [`opening_market`].
 
 pub mod beijing;
 pub mod books;
@@ -28,6 +29,7 @@ pub mod machine;
 mod make_test_tests;
 pub mod market;
 pub mod model;
+pub mod opening_market;
 pub mod persons;
 pub mod pledging;
 #[cfg(all(test, target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]

@@ -7,8 +7,12 @@ use std::time::{Duration, Instant};
 use anyhow::bail;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Time between two looks at the awaited state.
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// The pause between two polls is a tenth of the time waited so far, but at least this long.
+const MIN_POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Frequent polls during a long wait take processor time from other tests. The release build keeps
+/// the short interval, because benchmarks and drills measure how long they waited.
+const MAX_POLL_INTERVAL: Duration =
+    if crate::IS_RELEASE_BUILD { MIN_POLL_INTERVAL } else { Duration::from_millis(200) };
 
 /// From now on SIGTERM and SIGINT end nothing by themselves: the future answers which came.
 ///
@@ -35,7 +39,8 @@ where
     F: Future<Output = anyhow::Result<Option<T>>>,
     P: FnMut() -> F,
 {
-    let deadline = Instant::now() + timeout;
+    let started = Instant::now();
+    let deadline = started + timeout;
     loop {
         let last = match tokio::time::timeout_at(deadline.into(), probe()).await {
             Ok(Ok(Some(value))) => return Ok(value),
@@ -46,6 +51,7 @@ where
         if Instant::now() >= deadline {
             bail!("waited {} ms for {what}: {last}", timeout.as_millis());
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
+        let pause = (started.elapsed() / 10).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL);
+        tokio::time::sleep(pause).await;
     }
 }

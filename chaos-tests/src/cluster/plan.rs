@@ -19,6 +19,8 @@ pub enum Layout {
     Witnessed,
     /// One set of three voters in one city, for comparison.
     SingleCity,
+    /// Only node 11, for tests of business rules that inject no fault.
+    SingleNode,
 }
 
 /// Files and folders of a cluster that is not started yet.
@@ -30,6 +32,8 @@ pub struct ClusterPlan {
     pub(crate) ports: Option<PortBlock>,
     /// What the nodes run; this build's program where none is named.
     pub(crate) program: Option<PathBuf>,
+    /// The time that the nodes' clocks show at the start. `None` means the machine's clock.
+    pub(crate) start_time_ms: Option<i64>,
 }
 
 /// One node's file.
@@ -56,7 +60,13 @@ impl ClusterPlan {
     /// When a file is absent or malformed, or the folder cannot be emptied.
     pub fn deployed(repository: &Path, work_dir: &Path) -> anyhow::Result<Self> {
         let nodes = read_deployed(repository, Layout::DualCity)?;
-        Ok(Self { work_dir: emptied(work_dir)?, nodes, ports: None, program: None })
+        Ok(Self {
+            work_dir: emptied(work_dir)?,
+            nodes,
+            ports: None,
+            program: None,
+            start_time_ms: None,
+        })
     }
 
     /// A variant of the deployed files on ports of its own, in `work_dir`,
@@ -73,9 +83,6 @@ impl ClusterPlan {
     ) -> anyhow::Result<Self> {
         let work_dir = emptied(work_dir)?;
         let mut nodes = read_deployed(repository, layout)?;
-        if layout == Layout::SingleCity {
-            keep_one_city(&mut nodes);
-        }
         let mut ports = PortBlock::take()?;
         move_to(&mut nodes, &mut ports)?;
         for node in &mut nodes {
@@ -83,7 +90,7 @@ impl ClusterPlan {
             node.config_path = work_dir.join(format!("{}.toml", node.config.node.name));
             node.write()?;
         }
-        Ok(Self { work_dir, nodes, ports: Some(ports), program: None })
+        Ok(Self { work_dir, nodes, ports: Some(ports), program: None, start_time_ms: None })
     }
 
     /// The same with links inside the cities as well, so that any two nodes
@@ -145,6 +152,12 @@ impl ClusterPlan {
         Self { program: Some(program.to_owned()), ..self }
     }
 
+    /// Makes the nodes start with clocks that show this time, or with the machine's clock for `None`.
+    #[must_use]
+    pub fn starting_at(self, time_ms: impl Into<Option<i64>>) -> Self {
+        Self { start_time_ms: time_ms.into(), ..self }
+    }
+
     /// The nodes' settings, in the order of their ids.
     pub fn configs(&self) -> impl Iterator<Item = &NodeConfig> {
         self.nodes.iter().map(|node| &node.config)
@@ -197,17 +210,14 @@ pub fn repository_root() -> PathBuf {
 /// # Errors
 /// When a deployed file is absent or malformed.
 pub fn deployed_configs(repository: &Path, layout: Layout) -> anyhow::Result<Vec<NodeConfig>> {
-    let mut nodes = read_deployed(repository, layout)?;
-    if layout == Layout::SingleCity {
-        keep_one_city(&mut nodes);
-    }
+    let nodes = read_deployed(repository, layout)?;
     Ok(nodes.into_iter().map(|node| node.config).collect())
 }
 
 fn read_deployed(repository: &Path, layout: Layout) -> anyhow::Result<Vec<PlannedNode>> {
     let mut nodes = Vec::new();
     let folders: &[&str] = match layout {
-        Layout::DualCity | Layout::SingleCity => &["shanghai", "wuhan"],
+        Layout::DualCity | Layout::SingleCity | Layout::SingleNode => &["shanghai", "wuhan"],
         Layout::Witnessed => &["witnessed"],
     };
     for folder in folders {
@@ -227,6 +237,12 @@ fn read_deployed(repository: &Path, layout: Layout) -> anyhow::Result<Vec<Planne
         bail!("no node files in {}", repository.join("deploy").display());
     }
     nodes.sort_by_key(|node| node.config.node.id);
+    if layout == Layout::SingleNode {
+        nodes.truncate(1);
+    }
+    if matches!(layout, Layout::SingleCity | Layout::SingleNode) {
+        keep_one_city(&mut nodes);
+    }
     Ok(nodes)
 }
 
@@ -234,9 +250,10 @@ fn read_deployed(repository: &Path, layout: Layout) -> anyhow::Result<Vec<Planne
 fn keep_one_city(nodes: &mut Vec<PlannedNode>) {
     let city = nodes[0].config.node.city.clone();
     nodes.retain(|node| node.config.node.city == city);
+    let ids: Vec<u64> = nodes.iter().map(|node| node.config.node.id).collect();
     for node in nodes {
         node.config.layout = "single-city".to_owned();
-        node.config.members.retain(|member| member.city == city);
+        node.config.members.retain(|member| ids.contains(&member.id));
     }
 }
 

@@ -55,6 +55,11 @@ fn this_build() -> anyhow::Result<PathBuf> {
     find_binary("registry-node", "REGISTRY_NODE_BIN")
 }
 
+/// Returns how far a clock that shows this time is ahead of the machine's clock.
+fn clock_offset_ms(time_ms: Option<i64>) -> i64 {
+    time_ms.map_or(0, |time_ms| time_ms - beijing::now().0)
+}
+
 impl Cluster {
     /// Makes the certificates, starts the links in this process (none for a
     /// layout that has none) and every node, and waits until all answer.
@@ -115,8 +120,9 @@ impl Cluster {
             (planned.config.node.id, node)
         });
         let (nodes, watcher) = (nodes.collect(), Watcher::default());
+        let clock_offset_ms = clock_offset_ms(plan.start_time_ms);
         let mut cluster =
-            Self { nodes, links, binary, plan, clock_offset_ms: 0, is_strict: false, watcher };
+            Self { nodes, links, binary, plan, clock_offset_ms, is_strict: false, watcher };
         cluster.start_all(&cluster.node_ids()).await?;
         Ok(cluster)
     }
@@ -222,7 +228,7 @@ impl Cluster {
     pub async fn restart_at(&mut self, time_ms: impl Into<Option<i64>>) -> anyhow::Result<()> {
         let running: Vec<u64> = self.running().collect();
         self.stop_all().await?;
-        self.clock_offset_ms = time_ms.into().map_or(0, |time_ms| time_ms - beijing::now().0);
+        self.clock_offset_ms = clock_offset_ms(time_ms.into());
         self.start_all(&running).await
     }
 
@@ -480,7 +486,7 @@ impl Cluster {
         id: u64,
         timeout: Duration,
     ) -> anyhow::Result<GetStatusReply> {
-        let operator = self.operator()?;
+        let operator = self.watching()?;
         let endpoint = self.endpoint(id)?;
         let log = self.log_path(&self.node(id)?.planned.config);
         let process = self

@@ -153,7 +153,7 @@ impl Cluster {
     }
 
     /// Made anew when the certificates were.
-    fn watching(&self) -> anyhow::Result<OperatorClient> {
+    pub(super) fn watching(&self) -> anyhow::Result<OperatorClient> {
         let pki = self.plan().pki_dir();
         let read = |file: &str| fs::read_to_string(pki.join(file));
         let certificates = read("client-ca.pem")? + &read(&format!("users/{WATCHER}.pem"))?;

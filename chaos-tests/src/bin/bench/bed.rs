@@ -51,7 +51,7 @@ impl Place {
         match self.layout {
             Layout::DualCity => "dual-city",
             Layout::Witnessed => "witnessed",
-            Layout::SingleCity => "single-city",
+            Layout::SingleCity | Layout::SingleNode => "single-city",
         }
     }
 }
@@ -85,7 +85,7 @@ impl Bed {
         };
         let links = match place.layout {
             Layout::DualCity | Layout::Witnessed => Some(start_links(&plan, place.rtt_ms).await?),
-            Layout::SingleCity => None,
+            Layout::SingleCity | Layout::SingleNode => None,
         };
         let cluster = Cluster::start_without_links(plan).await?;
         cluster.bootstrap().await?;

@@ -55,8 +55,10 @@ impl Target {
 /// Of a day's trades in chunks. `near_per_s` is the rate without distance.
 pub(crate) fn chunks(place: Place, per_s: f64, cpu_us: f64, near_per_s: Option<f64>) -> Target {
     match (place.layout, place.rtt_ms) {
-        (Layout::SingleCity, _) => Target::new(">= 200,000/s", per_s >= 200_000.0)
-            .and(Target::new("CPU <= 5 us", cpu_us <= 5.0)),
+        (Layout::SingleCity | Layout::SingleNode, _) => {
+            Target::new(">= 200,000/s", per_s >= 200_000.0)
+                .and(Target::new("CPU <= 5 us", cpu_us <= 5.0))
+        }
         (Layout::DualCity | Layout::Witnessed, 0) => {
             Target::new(">= 120,000/s", per_s >= 120_000.0)
                 .and(Target::new("CPU <= 8 us", cpu_us <= 8.0))
@@ -72,7 +74,7 @@ pub(crate) fn chunks(place: Place, per_s: f64, cpu_us: f64, near_per_s: Option<f
 /// Of trades settled one by one by many callers.
 pub(crate) fn single(place: Place, per_s: f64) -> Target {
     match place.layout {
-        Layout::SingleCity => Target::new(">= 30,000/s", per_s >= 30_000.0),
+        Layout::SingleCity | Layout::SingleNode => Target::new(">= 30,000/s", per_s >= 30_000.0),
         Layout::DualCity | Layout::Witnessed => Target::default(),
     }
 }
