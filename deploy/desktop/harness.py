@@ -70,7 +70,9 @@ def start_cluster() -> None:
     """Starts six nodes, which run until the tests of the calling module have ended."""
     folder = ("--work-dir", str(CLUSTER))
     unittest.addModuleCleanup(run_native, "demo", "stop", *folder)
-    run_native("demo", "--keep", "--free-ports", "--firms", "60", "--history-days", "0", *folder)
+    # The programs under test set the first policy themselves.
+    options = ("--firms", "60", "--history-days", "0", "--skip", "years,policy")
+    run_native("demo", "--keep", "--free-ports", *options, *folder)
 
 
 def endpoints() -> str:

@@ -1,19 +1,26 @@
 //! Manages the `registryctl` context for the cluster that `--keep` leaves running.
 //!
 //! The demo runs `registryctl context` to add and remove the context in the current user's contexts
-//! file.
+//! file. It also writes a launcher, which is a script that runs this build's `registryctl` on the
+//! cluster.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
-use registry_chaos_tests::cluster::{ClusterPlan, find_binary};
+use registry_chaos_tests::cluster::{ClusterPlan, find_binary, shell_quoted};
 use serde_json::Value;
 
 use crate::history::PUBLISHED_FILE;
 
 pub(crate) const NAME: &str = "demo";
+/// The launcher's name in the work folder.
+pub(crate) const LAUNCHER: &str = "registryctl";
+/// The environment variables that take precedence over the current context.
+pub(crate) const CONNECTION_VARIABLES: &str = "REGISTRY_ENDPOINTS REGISTRY_CLUSTER_ID \
+    REGISTRY_IDENTITY REGISTRY_CA REGISTRY_CERT REGISTRY_KEY REGISTRY_CRL";
 /// File in the work folder that stores the path of the contexts file.
 const RECORD: &str = "contexts-file";
 /// The context's identity, a registry officer that can open and settle days. The other identities
@@ -40,8 +47,8 @@ fn is_of(context: &Value, work_dir: &Path) -> bool {
     context["identity"].as_str().is_some_and(|identity| Path::new(identity).starts_with(work_dir))
 }
 
-/// Creates the context. Returns the message from `registryctl` that explains how to use it.
-pub(crate) fn make(plan: &ClusterPlan) -> anyhow::Result<String> {
+/// Adds the context to `file`, or to the user's contexts file. Returns the output of `registryctl`.
+fn add(plan: &ClusterPlan, file: Option<&str>) -> anyhow::Result<Value> {
     let work_dir = plan.work_dir();
     let identity = plan.pki_dir().join(USER).display().to_string();
     let endpoints = plan.endpoints().join(",");
@@ -50,7 +57,7 @@ pub(crate) fn make(plan: &ClusterPlan) -> anyhow::Result<String> {
     arguments.extend(["--cluster-id", cluster_id]);
     let published = work_dir.join(PUBLISHED_FILE).display().to_string();
     arguments.extend(["--published-days", &published]);
-    if let Ok(found) = asked(None, &["show", NAME]) {
+    if let Ok(found) = asked(file, &["show", NAME]) {
         ensure!(
             is_of(&found, work_dir),
             "a context named {NAME} already exists for another cluster and was not changed: \
@@ -60,7 +67,33 @@ pub(crate) fn make(plan: &ClusterPlan) -> anyhow::Result<String> {
         // The context is left over from a cluster that ended without `demo stop`.
         arguments.push("--replace");
     }
-    let made = asked(None, &arguments)?;
+    asked(file, &arguments)
+}
+
+/// Writes the launcher. It has its own contexts file, so that the user's settings for another
+/// registry cannot redirect a command that is meant for the demo.
+pub(crate) fn write_launcher(plan: &ClusterPlan) -> anyhow::Result<()> {
+    let contexts = plan.work_dir().join("contexts.toml");
+    add(plan, Some(&contexts.to_string_lossy()))?;
+    let script = format!(
+        "#!/bin/sh\n\
+         # Runs registryctl on the demo cluster. Written by `demo --keep`.\n\
+         unset {CONNECTION_VARIABLES}\n\
+         export REGISTRYCTL_CONFIG={}\n\
+         exec {} \"$@\"\n",
+        shell_quoted(&contexts),
+        shell_quoted(&std::path::absolute(registryctl()?)?)
+    );
+    let path = plan.work_dir().join(LAUNCHER);
+    fs::write(&path, script)
+        .and_then(|()| fs::set_permissions(&path, fs::Permissions::from_mode(0o755)))
+        .with_context(|| format!("writing {}", path.display()))
+}
+
+/// Creates the user's context. Returns the message from `registryctl` that explains how to use it.
+pub(crate) fn make(plan: &ClusterPlan) -> anyhow::Result<String> {
+    let work_dir = plan.work_dir();
+    let made = add(plan, None)?;
     let file = made["file"]
         .as_str()
         .context("registryctl did not report the path of the contexts file")?;

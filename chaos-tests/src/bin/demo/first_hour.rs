@@ -14,7 +14,7 @@ use registry_client::pki::{self, PkiError, Role, SAMPLE_BANKS};
 use registry_client::proto::{Account, Consistency, ListInstrumentsRequest};
 use registry_client::sample::DEFAULT_INSTRUMENT;
 
-use crate::context::registryctl;
+use crate::context::{CONNECTION_VARIABLES, registryctl};
 
 pub(crate) const FILE: &str = "first-hour.env";
 /// The seller's minimum holding: the quantity that the tutorial sells and pledges, plus a margin.
@@ -45,7 +45,9 @@ pub(crate) async fn write(cluster: &Cluster) -> anyhow::Result<()> {
     );
     let maturity = beijing::date_in(365);
     let wuhan = cluster.plan().configs().find(|config| config.node.city == "wuhan");
-    let wuhan = wuhan.context("the cluster has no node in Wuhan")?.node.client_listen;
+    // With --single-node, the only node serves both cities.
+    let wuhan = wuhan.or_else(|| cluster.plan().configs().next());
+    let wuhan = wuhan.context("the cluster has no nodes")?.node.client_listen;
     // The seller already has a TLS certificate if it was the pledgor in act two.
     match pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, &seller.to_string()) {
         Ok(_) | Err(PkiError::Exists(_)) => {}
@@ -58,7 +60,7 @@ pub(crate) async fn write(cluster: &Cluster) -> anyhow::Result<()> {
         r#"# Variables for docs/getting-started/first-hour.md, written by `demo --keep`.
 PATH={programs}:$PATH
 # These variables would override the context.
-unset REGISTRY_ENDPOINTS REGISTRY_CLUSTER_ID REGISTRY_IDENTITY REGISTRY_CA REGISTRY_CERT REGISTRY_KEY
+unset {CONNECTION_VARIABLES}
 DAY={day}  # the last trading day, which is not settled yet
 PRICE={price}  # the last closing price
 MATURITY={maturity}

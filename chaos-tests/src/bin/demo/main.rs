@@ -16,7 +16,9 @@ mod file_year;
 mod first_hour;
 mod history;
 mod kept;
+mod next_steps;
 mod pledge;
+mod policy;
 mod report;
 mod run;
 mod show;
@@ -28,7 +30,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
-use registry_chaos_tests::cluster::repository_root;
+use registry_chaos_tests::cluster::{Layout, repository_root};
 use registry_chaos_tests::wait;
 
 use console::Console;
@@ -41,10 +43,16 @@ use controls::Controls;
 struct Args {
     #[command(subcommand)]
     command: Option<Command>,
-    /// Leave the cluster running, and create the registryctl context `demo` for it. `demo stop`
-    /// stops the cluster and removes the context.
+    /// Leave the cluster running with a proof policy, and print the commands to use it. Also creates
+    /// the registryctl context `demo`. `demo stop` stops the cluster and removes the context.
     #[arg(long)]
     keep: bool,
+    /// Parts of the demo to leave out, separated by commas.
+    #[arg(long, value_enum, value_delimiter = ',', value_name = "PARTS")]
+    skip: Vec<run::Part>,
+    /// Run one node on free ports instead of two cities. The market's data is the same.
+    #[arg(long, conflicts_with = "rtt_ms")]
+    single_node: bool,
     /// Emulated round-trip time between the cities, in milliseconds.
     #[arg(long, default_value_t = 12)]
     rtt_ms: u64,
@@ -135,7 +143,9 @@ async fn main() -> ExitCode {
             let usual_days = if has_history { history::YEAR_DAYS } else { 0 };
             let settings = run::Settings {
                 keep: args.keep,
-                free_ports: args.free_ports,
+                skipped: args.skip,
+                layout: if args.single_node { Layout::SingleNode } else { Layout::DualCity },
+                free_ports: args.free_ports || args.single_node,
                 rtt_ms: args.rtt_ms,
                 day: args.day,
                 figures: args.figures,

@@ -25,7 +25,9 @@ use crate::console::{Console, grouped};
 use crate::controls;
 use crate::history::History;
 
-const PLEDGEE: u32 = 102;
+/// The number of this act's pledge, which is the first pledge in the ledger.
+pub(crate) const PLEDGE_ID: u64 = 1;
+pub(crate) const PLEDGEE: u32 = 102;
 const OTHER: u32 = 105;
 const TONNES: i64 = 1_000;
 const CHUNK_TRADES: usize = 100;
@@ -76,11 +78,11 @@ pub(crate) async fn act(
     pki::issue_user(&cluster.plan().pki_dir(), Role::Firm, &owner.account_id.to_string())?;
     let firm = |city: &str| -> anyhow::Result<FirmClient> {
         let user = format!("firm-{}", owner.account_id);
-        Ok(FirmClient::new(cluster.connect_to(&user, &cluster.nodes_in(city))?))
+        Ok(FirmClient::new(cluster.connect_to(&user, &nearest_nodes(cluster, city))?))
     };
     let bank = |bank: u32, city: &str| -> anyhow::Result<BankClient> {
         let user = format!("bank-{bank}");
-        Ok(BankClient::new(cluster.connect_to(&user, &cluster.nodes_in(city))?))
+        Ok(BankClient::new(cluster.connect_to(&user, &nearest_nodes(cluster, city))?))
     };
     let shanghai_bank = bank(PLEDGEE, "shanghai")?;
     let warning_yuan = format_fen(close_fen * WARNING_PERCENT / 100);
@@ -170,6 +172,12 @@ pub(crate) async fn act(
     );
     console.say("  the firm repays the loan, and the bank releases the pledge");
     Ok(fallen_fen)
+}
+
+/// Returns the nodes in `city`, or all nodes if that city has no node.
+fn nearest_nodes(cluster: &Cluster, city: &str) -> Vec<u64> {
+    let local = cluster.nodes_in(city);
+    if local.is_empty() { cluster.node_ids() } else { local }
 }
 
 async fn last_close_fen(reads: &ReadClient, instrument: &str) -> anyhow::Result<i64> {

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
+use clap::ValueEnum;
 use registry_chaos_tests::IS_RELEASE_BUILD;
 use registry_chaos_tests::cluster::{
     Cluster, ClusterPlan, Layout, Managed, repository_root, start_links,
@@ -13,7 +14,8 @@ use registry_client::workflow::load_population;
 
 use crate::console::{Console, grouped};
 use crate::history::History;
-use crate::{context, controls, first_hour, kept, pledge, report, show, year_end, years};
+use crate::next_steps::NextSteps;
+use crate::{context, controls, first_hour, kept, pledge, policy, report, show, year_end, years};
 
 /// Maximum wait for the link emulator to exit.
 const LINKS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -25,10 +27,21 @@ const QUICK_BUILD_NOTE: &str = "note: this is the quick build, which is largely 
     these timings do not show the registry's real speed. `make bench` measures that with the \
     release build.";
 
+/// A part of the demo that can be left out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Part {
+    /// The compliance years 2023 to 2025, which run on a separate, temporary cluster.
+    Years,
+    /// The proof policy that --keep sets. Skip it to practise setting a first policy.
+    Policy,
+}
+
 /// The options of a demo run, from the command line.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     pub(crate) keep: bool,
+    pub(crate) skipped: Vec<Part>,
+    pub(crate) layout: Layout,
     pub(crate) free_ports: bool,
     pub(crate) rtt_ms: u64,
     pub(crate) day: Option<String>,
@@ -64,7 +77,7 @@ pub(crate) async fn run(console: &mut Console, settings: Settings) -> anyhow::Re
     cluster.with_logs(settled)?;
     if settings.keep {
         history.write_published(&settings.work_dir)?;
-        return keep(console, links, cluster, &settings).await;
+        return keep(console, links, cluster, &history, &settings).await;
     }
     stop(console, links, cluster).await
 }
@@ -86,20 +99,28 @@ async fn start(
     console: &mut Console,
     root: &Path,
     settings: &Settings,
-) -> anyhow::Result<(Managed, Cluster)> {
-    console.heading(&format!(
-        "Starting two cities of three nodes each, with a round-trip time of {} ms between them",
-        settings.rtt_ms
-    ));
+) -> anyhow::Result<(Option<Managed>, Cluster)> {
+    let has_two_cities = settings.layout == Layout::DualCity;
+    console.heading(&match has_two_cities {
+        true => format!(
+            "Starting two cities of three nodes each, with a round-trip time of {} ms between them",
+            settings.rtt_ms
+        ),
+        false => "Starting one node, which serves both cities".to_owned(),
+    });
     let work_dir = &settings.work_dir;
     let plan = match settings.free_ports {
-        true => ClusterPlan::variant(root, work_dir, Layout::DualCity, |_| {})?,
+        true => ClusterPlan::variant(root, work_dir, settings.layout, |_| {})?,
         false => ClusterPlan::deployed(root, work_dir)?,
     };
-    let links = start_links(&plan, settings.rtt_ms).await?;
+    let links =
+        if has_two_cities { Some(start_links(&plan, settings.rtt_ms).await?) } else { None };
     let cluster =
         Cluster::start_without_links(plan).await?.with_strict_controls(settings.is_strict);
-    console.say("  TLS certificates created, link emulator started, all six nodes responding");
+    console.say(match has_two_cities {
+        true => "  TLS certificates created, link emulator started, all six nodes responding",
+        false => "  TLS certificates created, the node is responding",
+    });
     let formed = cluster.bootstrap().await?;
     let leader = cluster.leader().await?;
     let sets: Vec<String> =
@@ -172,7 +193,9 @@ async fn settle(
     if let Some([first, second, third]) = history.acts() {
         let close_fen = pledge::act(console, cluster, history, [first, second]).await?;
         year_end::act(console, cluster, history, third, close_fen).await?;
-        Box::pin(years::act(console, settings)).await?;
+        if !settings.skipped.contains(&Part::Years) {
+            Box::pin(years::act(console, settings)).await?;
+        }
     }
     let elapsed_s = console.elapsed().as_secs_f64();
     console.say(&format!("\nFinished in {elapsed_s:.1} s. The report is in {}.", path.display()));
@@ -186,29 +209,44 @@ fn qualify_timings(console: &Console) {
     }
 }
 
-async fn stop(console: &Console, mut links: Managed, mut cluster: Cluster) -> anyhow::Result<()> {
+async fn stop(
+    console: &Console,
+    links: Option<Managed>,
+    mut cluster: Cluster,
+) -> anyhow::Result<()> {
     cluster.stop_all().await?;
-    links.terminate(LINKS_TIMEOUT).await?;
+    if let Some(mut links) = links {
+        links.terminate(LINKS_TIMEOUT).await?;
+    }
     console.say("All processes stopped.");
     Ok(())
 }
 
 async fn keep(
     console: &mut Console,
-    links: Managed,
+    links: Option<Managed>,
     cluster: Cluster,
+    history: &History,
     settings: &Settings,
 ) -> anyhow::Result<()> {
+    let has_policy = !settings.skipped.contains(&Part::Policy);
+    if has_policy {
+        cluster.with_logs(policy::set(&cluster).await)?;
+    }
     kept::configurations(cluster.plan())?;
+    context::write_launcher(cluster.plan())?;
     let first_hour = first_hour::write(&cluster).await;
     let context = context::make(cluster.plan());
     let mut processes = cluster.processes();
-    processes.push(("link-emulator".to_owned(), links.pid()));
+    processes.extend(links.iter().map(|links| ("link-emulator".to_owned(), links.pid())));
     // Record the process ids before detaching, so that `demo stop` works even if a later step
     // fails.
     kept::record(&settings.work_dir, &processes)?;
     cluster.detach();
-    links.detach();
-    show::kept(console, &settings.work_dir, context, first_hour);
+    if let Some(links) = links {
+        links.detach();
+    }
+    let can_certify = has_policy && history.acts().is_some();
+    NextSteps { context, first_hour, can_certify }.print(console, &settings.work_dir);
     Ok(())
 }

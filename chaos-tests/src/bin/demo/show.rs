@@ -1,9 +1,7 @@
 //! Prints the results of the settled day.
 
-use std::path::Path;
-
 use anyhow::Context as _;
-use registry_chaos_tests::cluster::{HeldState, repository_root, shell_quoted};
+use registry_chaos_tests::cluster::HeldState;
 use registry_chaos_tests::sample_day::SampleDay;
 use registry_client::amount::{format_fen, parse_fen, parse_signed_fen};
 use registry_client::proto::{Consistency, DailyPrice, ListBanksRequest, ListInstrumentsRequest};
@@ -12,7 +10,6 @@ use registry_client::workflow::{SettleReport, Stage, TopUpKind};
 use registry_client::{ReadClient, hex};
 
 use crate::console::{Console, grouped};
-use crate::first_hour;
 
 /// Returns the label of a settlement stage for the progress line.
 pub(crate) fn stage_name(stage: Stage) -> &'static str {
@@ -192,38 +189,4 @@ pub(crate) fn nodes(console: &mut Console, nodes: &[HeldState]) {
         ]
     });
     console.table(&["node", "city", "log index", "state digest"], rows.collect());
-}
-
-/// Prints how to use and stop the cluster that was left running.
-pub(crate) fn kept(
-    console: &mut Console,
-    work_dir: &Path,
-    context: anyhow::Result<String>,
-    first_hour: anyhow::Result<()>,
-) {
-    console.heading("The cluster is still running");
-    match context {
-        Ok(how) => {
-            console.say(&format!("  {how}"));
-            console.say("    registryctl whoami");
-            console.say("    registryctl --as operator-1 cluster status");
-            console.say("    registryctl console");
-        }
-        Err(why) => console
-            .say(&format!("  could not create a registryctl context for the cluster: {why:#}")),
-    }
-    let file = shell_quoted(&work_dir.join(first_hour::FILE));
-    match first_hour {
-        Ok(()) => console
-            .say(&format!("  next, run `. {file}` and follow docs/getting-started/first-hour.md")),
-        Err(why) => console.say(&format!(
-            "  the tutorial docs/getting-started/first-hour.md will not work on this \
-                 cluster: {why:#}"
-        )),
-    }
-    let stop = match work_dir == repository_root().join("target/demo") {
-        true => "make demo-stop".to_owned(),
-        false => format!("demo stop --work-dir {}", shell_quoted(work_dir)),
-    };
-    console.say(&format!("  to stop the cluster, run `{stop}`"));
 }
