@@ -1,9 +1,10 @@
-//! Parses a command of a transcript: `[option]... USER ARGUMENT...`.
+//! Parses a command of a transcript or a scenario: `[option]... USER ARGUMENT...`.
 
 use anyhow::{Context as _, bail};
 
 use crate::pattern::Detail;
 
+#[derive(Clone)]
 pub(crate) struct Call {
     pub(crate) kind: Kind,
     pub(crate) user: String,
@@ -13,7 +14,7 @@ pub(crate) struct Call {
     pub(crate) until: Option<(String, String)>,
 }
 
-#[derive(PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Kind {
     /// A command of `registryctl` that ends.
     Command,

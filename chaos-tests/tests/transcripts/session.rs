@@ -1,4 +1,4 @@
-//! Executes the steps of a transcript on six real nodes.
+//! Executes the steps of a transcript or a scenario on real nodes.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use registry_chaos_tests::ccer::{ReferenceRegistry, item};
-use registry_chaos_tests::cluster::{Cluster, Layout, RaftSection, find_binary};
+use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, RaftSection, find_binary};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use serde_json::Value;
@@ -23,7 +23,7 @@ use crate::transcript::Outcome;
 use crate::variables::{Variables, plain};
 use crate::{grpc, stored_data};
 
-const TIMEOUT: Duration = Duration::from_secs(120);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
 /// Nodes that a transcript can start and admit.
 const SPARE_NODES: [(u64, &str, &str); 2] = [(14, "sh-4", "shanghai"), (24, "wh-4", "wuhan")];
 
@@ -44,26 +44,42 @@ impl Programs {
     }
 }
 
+/// A command's outcome, and the texts from which the outcome was read.
+#[derive(Default)]
+pub(crate) struct Response {
+    pub(crate) outcome: Outcome,
+    pub(crate) stdout: String,
+    pub(crate) stderr: String,
+}
+
 pub(crate) struct Session {
     pub(crate) cluster: Cluster,
     programs: Programs,
     /// The value of `cluster bootstrap --rules`, if the default is not wanted.
     first_rules: Option<u32>,
-    /// How many more versions of the rules the bootstrap activates than in the recording.
-    pub(crate) more_activations: u64,
-    variables: Variables,
-    offsets_registry: ReferenceRegistry,
+    pub(crate) variables: Variables,
+    pub(crate) offsets_registry: ReferenceRegistry,
     called_methods: BTreeSet<String>,
 }
 
 impl Session {
+    /// Starts six nodes, and plans two spare nodes.
     pub(crate) async fn start(
         name: &str,
         programs: Programs,
         first_rules: Option<u32>,
     ) -> anyhow::Result<Self> {
         let plan = scratch::plan(name, Layout::DualCity, RaftSection::keep_leader)?;
-        let plan = plan.with_spares(&SPARE_NODES)?.with_metrics()?.run_by(&programs.node);
+        Self::start_on(plan.with_spares(&SPARE_NODES)?, programs, first_rules).await
+    }
+
+    /// Starts the nodes of a plan, without a bootstrap.
+    pub(crate) async fn start_on(
+        plan: ClusterPlan,
+        programs: Programs,
+        first_rules: Option<u32>,
+    ) -> anyhow::Result<Self> {
+        let plan = plan.with_metrics()?.run_by(&programs.node);
         let offsets_registry = ReferenceRegistry::start(1)?;
         let mut variables = Variables::default();
         variables.set("ccer", &offsets_registry.address());
@@ -75,15 +91,7 @@ impl Session {
         }
         let cluster = Cluster::start(plan, Duration::ZERO).await?;
         let called_methods = BTreeSet::new();
-        Ok(Self {
-            cluster,
-            programs,
-            first_rules,
-            more_activations: 0,
-            variables,
-            offsets_registry,
-            called_methods,
-        })
+        Ok(Self { cluster, programs, first_rules, variables, offsets_registry, called_methods })
     }
 
     /// Runs a command, and returns its outcome and how much of the outcome is to be recorded.
@@ -94,10 +102,10 @@ impl Session {
             call.arguments.push(format!("--rules={rules}"));
         }
         let outcome = match &call.until {
-            None => tokio::time::timeout(TIMEOUT, self.call(&call)).await??,
+            None => self.call(&call).await?.outcome,
             Some((pointer, wanted)) => {
                 let reached = eventually(command, TIMEOUT, || async {
-                    let outcome = self.call(&call).await?;
+                    let outcome = self.call(&call).await?.outcome;
                     let found = match outcome.output.first() {
                         _ if pointer == "exit" => Some(outcome.exit_code.to_string()),
                         output => output.and_then(|value| value.pointer(pointer)).map(plain),
@@ -118,7 +126,18 @@ impl Session {
                 let path = self.cluster.plan().work_dir().join(name);
                 fs::write(path, self.variables.expand(content)?)?;
             }
+            ["let", name, ref words @ ..] => {
+                let value = self.variables.expand(&words.join(" "))?;
+                self.variables.set(name, &value);
+            }
             ["clock", time] => self.restart_at(time).await?,
+            ["restart"] => {
+                self.collect_called_methods().await?;
+                let running: Vec<u64> = self.cluster.running().collect();
+                self.cluster.stop_all().await?;
+                self.cluster.start_all(&running).await?;
+                self.cluster.leader().await?;
+            }
             ["start", id] => self.cluster.start_all(&[id.parse()?]).await?,
             ["kill", id] => {
                 self.collect_called_methods().await?;
@@ -170,10 +189,7 @@ impl Session {
     /// Restarts all nodes with clocks that show this time, so no outcome depends on today's date.
     async fn restart_at(&mut self, time: &str) -> anyhow::Result<()> {
         self.collect_called_methods().await?;
-        let time_ms = match time {
-            "now" => None,
-            _ => Some(OffsetDateTime::parse(time, &Rfc3339)?.unix_timestamp() * 1_000),
-        };
+        let time_ms = parse_time(&self.variables.expand(time)?)?;
         self.cluster.restart_at(time_ms).await?;
         let first = self.cluster.running().next().context("no node runs")?;
         if self.cluster.answering(first, TIMEOUT).await?.last_log_index > 0 {
@@ -182,13 +198,25 @@ impl Session {
         Ok(())
     }
 
-    async fn call(&self, call: &Call) -> anyhow::Result<Outcome> {
+    /// Runs a command once, and does not change the variables.
+    pub(crate) async fn call(&self, call: &Call) -> anyhow::Result<Response> {
+        tokio::time::timeout(TIMEOUT, self.execute(call))
+            .await
+            .context("the command did not end")?
+    }
+
+    async fn execute(&self, call: &Call) -> anyhow::Result<Response> {
         if call.kind == Kind::Grpc {
-            return grpc::call(&self.cluster, &call.user, &call.arguments).await;
+            let outcome = grpc::call(&self.cluster, &call.user, &call.arguments).await?;
+            return Ok(Response { outcome, ..Response::default() });
         }
         let mut command = Command::new(&self.programs.registryctl);
         command.current_dir(self.cluster.plan().work_dir()).stdin(Stdio::null()).kill_on_drop(true);
-        command.args(["--output", "json"]).args(&call.arguments);
+        if !call.arguments.iter().any(|word| word.split('=').next() == Some("--output")) {
+            command.args(["--output", "json"]);
+        }
+        // Scenarios look for sentences, which must not be wrapped.
+        command.args(&call.arguments).env("COLUMNS", "10000");
         command.env("REGISTRYCTL_CONFIG", "contexts.toml");
         if call.user != "-" {
             command.env("REGISTRY_ENDPOINTS", self.cluster.plan().endpoints().join(","));
@@ -198,18 +226,29 @@ impl Session {
             let mut child = command.stdout(Stdio::piped()).spawn()?;
             let output = BufReader::new(child.stdout.take().context("a pipe")?);
             let line = output.lines().next_line().await?.context("the feed ended")?;
-            return Ok(Outcome { output: json_values(line.as_bytes()), ..Outcome::default() });
+            let outcome = Outcome { output: json_values(line.as_bytes()), ..Outcome::default() };
+            return Ok(Response { outcome, stdout: line, ..Response::default() });
         }
         let done = command.output().await?;
         let work_dir = self.cluster.plan().work_dir().display().to_string();
-        let output = String::from_utf8(done.stdout)?.replace(&work_dir, "WORK");
+        let stdout = String::from_utf8(done.stdout)?.replace(&work_dir, "WORK");
         let is_error = |value: &Value| value.get("message").is_some();
-        Ok(Outcome {
+        let outcome = Outcome {
             exit_code: done.status.code().context("ended by a signal")?,
-            output: json_values(output.as_bytes()),
+            output: json_values(stdout.as_bytes()),
             error: json_values(&done.stderr).into_iter().rfind(is_error),
-        })
+        };
+        Ok(Response { outcome, stdout, stderr: String::from_utf8_lossy(&done.stderr).into_owned() })
     }
+}
+
+/// Parses a time in RFC 3339 or in Unix milliseconds. `now`, the machine's clock, is `None`.
+pub(crate) fn parse_time(text: &str) -> anyhow::Result<Option<i64>> {
+    Ok(match (text, text.parse()) {
+        ("now", _) => None,
+        (_, Ok(time_ms)) => Some(time_ms),
+        _ => Some(OffsetDateTime::parse(text, &Rfc3339)?.unix_timestamp() * 1_000),
+    })
 }
 
 /// The JSON values at the start of a stream.
