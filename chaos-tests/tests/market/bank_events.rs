@@ -1,9 +1,10 @@
-//! What a bank learns about its customers: the pledges among its events, and closed accounts.
+//! What the client library tells a bank about its customers: the pledges in its pages and streams
+//! of events, and closed accounts.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use registry_chaos_tests::market::Market;
 use registry_chaos_tests::pledging::{Close, offer, pledge, recent_trading_days, settle_close};
 use registry_client::proto::event::What;
@@ -12,9 +13,8 @@ use registry_client::proto::{
     Event, EventFilter, FindAccountsRequest, ListEventsRequest, WatchEventsReply,
 };
 use registry_client::{BankClient, FirmClient, ReadClient};
-use serde_json::Value;
 
-use super::rules_v9::{CHECKER, HUBEI, OFFICER, Scene, column};
+use super::scene::{CHECKER, HUBEI, OFFICER, Scene};
 
 const BANK: u32 = 103;
 const OTHER_BANK: u32 = 104;
@@ -92,28 +92,20 @@ async fn watched(bank: &ReadClient, only_pledges: bool, last: u64) -> Result<Vec
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bank_and_a_province_find_that_an_account_is_closed() -> Result<()> {
+async fn a_bank_and_a_province_do_not_see_the_details_of_a_closure() -> Result<()> {
     let scene = Scene::start("closed-customer").await?;
     scene.year.assign(7, HUBEI).await?;
     scene.run(OFFICER, "cash deposit --account 7 --bank 103 --amount 5").await?;
     scene.run(OFFICER, "cash fee --account 7 --bank 103 --amount 5 --document d").await?;
-    let users = ["bank-103", "province-42"];
-    for user in users {
-        let found = scene.run(user, "account find Holder").await?;
-        assert_eq!(column(&found["accounts"], "account_id"), "7");
-        assert_eq!(found["accounts"][0]["status"], Value::Null);
-    }
     scene
         .by_two([OFFICER, CHECKER], "account close --account 7 --successor 1 --document d")
         .await?;
-    for user in users {
-        let found = scene.run(user, "account find Holder").await?;
-        assert_eq!(column(&found["accounts"], "status"), "CLOSED", "{user}");
+    for user in ["bank-103", "province-42"] {
         let reads = ReadClient::new(scene.cluster.connect_as(user)?);
         let text = "Holder".to_owned();
         let request = FindAccountsRequest { text, ..Default::default() };
         let closure = reads.find_accounts(request).await?.accounts.remove(0).closure;
-        let closure = closure.unwrap_or_default();
+        let closure = closure.context("the account is not closed")?;
         assert_eq!((closure.successor_account_id, closure.document.as_str()), (0, ""));
     }
     Ok(())

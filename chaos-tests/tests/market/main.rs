@@ -1,7 +1,6 @@
-//! The market over real connections on six nodes in two cities: settlement days, money,
-//! pledges, repos, compliance and grams of persons, what people ask, and what is refused.
+//! The market's tests that need the client library, faults or concurrency. The tests that only run
+//! commands are the scripts in `../scenarios`.
 
-mod accounts;
 mod audit;
 mod bad_input;
 mod bank_events;
@@ -9,39 +8,29 @@ mod bank_import;
 mod carry_over;
 mod cash;
 mod compliance;
-mod corrections;
+mod crafted_requests;
 mod demo;
 mod demo_history;
-mod earlier_totals;
 mod emissions;
-mod exceptions;
 mod file_year;
 mod finding;
 mod first_hour;
-mod freezes;
 mod guides;
-mod inbox;
 mod inclusive;
-mod look_first;
 mod numbered;
-mod offset_commands;
 mod offsets;
-mod outflows;
 mod payments;
 mod pledges;
 mod pre_trade;
 mod publication;
 mod queries;
 mod refusal;
-mod renamed;
 mod repo;
-mod rules_v9;
 mod sample_days;
 mod sandbox;
-mod served;
+mod scene;
 mod settle_stream;
 mod statements;
-mod strict;
 mod tutorial;
 
 use registry_chaos_tests::cluster::Cluster;
