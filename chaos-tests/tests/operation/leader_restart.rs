@@ -4,6 +4,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures::future::try_join_all;
 use registry_chaos_tests::cluster::{Cluster, Layout};
 use registry_chaos_tests::market::{Market, bank_of};
 use registry_chaos_tests::scratch;
@@ -47,7 +48,7 @@ async fn a_leader_that_is_back_at_once_loses_nothing_and_splits_nothing() -> any
     let plan = scratch::plan("leader-restart", Layout::DualCity, |_| {})?;
     let mut cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
     let registry = cluster.registry()?;
-    Market::set_up(&cluster.officers()?, WRITERS, 10, 100).await?;
+    Market::take_over(&cluster.officers()?, WRITERS, 10, 100).await?;
     let answered = Answered::default();
     for round in 0..ROUNDS {
         let leader = cluster.leader().await?.node_id;
@@ -72,10 +73,12 @@ async fn a_leader_that_is_back_at_once_loses_nothing_and_splits_nothing() -> any
         cluster.agreed_state(PATIENCE).await?;
     }
     let answered = std::mem::take(&mut *answered.lock().expect("no writer panics"));
-    for (request, log_index) in answered {
-        let again = registry.deposit(request.clone()).await?;
-        let found = again.stamp.expect("a stamp").log_index;
-        assert_eq!(found, log_index, "{} was answered and then lost", request.request_id);
+    for group in answered.chunks(ANSWERS) {
+        let retries = group.iter().map(|(request, _)| registry.deposit(request.clone()));
+        for ((request, log_index), again) in group.iter().zip(try_join_all(retries).await?) {
+            let found = again.stamp.expect("a stamp").log_index;
+            assert_eq!(found, *log_index, "{} was answered and then lost", request.request_id);
+        }
     }
     Ok(())
 }

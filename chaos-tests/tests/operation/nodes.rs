@@ -54,7 +54,15 @@ async fn a_node_that_cannot_join_is_refused_and_nothing_changes() -> anyhow::Res
     let spares = [(14, "sh-4", "shanghai")];
     let mut cluster = start("refused-node", &spares).await?;
     let before = cluster.agreed_state(DEADLINE).await?.digest;
-    let refused = cluster.admit(14, "shanghai").await.expect_err("it does not run").to_string();
+    // The command retries until its timeout, which is 30 seconds by default.
+    let node = &cluster.config(14)?.node;
+    let admit = format!(
+        "cluster admit --node-id 14 --name sh-4 --city shanghai --peer-address {} \
+         --client-address {} --timeout 10",
+        node.peer_listen, node.client_listen
+    );
+    let refused = cluster.registryctl("operator-1", admit.split(' ')).await;
+    let refused = refused.expect_err("it does not run").to_string();
     assert!(refused.contains("does not respond") && refused.contains("start it"), "{refused}");
     cluster.restart(14).await?;
     let refused = cluster.admit(14, "wuhan").await.expect_err("another city").to_string();

@@ -79,7 +79,7 @@ async fn feeds_refuse_a_position_beyond_the_end_but_not_one_beyond_a_lagging_fol
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backlog_of_events_comes_in_small_messages() -> anyhow::Result<()> {
-    let cluster = start_steady("resume-backlog", Layout::DualCity).await?;
+    let cluster = start_steady("resume-backlog", Layout::SingleNode).await?;
     let registry = cluster.registry()?;
     let (bank_id, amount_yuan) = (bank_of(1), "1.00".to_owned());
     let request = DepositRequest { account_id: 1, bank_id, amount_yuan, ..Default::default() };

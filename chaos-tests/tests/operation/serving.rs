@@ -40,6 +40,14 @@ async fn an_idle_cluster_proves_that_it_commits_and_changes_nothing() -> anyhow:
         assert!(status.alarms.is_empty(), "{:?}", status.alarms);
     }
     assert_eq!(verdict(&cluster).await?, "serving");
+    only_one_node_of_a_city_can_stop(&cluster).await
+}
+
+async fn only_one_node_of_a_city_can_stop(cluster: &Cluster) -> anyhow::Result<()> {
+    let one = cluster.registryctl("operator-1", ["cluster", "can-stop", "sh-2"]).await?;
+    assert!(one.starts_with("yes: sh-2 can be stopped"), "{one}");
+    let two = cluster.registryctl("operator-1", ["cluster", "can-stop", "sh-2", "sh-3"]).await;
+    assert!(two.expect_err("no majority").to_string().contains("stop one node at a time"));
     Ok(())
 }
 

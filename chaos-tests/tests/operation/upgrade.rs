@@ -22,8 +22,8 @@ const EARLIER: &[&str] = &["--rules-up-to", "1"];
 /// Exit code of a node that another version of the program must run.
 const OTHER_VERSION: i32 = 3;
 
-async fn start(name: &str) -> anyhow::Result<Cluster> {
-    let plan = scratch::plan(name, Layout::DualCity, |raft| {
+async fn start(name: &str, layout: Layout) -> anyhow::Result<Cluster> {
+    let plan = scratch::plan(name, layout, |raft| {
         raft.snapshot_log_bytes = Some(64 << 10);
         raft.snapshot_keep_entries = Some(8);
         raft.lagging_log_bytes = Some(0);
@@ -127,7 +127,7 @@ async fn refuses(cluster: &mut Cluster, id: u64, why: &str) -> anyhow::Result<()
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_does_not_know_the_new_rules_stops_and_goes_on_once_upgraded()
 -> anyhow::Result<()> {
-    let mut cluster = start("rules-activated").await?;
+    let mut cluster = start("rules-activated", Layout::DualCity).await?;
     with_an_old_vintage(&cluster).await?;
     let [behind, away] = one_of_each_city(&cluster).await?;
     cluster.stop(behind).await?;
@@ -193,7 +193,7 @@ async fn a_node_that_does_not_know_the_new_rules_stops_and_goes_on_once_upgraded
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_does_not_know_the_new_rules_does_not_propose_them() -> anyhow::Result<()> {
-    let mut cluster = start("rules-not-known").await?;
+    let mut cluster = start("rules-not-known", Layout::DualCity).await?;
     for id in cluster.node_ids() {
         cluster.stop(id).await?;
     }
@@ -215,7 +215,7 @@ async fn a_leader_that_does_not_know_the_new_rules_does_not_propose_them() -> an
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_preflight_lets_a_wholly_upgraded_cluster_activate() -> anyhow::Result<()> {
-    let cluster = start("rules-preflight").await?;
+    let cluster = start("rules-preflight", Layout::DualCity).await?;
     let to = async |version: &str, more: &[&str]| {
         let command = ["cluster", "rules", "activate", "--to", version, "--document", "decision 7"];
         cluster.registryctl("registry-officer-1", [&command, more].concat()).await
@@ -253,7 +253,7 @@ async fn the_preflight_lets_a_wholly_upgraded_cluster_activate() -> anyhow::Resu
 
 #[tokio::test(flavor = "multi_thread")]
 async fn maker_and_checker_read_what_each_version_changes_for_callers() -> anyhow::Result<()> {
-    let cluster = start("rules-changes").await?;
+    let cluster = start("rules-changes", Layout::SingleNode).await?;
     let json = async |user: &str, line: &str| -> anyhow::Result<serde_json::Value> {
         let arguments = line.split(' ').chain(["--output", "json"]);
         Ok(serde_json::from_str(&cluster.registryctl(user, arguments).await?)?)

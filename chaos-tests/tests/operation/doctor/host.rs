@@ -71,7 +71,7 @@ async fn a_healthy_host_passes_and_stays_unchanged_before_and_after_the_first_st
     assert!(report.json["fsync_us"].is_u64(), "{:#}", report.json);
     assert_eq!(listing(host.0.work_dir())?, before);
 
-    let plan = scratch::plan("check-running", Layout::SingleCity, |_| {})?;
+    let plan = scratch::plan("check-running", Layout::SingleNode, |_| {})?;
     let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     let report = check(cluster.plan().work_dir(), ":", &ANY_FSYNC)?;
     assert!(report.codes_except(&OF_THIS_USER).is_empty(), "{:#}", report.json);
