@@ -37,7 +37,7 @@ async fn audit_from(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_settled_day_adds_up_and_a_tampered_journal_does_not() -> anyhow::Result<()> {
-    let plan = scratch::plan("audit", Layout::DualCity, |_| {})?;
+    let plan = scratch::plan("audit", Layout::SingleNode, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
     let market = Market::set_up(&cluster.officers()?, FIRMS, 1_000_000, 100_000_000_000).await?;

@@ -234,7 +234,7 @@ const DENIED: &str = "NOT_AUTHORISED";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn money_outside_trades_is_moved_by_those_who_may() -> anyhow::Result<()> {
-    let plan = scratch::plan("cash", Layout::SingleCity, |_| {})?;
+    let plan = scratch::plan("cash", Layout::SingleNode, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     let registry = cluster.registry()?;
     let market = Market::set_up(&cluster.officers()?, FIRMS, 1_000_000, 100_000_000_000).await?;

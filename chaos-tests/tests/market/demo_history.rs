@@ -35,7 +35,8 @@ date,previous_close_yuan,open_yuan,high_yuan,low_yuan,close_yuan,listed_tco2e,li
 async fn demo(folder: &Path, options: &[&str]) -> anyhow::Result<Output> {
     let mut demo = Command::new(find_binary("demo", "REGISTRY_DEMO_BIN")?);
     demo.current_dir(folder).env("REGISTRYCTL_CONFIG", folder.join("contexts.toml"));
-    demo.args(["--keep", "--firms", "60", "--rtt-ms", "2", "--free-ports", "--work-dir"]);
+    demo.args(["--skip", "years"]);
+    demo.args(["--keep", "--firms", "60", "--single-node", "--work-dir"]);
     Ok(demo.arg(folder.join("work")).args(options).output().await?)
 }
 
@@ -44,7 +45,7 @@ async fn kept(folder: &Path, options: &[&str]) -> anyhow::Result<(ReadClient, St
     let done = demo(folder, options).await?;
     let [shown, told] = [&done.stdout, &done.stderr].map(|text| String::from_utf8_lossy(text));
     ensure!(done.status.success() && shown.contains("registryctl console"), "{shown}{told}");
-    let configuration = fs::read_to_string(folder.join("work/wh-1.toml"))?;
+    let configuration = fs::read_to_string(folder.join("work/sh-1.toml"))?;
     let listen = configuration.lines().find(|line| line.starts_with("client_listen"));
     let node = listen.and_then(|line| line.split('"').nth(1)).context("a node's address")?;
     let identity = Identity::from_pki(&folder.join("work/pki"), "registry-officer-1")?;

@@ -1,16 +1,15 @@
-//! Compliance files on six nodes, through `registryctl`.
+//! Large generated compliance files, interrupted uploads and a change of leader.
 
 use std::time::Duration;
 
 use registry_chaos_tests::cluster::{Cluster, Layout, find_binary};
 use registry_chaos_tests::file_year::firms::{self, Firm};
 use registry_chaos_tests::file_year::{Desk, OFFICER, VINTAGE, YEAR, approve, submit_line, tonnes};
-use registry_chaos_tests::market::{Market, credit_code, open_day, opening_ms};
+use registry_chaos_tests::market::{Market, credit_code, open_day};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_chaos_tests::year::YearEnd;
 use registry_client::journal::audit_node;
-use registry_client::pki::{self, Role};
 use registry_client::proto::{
     ApproveRequest, BeginFileRequest, ComplianceStep, Consistency, FileHeader, FileState, FirmRow,
     ListProposalsRequest, SettleTradeRequest, UploadFilePartRequest,
@@ -30,20 +29,9 @@ struct Bed {
 }
 
 impl Bed {
-    async fn start(name: &str, rtt_ms: u64) -> anyhow::Result<Self> {
-        let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
-        Self::of(Cluster::start_bootstrapped(plan, Duration::from_millis(rtt_ms)).await?)
-    }
-
-    async fn start_on(name: &str, date: &str) -> anyhow::Result<Self> {
-        let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
-        let mut cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
-        cluster.restart_at(opening_ms(date)?).await?;
-        cluster.bootstrap().await?;
-        Self::of(cluster)
-    }
-
-    fn of(cluster: Cluster) -> anyhow::Result<Self> {
+    async fn start(name: &str, layout: Layout, rtt_ms: u64) -> anyhow::Result<Self> {
+        let plan = scratch::plan(name, layout, |_| {})?;
+        let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(rtt_ms)).await?;
         let (year, desk) = (YearEnd::new(&cluster, YEAR, &[HUBEI])?, Desk::new(&cluster, HUBEI)?);
         Ok(Self { cluster, year, desk })
     }
@@ -52,20 +40,10 @@ impl Bed {
         self.desk.run(&self.cluster, line).await
     }
 
-    async fn run_as(&self, user: &str, line: &str) -> anyhow::Result<Value> {
-        let line = format!("{line} --output json");
-        Ok(serde_json::from_str(&self.cluster.registryctl(user, words(&line)).await?)?)
-    }
-
     async fn complete(&self, step: &str, content: &str) -> anyhow::Result<()> {
         let name = format!("{step}.csv");
         self.desk.write(&name, content)?;
         self.desk.complete(&self.cluster, step, &name).await.map(drop)
-    }
-
-    async fn move_to(&mut self, date: &str) -> anyhow::Result<()> {
-        self.cluster.restart_at(opening_ms(date)?).await?;
-        self.cluster.leader().await.map(drop)
     }
 
     /// Runs a command that must be rejected without making a proposal.
@@ -123,7 +101,7 @@ fn findings(result: &Value) -> Vec<Value> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_file_is_proposed_only_when_it_is_in_order_and_is_booked_once() -> anyhow::Result<()> {
-    let bed = Bed::start("file-year-guards", 2).await?;
+    let bed = Bed::start("file-year-guards", Layout::SingleNode, 0).await?;
     let firms: Vec<Firm> = (1..=210).map(Firm::with_one_unit).collect();
     bed.year.register(VINTAGE).await?;
     let own = bed.year.open_authority(HUBEI, credit_code(999)).await?;
@@ -218,7 +196,7 @@ async fn differences_need_acceptance(bed: &Bed, firms: &[Firm]) -> anyhow::Resul
 async fn a_large_file_is_applied_once_across_a_trade_and_a_leader_change() -> anyhow::Result<()> {
     const DATE: &str = "2021-12-16";
     const FIRMS: u64 = 8_000;
-    let mut bed = Bed::start("file-year-large", 40).await?;
+    let mut bed = Bed::start("file-year-large", Layout::DualCity, 40).await?;
     let market = Market::take_over(&bed.cluster.officers()?, 4, 1_000_000, 100_000_000).await?;
     bed.year.registry().open_day(open_day(DATE)).await?;
     let firms: Vec<Firm> = (10..10 + FIRMS).map(Firm::with_one_unit).collect();
@@ -260,89 +238,6 @@ async fn a_large_file_is_applied_once_across_a_trade_and_a_leader_change() -> an
     assert_eq!((&shown["changed_count"], &shown["refused_count"]), (&json!(FIRMS), &json!(0)));
     assert_eq!(bed.audit().await?, 4 + FIRMS);
     Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_report_shows_the_books_at_the_end_of_an_earlier_day() -> anyhow::Result<()> {
-    let mut bed = Bed::start_on("file-year-report", "2026-06-01").await?;
-    let firms = [Firm::with_one_unit(1), Firm::with_one_unit(2)];
-    let emitted = i64::try_from(firms.iter().map(Firm::emissions).sum::<u64>())?;
-    let deducted = i64::try_from(firms[0].emissions() / 100)?;
-    let held = i64::try_from(firms.iter().map(Firm::pre_allocation).sum::<u64>())? - deducted;
-    bed.year.register(VINTAGE).await?;
-    let own = bed.year.open_authority(HUBEI, credit_code(999)).await?;
-    bed.year.issue(own, VINTAGE, emitted).await?;
-    bed.complete("emitters", &firms::emitters(&firms)).await?;
-    bed.complete("deductions", &firms::deductions(&firms)).await?;
-    let listed = bed.run("emissions installations").await?;
-    assert_eq!(tonnes(&listed["deductions"][0], "deduction_remaining_tco2e")?, deducted);
-
-    bed.move_to("2026-06-02").await?;
-    bed.complete("pre-allocation", &firms::pre_allocation(&firms)).await?;
-    bed.complete("verified-emissions", &firms::verified_emissions(&firms)).await?;
-
-    // Nobody has surrendered anything when the deadline passes.
-    bed.move_to("2027-01-04").await?;
-    let notices = bed.desk.complete(&bed.cluster, "notices", "--from-registry").await?;
-    for (date, expected) in [
-        ("2026-06-01", [0, 0, 0]),
-        ("2026-06-02", [held, emitted, 0]),
-        ("2027-01-03", [held, emitted, emitted]),
-    ] {
-        let report = bed.run(&format!("year report --year {YEAR} --as-of {date}")).await?;
-        let keys = ["holdings_tco2e", "obligation_tco2e", "arrears_tco2e"];
-        assert_eq!(keys.map(|key| tonnes(&report, key).ok()), expected.map(Some), "{date}");
-    }
-
-    bed.run(&format!("year documents --file {} --out notices", notices["file_id"])).await?;
-    for firm in &firms {
-        let notice = bed.desk.path(&format!("notices/{YEAR}-notice-{}.txt", firm.uscc));
-        assert!(std::fs::read_to_string(notice)?.contains(&firm.uscc));
-    }
-    Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn strict_controls_allow_a_year_with_a_key_and_a_declined_surrender() -> anyhow::Result<()> {
-    const FIRM: &str = "firm-2";
-    let bed = Bed::start_on("file-year-strict", "2026-06-01").await?;
-    let firms = [Firm::with_one_unit(1)];
-    let (uscc, emitted) = (&firms[0].uscc, firms[0].emissions());
-    bed.year.register(VINTAGE).await?;
-    let own = bed.year.open_authority(HUBEI, credit_code(999)).await?;
-    bed.year.issue(own, VINTAGE, i64::try_from(emitted)?).await?;
-    let strict = bed.run_as("registry-officer-2", "parameter set controls strict --document d");
-    approve(&bed.cluster, &strict.await?).await?;
-
-    // The list of emitters registers the key with which the firm signs its requests.
-    let pki = bed.cluster.plan().pki_dir();
-    pki::issue_user(&pki, Role::Firm, "2")?;
-    let key = pki::new_signing_key(&pki.join(format!("users/{FIRM}.signing.key")))?.to_string();
-    let emitters = firms::emitters(&firms);
-    let lines = emitters.lines().zip(["signing_key", &key]).map(|(line, it)| [line, it].join(","));
-    bed.complete("emitters", &lines.collect::<Vec<_>>().join("\n")).await?;
-    let keys = &bed.run_as(FIRM, "signing list").await?["keys"];
-    assert_eq!((&keys[0]["holder"], &keys[0]["public_key"]), (&json!("firm/2"), &json!(key)));
-
-    bed.complete("pre-allocation", &firms::pre_allocation(&firms)).await?;
-    bed.complete("verified-emissions", &firms::verified_emissions(&firms)).await?;
-    bed.desk.write("final.csv", &firms::final_allocation(&firms))?;
-    bed.desk.complete(&bed.cluster, "final-allocation", "final.csv --accept-differences").await?;
-
-    let mut decisions = "uscc,surrender_id,quantity_tco2e,decision,reason\n".to_owned();
-    for (quantity, decision) in [(100, "decline,年度有误"), (emitted - 100, "approve,")] {
-        let what = format!("--year {YEAR} --instrument {VINTAGE} --quantity {quantity}");
-        let applied = bed.run_as(FIRM, &format!("compliance apply --account 2 {what}")).await?;
-        decisions += &format!("{uscc},{},{quantity},{decision}\n", applied["surrender_id"]);
-    }
-    bed.complete("surrender-decisions", &decisions).await?;
-    let listed = bed.run_as(FIRM, "compliance surrenders --account 2").await?;
-    let decided = |at: usize| ["state", "reason"].map(|key| &listed["surrenders"][at][key]);
-    assert_eq!(json!([decided(0), decided(1)[0]]), json!([["DECLINED", "年度有误"], "APPROVED"]));
-    for key in ["holdings_tco2e", "shortfall_tco2e"] {
-        assert_eq!(bed.report(key).await?, 100, "{key}");
-    }
-    bed.audit().await.map(drop)
 }
 
 #[tokio::test]

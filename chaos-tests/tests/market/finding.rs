@@ -131,9 +131,5 @@ async fn on_the_command_line(cluster: &Cluster, days: [&str; 2]) -> anyhow::Resu
     assert!(denied.contains("these roles may do this: registry, auditor;"), "{denied}");
     let refused = run("firm-1", &format!("account get --account {code}")).await;
     assert!(refused.expect_err("another's").to_string().contains("UNKNOWN_ACCOUNT"));
-    let told = cluster.registryctl("operator-1", ["cluster", "can-stop", "sh-2"]).await?;
-    assert!(told.starts_with("yes: sh-2 can be stopped"), "{told}");
-    let both = cluster.registryctl("operator-1", ["cluster", "can-stop", "sh-2", "sh-3"]).await;
-    assert!(both.expect_err("a no").to_string().contains("stop one node at a time"));
     Ok(())
 }

@@ -4,5 +4,6 @@ use crate::tutorial;
 
 #[tokio::test]
 async fn the_first_hour_runs_as_written() -> anyhow::Result<()> {
-    tutorial::run("first-hour", include_str!("../../../docs/getting-started/first-hour.md")).await
+    let page = include_str!("../../../docs/getting-started/first-hour.md");
+    tutorial::run("first-hour", "--rtt-ms 2", page).await
 }

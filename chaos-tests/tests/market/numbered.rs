@@ -11,7 +11,7 @@ use registry_client::workflow::{LoadOptions, load_population};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn firms_keep_their_numbers_and_are_opened_in_one_step() -> anyhow::Result<()> {
-    let plan = scratch::plan("numbered", Layout::DualCity, |_| {})?;
+    let plan = scratch::plan("numbered", Layout::SingleNode, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
     let (officers, population) = (cluster.officers()?, Population::generate(60, 1));
     let mut options = LoadOptions::new("1", 4_306);

@@ -269,7 +269,7 @@ fn bridge(cluster: &Cluster, other: &ReferenceRegistry) -> anyhow::Result<Bridge
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_refused_holds_up_nothing_and_nothing_counts_before_the_answer()
 -> anyhow::Result<()> {
-    let (cluster, year) = start("offsets-refused", Layout::SingleCity).await?;
+    let (cluster, year) = start("offsets-refused", Layout::SingleNode).await?;
     let other = ReferenceRegistry::start(SEED)?;
     let mut bridge = bridge(&cluster, &other)?;
     let good = |reference| item(reference, 1, REGISTERED, 70_000);
@@ -347,7 +347,7 @@ async fn what_is_refused_holds_up_nothing_and_nothing_counts_before_the_answer()
 #[tokio::test(flavor = "multi_thread")]
 async fn a_bridge_alone_speaks_for_the_other_registry_and_does_nothing_else() -> anyhow::Result<()>
 {
-    let (cluster, year) = start("offsets-access", Layout::SingleCity).await?;
+    let (cluster, year) = start("offsets-access", Layout::SingleNode).await?;
     year.switch_bridge_on().await?;
     let brought =
         ReceiveOffsetRequest { item: Some(item("F-1", 1, REGISTERED, 100)), ..Default::default() };
@@ -393,7 +393,7 @@ async fn a_bridge_alone_speaks_for_the_other_registry_and_does_nothing_else() ->
 #[tokio::test(flavor = "multi_thread")]
 async fn an_answer_to_an_earlier_instruction_of_the_same_number_counts_nothing()
 -> anyhow::Result<()> {
-    let (cluster, year) = start("offsets-other-instruction", Layout::SingleCity).await?;
+    let (cluster, year) = start("offsets-other-instruction", Layout::SingleNode).await?;
     year.switch_bridge_on().await?;
     let bridge = BridgeClient::new(cluster.connect_as("bridge-a")?);
     let item = Some(item("F-1", 1, REGISTERED, 100));
@@ -428,7 +428,7 @@ async fn once(mut command: Command) -> anyhow::Result<(Option<i32>, String)> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_round_says_how_it_went_and_trusts_only_whom_it_is_told_to() -> anyhow::Result<()> {
-    let (cluster, year) = start("offsets-once", Layout::SingleCity).await?;
+    let (cluster, year) = start("offsets-once", Layout::SingleNode).await?;
     let pki_dir = cluster.plan().work_dir().join("ccer-pki");
     let other = ReferenceRegistry::start_tls(SEED, &pki_dir)?;
     other.books().buy_and_freeze(item("F-1", 1, REGISTERED, 100))?;

@@ -2,30 +2,14 @@
 
 use registry_chaos_tests::cluster::Cluster;
 use registry_chaos_tests::market::bank_of;
-use registry_client::proto::controlled_command::Command;
+use registry_client::RegistryClient;
 use registry_client::proto::{
-    Consistency, DepositRequest, DepositToSuspenseRequest, ReturnSuspenseRequest, RulesActivation,
+    Consistency, DepositRequest, DepositToSuspenseRequest, ReturnSuspenseRequest,
 };
-use registry_client::{RegistryClient, TwoOfficers};
 
 use super::reason;
 
 const ACCOUNT: u64 = 3;
-/// Of the rules: it brings references, and requests that are known by their values.
-const VERSION: u32 = 5;
-
-/// Puts the version in force, one after the other, if it is not.
-async fn activate(officers: &TwoOfficers) -> anyhow::Result<()> {
-    for rules_version in 2..=VERSION {
-        let document = "decision 9".to_owned();
-        let activation = Command::RulesActivation(RulesActivation { rules_version, document });
-        match officers.carry_out("", activation).await {
-            Err(known) if known.is_rejected_with("RULES_VERSION") => {}
-            outcome => drop(outcome?),
-        }
-    }
-    Ok(())
-}
 
 async fn available(registry: &RegistryClient) -> anyhow::Result<String> {
     let accounts = registry.reads().all_accounts(Consistency::Linearizable).await?;
@@ -35,7 +19,6 @@ async fn available(registry: &RegistryClient) -> anyhow::Result<String> {
 
 pub(super) async fn are_booked_once(cluster: &Cluster) -> anyhow::Result<()> {
     let officers = cluster.officers()?;
-    activate(&officers).await?;
     let (one, other) = (officers.maker(), officers.checker());
     let bank_id = bank_of(ACCOUNT);
     let deposit = |amount: &str, bank_reference: &str| DepositRequest {

@@ -157,7 +157,7 @@ async fn the_public_reads_the_report_and_the_index_as_they_were_published() -> a
 #[tokio::test(flavor = "multi_thread")]
 async fn a_wall_loads_renewed_certificates_without_a_restart() -> anyhow::Result<()> {
     const LIST: &str = "/v1/cancellations.json";
-    let plan = scratch::plan("wall-renewal", Layout::DualCity, |_| {})?;
+    let plan = scratch::plan("wall-renewal", Layout::SingleNode, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
     let pki = cluster.plan().pki_dir();
     pki::issue_display(&pki, "web")?;
@@ -178,6 +178,7 @@ async fn a_wall_loads_renewed_certificates_without_a_restart() -> anyhow::Result
     wait_for_log("loaded the renewed identity").await?;
     wall.get(LIST).await?;
 
+    pki::issue_node(&pki, 12, "sh-2")?;
     // A renewal replaces two files, and the wall may read them in between.
     let before = wall.presented_certificate().await?;
     fs::copy(pki.join("nodes/sh-2/client.key"), pki.join("wall.key"))?;

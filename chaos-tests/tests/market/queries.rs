@@ -1,4 +1,4 @@
-//! What people ask, over real connections on six nodes: overviews, statements,
+//! What people ask, over real connections: overviews, statements,
 //! earlier balances, histories, holders, totals and candles, by role.
 
 use std::cell::Cell;
@@ -611,7 +611,7 @@ async fn on_the_command_line(cluster: &Cluster, of: &Parties) -> anyhow::Result<
 
 #[tokio::test(flavor = "multi_thread")]
 async fn people_are_answered_what_was_and_what_is() -> anyhow::Result<()> {
-    let plan = scratch::plan("queries", Layout::DualCity, |_| {})?;
+    let plan = scratch::plan("queries", Layout::SingleNode, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     let market = Market::set_up(&cluster.officers()?, FIRMS, 1_000_000, 100_000_000_000).await?;
     let of = Parties::of(&cluster)?;

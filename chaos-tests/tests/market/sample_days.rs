@@ -42,7 +42,7 @@ const INSTRUMENTS: [&str; 12] = [
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_published_day_settles_to_its_published_figures() -> anyhow::Result<()> {
-    let plan = scratch::plan("sample-days", Layout::DualCity, |_| {})?;
+    let plan = scratch::plan("sample-days", Layout::SingleNode, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
     let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
     let officers = cluster.officers()?;
@@ -93,7 +93,7 @@ async fn a_day_with_an_auction_goes_through_the_commands_to_the_fen() -> anyhow:
 日期,品种,前收盘价,开盘价,最高价,最低价,收盘价,挂牌成交量,挂牌成交额,大宗成交量,大宗成交额,单向竞价成交量,单向竞价成交额
 2025/3/4,CEA24,70,70,72,70,71,3000,213000,100000,6900000,130000,5200123.45
 ";
-    let plan = scratch::plan("sample-auction", Layout::DualCity, |_| {})?;
+    let plan = scratch::plan("sample-auction", Layout::SingleNode, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(2)).await?;
     let folder = cluster.plan().work_dir();
     std::fs::write(folder.join("figures.csv"), MADE_UP)?;

@@ -24,8 +24,8 @@ const ANSWERS: u64 = 400;
 const RTT: Duration = Duration::from_millis(2);
 const PATIENCE: Duration = Duration::from_secs(60);
 
-async fn start(name: &str) -> anyhow::Result<(Cluster, RegistryClient, Market)> {
-    let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
+async fn start(name: &str, layout: Layout) -> anyhow::Result<(Cluster, RegistryClient, Market)> {
+    let plan = scratch::plan(name, layout, |_| {})?;
     let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     let registry = cluster.registry()?;
     let market = Market::set_up(&cluster.officers()?, CALLERS, 1_000_000, 100_000_000_000).await?;
@@ -62,7 +62,7 @@ async fn settle_all(
 #[tokio::test(flavor = "multi_thread")]
 async fn each_trade_is_settled_once_though_the_leader_dies_under_64_callers() -> anyhow::Result<()>
 {
-    let (mut cluster, registry, market) = start("settle-leader-kill").await?;
+    let (mut cluster, registry, market) = start("settle-leader-kill", Layout::DualCity).await?;
     let accounts = registry.reads().all_accounts(Consistency::Linearizable).await?;
     let mut expected = Books::read(&accounts)?;
     let trades = market.trades(DATE, 1, CALLERS * TRADES_EACH)?;
@@ -120,7 +120,7 @@ async fn each_trade_is_settled_once_though_the_leader_dies_under_64_callers() ->
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_stops_at_once_though_an_idle_stream_of_trades_is_open() -> anyhow::Result<()> {
-    let (mut cluster, registry, market) = start("settle-idle-stop").await?;
+    let (mut cluster, registry, market) = start("settle-idle-stop", Layout::DualCity).await?;
     let exchange = cluster.exchange()?;
     let trades = market.trades(DATE, 1, 3)?;
     let first = exchange.settle_trade(request(&trades[0])).await?;
@@ -144,7 +144,7 @@ async fn a_node_stops_at_once_though_an_idle_stream_of_trades_is_open() -> anyho
 
 #[tokio::test(flavor = "multi_thread")]
 async fn trades_that_arrive_together_each_get_their_own_answer() -> anyhow::Result<()> {
-    let (cluster, _, market) = start("settle-together").await?;
+    let (cluster, _, market) = start("settle-together", Layout::SingleNode).await?;
     let exchange = cluster.exchange()?;
     let mut trades = market.trades(DATE, 1, 3_000)?;
     // Refused before the log, refused by it, and a price that is not written canonically.

@@ -28,8 +28,8 @@ const DEADLINE: Duration = Duration::from_secs(90);
 /// The log message of a node that has read a damaged file.
 const UNUSABLE: &str = "a file of the statement index is unusable";
 
-async fn start(name: &str) -> anyhow::Result<Cluster> {
-    let plan = scratch::plan(name, Layout::SingleCity, |_| {})?;
+async fn start(name: &str, layout: Layout) -> anyhow::Result<Cluster> {
+    let plan = scratch::plan(name, layout, |_| {})?;
     Cluster::start_bootstrapped(plan, Duration::ZERO).await
 }
 
@@ -76,7 +76,7 @@ fn damage(file: &Path, mut bytes: Vec<u8>) -> std::io::Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_overview_finds_proposals_about_a_finished_day_through_the_index() -> anyhow::Result<()>
 {
-    let cluster = start("overview-index").await?;
+    let cluster = start("overview-index", Layout::SingleNode).await?;
     let (own, others) = settle_days(&cluster).await?;
     let node = cluster.node_ids()[0];
     let file = cluster.data_dir(node)?.join("statements").join(DAYS[0]);
@@ -105,7 +105,7 @@ async fn an_overview_finds_proposals_about_a_finished_day_through_the_index() ->
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_finished_day_is_indexed_paged_and_survives_damage_to_its_file() -> anyhow::Result<()> {
-    let mut cluster = start("statement-index").await?;
+    let mut cluster = start("statement-index", Layout::DualCity).await?;
     let (own, others) = settle_days(&cluster).await?;
     let node = cluster.node_ids()[0];
     let file = cluster.data_dir(node)?.join("statements").join(DAYS[0]);
@@ -146,7 +146,7 @@ async fn a_finished_day_is_indexed_paged_and_survives_damage_to_its_file() -> an
 
 #[tokio::test(flavor = "multi_thread")]
 async fn calls_that_time_out_during_a_pause_do_not_cost_the_connection() -> anyhow::Result<()> {
-    let cluster = start("cancelled-calls").await?;
+    let cluster = start("cancelled-calls", Layout::SingleCity).await?;
     let node = cluster.node_ids()[0];
     let mut health = HealthClient::new(cluster.channel("bank-102", node).await?);
     let mut open_stream = health.watch(HealthCheckRequest::default()).await?.into_inner();

@@ -14,10 +14,11 @@ use tokio::process::Command;
 const MAKEFILE: &str = include_str!("../../../Makefile");
 
 /// Replaces `make` with a function that builds nothing, and starts a smaller demo on free ports.
+/// `{options}` stands for further options of the demo.
 const MAKE_STUB: &str = r#"make() {
   case "$*" in
     "demo ARGS=--keep")
-      "$DEMO" --keep --free-ports --firms 300 --history-days 5 --rtt-ms 2 \
+      "$DEMO" --keep --free-ports --firms 300 --history-days 5 --skip years {options} \
         --work-dir "$PWD/target/demo" ;;
     "demo-stop") "$DEMO" stop --work-dir "$PWD/target/demo" ;;
     *) echo "make $* is not known here" >&2; return 2 ;;
@@ -54,13 +55,14 @@ impl Expectation {
 /// Runs the page on a demo cluster of its own, in the scratch folder `name`.
 ///
 /// Fails if a command fails, if expected output is missing, or if the page leaves its context.
-pub(crate) async fn run(name: &str, page: &str) -> anyhow::Result<()> {
+pub(crate) async fn run(name: &str, demo_options: &str, page: &str) -> anyhow::Result<()> {
     let folder = scratch::folder(name)?;
     let home = folder.join("home");
     // Stops the cluster if the page fails before its last block.
     let _cluster = LeftRunning(folder.join("target/demo"));
     std::fs::create_dir_all(&home)?;
-    run_blocks(name, page, &folder, &home).await?;
+    let stub = MAKE_STUB.replace("{options}", demo_options);
+    run_blocks(name, &format!("```sh\n{stub}```\n{page}"), &folder, &home).await?;
     let contexts = std::fs::read_to_string(home.join(".config/registryctl/contexts.toml"))?;
     ensure!(!contexts.contains("demo"), "the demo's context was not removed: {contexts}");
     Ok(())
@@ -76,7 +78,7 @@ pub(crate) async fn run_blocks(
     let (script, expectations) = extract_script(page);
     ensure!(expectations.len() > 5, "the page has too few expectations: {expectations:?}");
     let path = folder.join(format!("{name}.sh"));
-    std::fs::write(&path, format!("{MAKE_STUB}{script}"))?;
+    std::fs::write(&path, script)?;
 
     let mut shell = fresh_shell(folder, home)?;
     let result = shell.args(["-e", "-o", "pipefail"]).arg(&path).output().await?;

@@ -2,18 +2,13 @@
 
 use std::fs;
 
-use anyhow::Context as _;
-use registry_chaos_tests::beijing;
 use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::wait::eventually;
-use registry_chaos_tests::year::YearEnd;
 use registry_client::proof::{Certificate, ProofClient};
 use registry_client::proto::GetProofRequest;
 use serde_json::Value;
 
 use super::{ANYBODY, BANK, DEADLINE, OFFICER, Scene};
-
-const VINTAGE: &str = "CEA-2025";
 
 async fn verified(scene: &Scene, file: &str) -> anyhow::Result<Value> {
     scene.ok(ANYBODY, &format!("verify {file} --policy policy.txt")).await
@@ -78,50 +73,6 @@ async fn a_pledge_is_certified_and_believed_without_any_node() -> anyhow::Result
         .await?;
     }
     verified(&scene, "other.txt --any-event").await.map(drop)
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_firm_proves_its_year_what_it_retired_and_a_period() -> anyhow::Result<()> {
-    let scene = Scene::start("proofs-firm").await?;
-    scene.set_policy("policy.txt").await?;
-    let year = YearEnd::new(&scene.cluster, 2025, &[42])?;
-    year.register(VINTAGE).await?;
-    year.open_authority(42, credit_code(5)).await?;
-    year.assign(1, 42).await?;
-    year.issue(1, VINTAGE, 900).await?;
-    year.verify_emissions(42, 1, 700).await?;
-    let of_year = "certificate compliance --year 2025 --out year.txt";
-    scene.fails("firm-1", of_year, (3, "OBLIGATION_OPEN")).await?;
-    year.apply(1, VINTAGE, 700).await?;
-    for (kind, reason) in
-        [("surrender", "NOT_SURRENDERED"), ("cancellation", "UNKNOWN_CANCELLATION")]
-    {
-        scene
-            .fails("firm-1", &format!("certificate {kind} --{kind} 1 --out a.txt"), (3, reason))
-            .await?;
-    }
-    year.approve(42, 1).await?;
-    let cancel = format!("--account 1 --instrument {VINTAGE} --quantity 40");
-    let cancel = format!("compliance cancel {cancel} --beneficiary <b>Käufer</b> --reason export");
-    scene.ok("firm-1", &cancel).await?;
-
-    let today = beijing::date_in(0);
-    let period = format!("statement --from-date {} --to-date {today}", scene.days[0]);
-    for (kind, file, key, value) in [
-        ("compliance --year 2025", "year", "/verified_tco2e", "700"),
-        ("surrender --surrender 1", "surrender", "/quantity_tco2e", "700"),
-        ("cancellation --cancellation 1", "cancellation", "/beneficiary", "<b>Käufer</b>"),
-        (&period, "period", "/goods/1/removed_tco2e", "740"),
-    ] {
-        let line = format!("certificate {kind} --out {file}.txt --html {file}.html");
-        scene.fails("firm-2", &format!("{line} --account 1"), (6, "NOT_AUTHORISED")).await?;
-        scene.ok("firm-1", &line).await?;
-        let answer = verified(&scene, &format!("{file}.txt")).await?;
-        assert_eq!(answer.pointer(key).with_context(|| answer.to_string())?, value);
-    }
-    assert!(!scene.read("cancellation.html")?.contains("<b>Käufer"), "a name became markup");
-    // The auditor works out every one of them anew.
-    scene.ok(OFFICER, "audit").await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread")]

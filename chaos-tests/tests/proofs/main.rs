@@ -1,8 +1,7 @@
-//! What outsiders can believe, on six nodes in two cities: certificates, the public log,
+//! What outsiders can believe: certificates, the public log,
 //! participants' signatures, and keys that are worth nothing any more or not yet.
 
 mod certificates;
-mod green_finance;
 mod handovers;
 mod hardware_keys;
 mod keys;
@@ -53,8 +52,13 @@ struct Ended {
 }
 
 impl Scene {
+    /// Starts six nodes, because a checkpoint normally needs signatures from both cities.
     async fn start(name: &str) -> anyhow::Result<Self> {
-        let plan = scratch::plan(name, Layout::DualCity, |_| {})?.with_metrics()?;
+        Self::start_on(name, Layout::DualCity).await
+    }
+
+    async fn start_on(name: &str, layout: Layout) -> anyhow::Result<Self> {
+        let plan = scratch::plan(name, layout, |_| {})?.with_metrics()?;
         let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
         let officers = cluster.officers()?;
         let market = Market::set_up(&officers, 4, 100_000, 100_000_000_000).await?;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Context as _;
+use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::scratch;
 use registry_client::proof::merkle::leaf_hash;
@@ -119,7 +120,7 @@ async fn a_monitor_follows_both_cities_and_shouts_at_a_second_history() -> anyho
 async fn a_publisher_that_is_overtaken_at_a_witness_tries_again_and_says_so() -> anyhow::Result<()>
 {
     const HAS_SIGNED_MORE: &[u8] = b"HTTP/1.1 409 Conflict\r\ncontent-length: 7\r\n\r\n999999\n";
-    let scene = Scene::start("proofs-overtaken").await?;
+    let scene = Scene::start_on("proofs-overtaken", Layout::SingleNode).await?;
     scene.set_policy("policy.txt").await?;
     let witness = TcpListener::bind("127.0.0.1:0").await?;
     let key = NamedKey::new("outside", KeyKind::Cosigner, PublicKey([1; 32]))?;
@@ -176,7 +177,7 @@ async fn serve_witness(
 async fn a_busy_witness_is_retried_and_an_absent_witness_is_an_outage() -> anyhow::Result<()> {
     const PUBLISH: &str = "journal publish --out public --witnesses wider.txt";
     const WATCH: &str = "journal monitor --policy wider.txt --from public --state kept";
-    let scene = Scene::start("proofs-busy-witness").await?;
+    let scene = Scene::start_on("proofs-busy-witness", Layout::SingleNode).await?;
     scene.set_policy("policy.txt").await?;
     let created = scene.ok(ANYBODY, "signing new-key --out witness.key").await?;
     let public: PublicKey = created["public_key"].as_str().context("a key")?.parse()?;
@@ -222,7 +223,7 @@ async fn a_busy_witness_is_retried_and_an_absent_witness_is_an_outage() -> anyho
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_policy_saved_on_windows_has_the_hash_that_the_ledger_has() -> anyhow::Result<()> {
-    let scene = Scene::start("proofs-windows-policy").await?;
+    let scene = Scene::start_on("proofs-windows-policy", Layout::SingleNode).await?;
     let draft = format!("journal policy draft --origin {ORIGIN} --out policy.txt");
     scene.ok(OFFICER, &draft).await?;
     let crlf = format!("\u{feff}{}", scene.read("policy.txt")?.replace('\n', "\r\n"));
@@ -247,20 +248,20 @@ async fn a_policy_saved_on_windows_has_the_hash_that_the_ledger_has() -> anyhow:
 #[tokio::test(flavor = "multi_thread")]
 async fn no_amount_is_read_or_guessed_from_what_is_public() -> anyhow::Result<()> {
     const SALT_BYTES: usize = 16;
-    let scene = Scene::start("proofs-public").await?;
+    let scene = Scene::start_on("proofs-public", Layout::SingleNode).await?;
     scene.set_policy("policy.txt").await?;
     scene.deposits(300).await?;
     scene.pledge(4_321).await?;
     scene.ok(BANK, "pledge certificate --pledge 2 --out a.txt").await?;
     scene.ok(BANK, "pledge certificate --pledge 1 --out neighbour.txt").await?;
-    publish(&scene, "wuhan").await?;
+    publish(&scene, "shanghai").await?;
     let event = scene.read("a.txt")?.parse::<Certificate>()?.event;
     let neighbour: Certificate = scene.read("neighbour.txt")?.parse()?;
     let (known, salt) = event.split_at(event.len() - SALT_BYTES);
 
     let mut hashes = BTreeSet::new();
-    for file in files_below(&scene.path("wuhan"))? {
-        let (bytes, name) = (fs::read(&file)?, file.strip_prefix(scene.path("wuhan"))?);
+    for file in files_below(&scene.path("shanghai"))? {
+        let (bytes, name) = (fs::read(&file)?, file.strip_prefix(scene.path("shanghai"))?);
         for secret in [salt, credit_code(1).as_bytes(), b"Firm ", b"CEA-", b"bank/"] {
             assert!(!bytes.windows(secret.len()).any(|it| it == secret), "{}", name.display());
         }

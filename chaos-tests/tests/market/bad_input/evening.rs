@@ -88,9 +88,9 @@ fn withdrawal() -> RequestWithdrawalRequest {
 
 impl Bench {
     /// Four firms with little money, and no day.
-    async fn with_little_money(rules: u32) -> anyhow::Result<Self> {
+    async fn with_little_money(rules: u32, layout: Layout) -> anyhow::Result<Self> {
         let keep_leader = RaftSection::keep_leader;
-        let plan = scratch::plan(&format!("bad-evening-{rules}"), Layout::DualCity, keep_leader)?;
+        let plan = scratch::plan(&format!("bad-evening-{rules}"), layout, keep_leader)?;
         let cluster = Cluster::start(plan, Duration::from_millis(1)).await?;
         cluster.bootstrap_with_rules(rules).await?;
         let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
@@ -118,9 +118,9 @@ impl Bench {
     }
 }
 
-pub(super) async fn tables(rules: u32) -> anyhow::Result<()> {
+pub(super) async fn tables(rules: u32, layout: Layout) -> anyhow::Result<()> {
     let covers = rules >= COVERING_RULES;
-    let mut bench = Bench::with_little_money(rules).await?;
+    let mut bench = Bench::with_little_money(rules, layout).await?;
     bench.evening(DATE, 0).await?;
     if covers {
         let outcome = bench.registry.request_withdrawal(withdrawal()).await;

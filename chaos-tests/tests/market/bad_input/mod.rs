@@ -52,7 +52,7 @@ struct Bench {
 
 impl Bench {
     async fn start() -> anyhow::Result<Self> {
-        let plan = scratch::plan("bad-input", Layout::DualCity, RaftSection::keep_leader)?;
+        let plan = scratch::plan("bad-input", Layout::SingleNode, RaftSection::keep_leader)?;
         let cluster = Cluster::start_bootstrapped(plan, Duration::from_millis(1)).await?;
         let (registry, exchange) = (cluster.registry()?, cluster.exchange()?);
         let officers = cluster.officers()?;
@@ -144,6 +144,7 @@ const NEVER_SEEN: [(Reason, &str); 6] = [
 fn every_reason_of_the_ledger_is_shown_at_the_client_port() -> anyhow::Result<()> {
     let mut shown = String::new();
     let mut folders = vec![repository_root().join("chaos-tests/tests")];
+    let scenarios = folders[0].join("scenarios");
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder)? {
             let path = entry?.path();
@@ -152,6 +153,12 @@ fn every_reason_of_the_ledger_is_shown_at_the_client_port() -> anyhow::Result<()
                 folders.push(path);
             } else if path.extension().is_some_and(|of| of == "rs") {
                 shown += &std::fs::read_to_string(path)?;
+            } else if path.starts_with(&scenarios) && path.extension().is_some_and(|of| of == "txt")
+            {
+                let script = std::fs::read_to_string(path)?;
+                let exits =
+                    script.lines().filter_map(|line| line.strip_prefix("exit ")?.split_once(' '));
+                shown.extend(exits.map(|(_, reason)| format!("\"{reason}\"")));
             }
         }
     }
@@ -165,10 +172,10 @@ fn every_reason_of_the_ledger_is_shown_at_the_client_port() -> anyhow::Result<()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_an_evening_refuses_changes_nothing() -> anyhow::Result<()> {
-    evening::tables(evening::COVERING_RULES).await
+    evening::tables(registry_ledger::RULES_KNOWN, Layout::DualCity).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_an_evening_refused_before_the_duty_to_cover_changes_nothing() -> anyhow::Result<()> {
-    evening::tables(evening::COVERING_RULES - 1).await
+    evening::tables(evening::COVERING_RULES - 1, Layout::SingleNode).await
 }

@@ -1,7 +1,7 @@
 //! Monthly declarations and forecasts.
 
-mod commands;
 mod examples;
+mod forecast;
 mod reference;
 mod refusals;
 

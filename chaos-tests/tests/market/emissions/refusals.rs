@@ -9,9 +9,9 @@ use registry_client::proto::{
 use registry_client::{ClientError, FirmClient};
 use tonic::Code::{FailedPrecondition, NotFound};
 
-use super::commands::{FIRM, YEAR, apply, file, row, start};
+use super::forecast::{FIRM, YEAR, apply, file, row, start};
 use crate::refusal::Refusals;
-use crate::rules_v9::{HUBEI, Scene};
+use crate::scene::{HUBEI, Scene};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn wrong_files_and_declarations_are_rejected_with_their_reasons() -> Result<()> {

@@ -2,6 +2,7 @@
 //! an answer.
 
 use futures::future::join_all;
+use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::pledging::{offer, pledge};
 use registry_client::{ClientError, ReadClient};
 
@@ -27,7 +28,7 @@ async fn verified_together(reads: &ReadClient) {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_of_many_callers_gets_its_own_answer_also_when_their_node_dies() -> anyhow::Result<()>
 {
-    let mut bed = Bed::start("crowd", 2, 1_000).await?;
+    let mut bed = Bed::start("crowd", Layout::DualCity, 2, 1_000).await?;
     let bank = bed.bank(105, "wuhan")?;
     for account in [1, 2] {
         let offered = offer(account, 105, 500, &bed.close);

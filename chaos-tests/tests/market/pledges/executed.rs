@@ -3,6 +3,7 @@
 
 use anyhow::Context as _;
 use prost::Message as _;
+use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::market::INSTRUMENT;
 use registry_chaos_tests::pledging::{offer, pledge};
 use registry_client::ReadClient;
@@ -270,7 +271,7 @@ async fn on_the_command_line(bed: &Bed) -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_court_takes_what_it_froze_in_one_entry() -> anyhow::Result<()> {
-    let bed = Bed::start("executions", 4, TONNES).await?;
+    let bed = Bed::start("executions", Layout::DualCity, 4, TONNES).await?;
     let done = taken(&bed).await;
     bed.cluster.with_logs(done)
 }
@@ -278,7 +279,7 @@ async fn a_court_takes_what_it_froze_in_one_entry() -> anyhow::Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_execution_names_code_reason_and_field_and_changes_nothing() -> anyhow::Result<()>
 {
-    let bed = Bed::start("execution-refusals", 4, TONNES).await?;
+    let bed = Bed::start("execution-refusals", Layout::SingleNode, 4, TONNES).await?;
     let bank = bed.bank(102, "shanghai")?;
     let firm = bed.firm(HOLDER, "wuhan")?;
     pledge(&firm, &bank, &bed.officers, offer(HOLDER, 102, PLEDGED, &bed.close)).await?;

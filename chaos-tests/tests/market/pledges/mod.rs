@@ -34,7 +34,7 @@ use super::reason;
 const RTT: Duration = Duration::from_millis(2);
 const CASH_FEN: i64 = 100_000_000_000;
 
-/// Six nodes, firms with tonnes to pledge, and a close of the last week.
+/// A cluster, firms with tonnes to pledge, and a close of the last week.
 struct Bed {
     cluster: Cluster,
     officers: TwoOfficers,
@@ -44,8 +44,8 @@ struct Bed {
 }
 
 impl Bed {
-    async fn start(name: &str, firms: u64, tonnes: i64) -> anyhow::Result<Self> {
-        let plan = scratch::plan(name, Layout::DualCity, RaftSection::keep_leader)?;
+    async fn start(name: &str, layout: Layout, firms: u64, tonnes: i64) -> anyhow::Result<Self> {
+        let plan = scratch::plan(name, layout, RaftSection::keep_leader)?;
         let cluster = Cluster::start_bootstrapped(plan, RTT).await?;
         let officers = cluster.officers()?;
         let market = Market::set_up(&officers, firms, tonnes, CASH_FEN).await?;
@@ -59,13 +59,19 @@ impl Bed {
         Ok(Self { cluster, officers, close, days })
     }
 
+    /// Returns the nodes that a caller in this city uses. A single node serves both cities.
+    fn nodes_for(&self, city: &str) -> Vec<u64> {
+        let all = self.cluster.node_ids();
+        if all.len() == 1 { all } else { self.cluster.nodes_in(city) }
+    }
+
     fn firm(&self, account: u64, city: &str) -> anyhow::Result<FirmClient> {
-        let nodes = self.cluster.nodes_in(city);
+        let nodes = self.nodes_for(city);
         Ok(FirmClient::new(self.cluster.connect_to(&format!("firm-{account}"), &nodes)?))
     }
 
     fn bank(&self, bank: u32, city: &str) -> anyhow::Result<BankClient> {
-        let nodes = self.cluster.nodes_in(city);
+        let nodes = self.nodes_for(city);
         Ok(BankClient::new(self.cluster.connect_to(&format!("bank-{bank}"), &nodes)?))
     }
 
@@ -237,7 +243,7 @@ async fn told_to_its_parties(bed: &Bed, steps: usize) -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_pledge_is_recognised_in_both_cities_from_offer_to_release() -> anyhow::Result<()> {
-    let bed = Bed::start("pledges", 4, 1_001).await?;
+    let bed = Bed::start("pledges", Layout::DualCity, 4, 1_001).await?;
     let done = life(&bed).await;
     bed.cluster.with_logs(done)?;
     audit_node(bed.officers.maker().reads(), Consistency::Linearizable, None, |_, _| {}).await?;
@@ -246,7 +252,7 @@ async fn a_pledge_is_recognised_in_both_cities_from_offer_to_release() -> anyhow
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_fall_of_the_close_calls_for_more_and_more_cures_it() -> anyhow::Result<()> {
-    let bed = Bed::start("margin", 4, 10_000).await?;
+    let bed = Bed::start("margin", Layout::SingleNode, 4, 10_000).await?;
     let (firm, bank) = (bed.firm(3, "wuhan")?, bed.bank(104, "shanghai")?);
     pledge(&firm, &bank, &bed.officers, offer(3, 104, 1_000, &bed.close)).await?;
     // Everything that happens to the bank's pledges, while the day closes.
@@ -342,7 +348,7 @@ async fn races(bed: &Bed) -> anyhow::Result<[usize; 2]> {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_same_tonnes_are_pledged_once_whichever_city_is_asked() -> anyhow::Result<()> {
     // One tonne went to the trade that made the close.
-    let mut bed = Bed::start("races", RACERS, TONNES).await?;
+    let mut bed = Bed::start("races", Layout::DualCity, RACERS, TONNES).await?;
     let topped_up = bed.cluster.registry()?;
     for account in 1..=RACERS {
         let held = topped_up
@@ -417,15 +423,16 @@ async fn the_same_tonnes_are_pledged_once_whichever_city_is_asked() -> anyhow::R
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_city_cut_off_says_unavailable_and_never_that_there_is_none() -> anyhow::Result<()> {
-    let bed = Bed::start("cut", 4, 1_000).await?;
+    let bed = Bed::start("cut", Layout::DualCity, 4, 1_000).await?;
     let (firm, bank) = (bed.firm(1, "wuhan")?, bed.bank(105, "wuhan")?);
     pledge(&firm, &bank, &bed.officers, offer(1, 105, 500, &bed.close)).await?;
     verified_everywhere(&bed, 105, 1).await?;
     bed.cluster.links()?.cut("wuhan", "shanghai");
-    for city in ["wuhan", "shanghai"] {
+    // Each refused read retries until its timeout, so the reads run concurrently.
+    let ask_in = async |city: &str| {
         let reads = bed.bank(105, city)?.with_timeout(Duration::from_secs(3)).reads().clone();
-        for id in [1, 99] {
-            let refused = reads.verify_pledge(verification(id)).await;
+        let ask = async |id| (id, reads.verify_pledge(verification(id)).await);
+        for (id, refused) in futures::future::join_all([ask(1), ask(99)]).await {
             let unavailable = matches!(refused, Err(ClientError::Unavailable { .. }));
             assert!(unavailable, "{city} says of pledge {id}: {refused:?}");
         }
@@ -437,7 +444,9 @@ async fn a_city_cut_off_says_unavailable_and_never_that_there_is_none() -> anyho
         let unheard = VerifyPledgeRequest { pledge_id: 99, ..stale };
         let refused = reads.verify_pledge(unheard).await;
         assert!(refused.as_ref().is_err_and(ClientError::is_not_known_here), "{city}: {refused:?}");
-    }
+        anyhow::Ok(())
+    };
+    tokio::try_join!(Box::pin(ask_in("wuhan")), Box::pin(ask_in("shanghai")))?;
     bed.cluster.links()?.heal();
     verified_everywhere(&bed, 105, 1).await?;
     let refused = bank.reads().verify_pledge(verification(99)).await;

@@ -1,5 +1,6 @@
 //! An enforcement ends without a sale, and a pledge is found by its filing reference.
 
+use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::market::{Market, bank_of};
 use registry_chaos_tests::pledging::{Close, offer, pledge, settle_close};
 use registry_client::journal::audit_node;
@@ -65,7 +66,7 @@ async fn found_by_filing(bed: &Bed) -> anyhow::Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_enforcement_ends_by_payment_or_by_release() -> anyhow::Result<()> {
-    let mut bed = Bed::start("pledge-paid", 4, 10_000).await?;
+    let mut bed = Bed::start("pledge-paid", Layout::SingleNode, 4, 10_000).await?;
     let version = enforced(&bed).await?;
     found_by_filing(&bed).await?;
 

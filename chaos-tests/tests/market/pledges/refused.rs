@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use prost::Message as _;
+use registry_chaos_tests::cluster::Layout;
 use registry_chaos_tests::market::{Market, open_day, opening_ms};
 use registry_chaos_tests::pledging::{Close, activation, offer, pledge, settle_close};
 use registry_chaos_tests::wait::eventually;
@@ -657,7 +658,7 @@ async fn set_up(bed: &Bed) -> anyhow::Result<Close> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn refusals_name_code_reason_and_field_and_change_nothing() -> anyhow::Result<()> {
-    let bed = Bed::start("pledge-refusals", 4, 10_000_000).await?;
+    let bed = Bed::start("pledge-refusals", Layout::SingleNode, 4, 10_000_000).await?;
     let set_up = set_up(&bed).await;
     let last = bed.cluster.with_logs(set_up)?;
     let refusals = Refusals::begin(&bed.cluster).await?;

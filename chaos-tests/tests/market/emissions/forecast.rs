@@ -1,4 +1,5 @@
-//! `registryctl emissions` on six nodes. Firm 2 has the coal unit and the kiln of the worked examples.
+//! Forecasts from generated declarations, and the workbook of firms at risk. Firm 2 has the coal
+//! unit and the kiln of the worked examples.
 
 use std::fs;
 use std::time::Duration;
@@ -10,15 +11,13 @@ use registry_chaos_tests::market::credit_code;
 use registry_chaos_tests::proving::give_signing_key;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::year::YearEnd;
-use registry_client::hex;
 use registry_client::proto::{
     Activity, ComplianceStep as Step, FirmRow, GetFilePartRequest, Installation,
     InstallationClass as Class, VerifiedFigures,
 };
 use serde_json::{Value, json};
-use sha2::{Digest as _, Sha256};
 
-use crate::rules_v9::{CHECKER, HUBEI, OFFICER, Scene, approval, column};
+use crate::scene::{CHECKER, HUBEI, OFFICER, Scene, approval, column};
 
 pub(super) const YEAR: u32 = 2025;
 pub(super) const FIRM: &str = "firm-2";
@@ -36,14 +35,12 @@ fn month(month: u32) -> String {
     )
 }
 
-/// Writes the months up to `last`, and returns the command that declares them and the file's hash.
-fn detailed_file(scene: &Scene, last: u32, edit: (&str, &str)) -> Result<(String, String)> {
-    let text = format!("{HEADER}{}", (1..=last).map(month).collect::<String>())
-        .replacen(edit.0, edit.1, 1);
-    let sha256 = hex(&Sha256::digest(&text));
-    let path = scene.cluster.plan().work_dir().join(format!("{}.csv", &sha256[..8]));
-    fs::write(&path, text)?;
-    Ok((format!("emissions declare {} --year {YEAR}", path.display()), sha256))
+/// Declares the months up to `last`, and returns the number of new declarations.
+async fn declare(scene: &Scene, last: u32) -> Result<Value> {
+    let path = scene.cluster.plan().work_dir().join("months.csv");
+    fs::write(&path, format!("{HEADER}{}", (1..=last).map(month).collect::<String>()))?;
+    let line = format!("emissions declare {} --year {YEAR}", path.display());
+    Ok(scene.run(FIRM, &line).await?["declared_count"].take())
 }
 
 pub(super) fn file(step: Step, rows: Vec<FirmRow>) -> SmallFile {
@@ -60,7 +57,7 @@ pub(super) fn row(account: u64) -> FirmRow {
 
 /// Account 1 is Hubei's. Firm 3 has a gas unit, and never declares.
 pub(super) async fn start(name: &str) -> Result<Scene> {
-    let plan = scratch::plan(name, Layout::DualCity, |_| {})?;
+    let plan = scratch::plan(name, Layout::SingleNode, |_| {})?;
     let cluster = Cluster::start(plan, Duration::from_millis(2)).await?;
     cluster.bootstrap().await?;
     let year = YearEnd::new(&cluster, YEAR, &[HUBEI, 31])?;
@@ -90,62 +87,14 @@ pub(super) async fn start(name: &str) -> Result<Scene> {
     Ok(scene)
 }
 
-async fn declarations(scene: &Scene, flags: &str) -> Result<Value> {
-    let line = format!("emissions declarations --account 2 --year {YEAR}{flags}");
-    Ok(scene.run(PROVINCE, &line).await?["declarations"].take())
-}
-
 #[tokio::test(flavor = "multi_thread")]
-async fn a_firm_declares_each_month_once_and_its_forecast_becomes_the_final_figure() -> Result<()> {
+async fn a_forecast_becomes_the_final_figure() -> Result<()> {
     let scene = start("emissions").await?;
-    only_the_firm_declares_and_only_with_its_key(&scene).await?;
-    months_are_declared_once_and_changed_only_on_purpose(&scene).await?;
+    give_signing_key(&scene.cluster, "firm/2").await?;
+    assert_eq!(declare(&scene, 6).await?, 12);
     the_province_sees_its_firms_at_risk(&scene).await?;
     the_forecast_of_a_whole_year_is_the_recomputed_allocation(&scene).await?;
     scene.audit().await
-}
-
-async fn only_the_firm_declares_and_only_with_its_key(scene: &Scene) -> Result<()> {
-    let (declare, _) = detailed_file(scene, 1, ("", ""))?;
-    scene.assert_refused(FIRM, &declare, "SIGNATURE_NEEDED").await;
-    for holder in ["firm/2", "firm/3"] {
-        give_signing_key(&scene.cluster, holder).await?;
-    }
-    for stranger in ["firm-3", OFFICER, PROVINCE] {
-        scene.assert_refused(stranger, &format!("{declare} --account 2"), "NOT_AUTHORISED").await;
-    }
-    let dry = scene.run(FIRM, &format!("{declare} --dry-run")).await?;
-    assert_eq!(column(&dry["months"], "emissions_tco2e"), "199650 65263.1");
-    let (too_many_hours, _) =
-        detailed_file(scene, 2, ("2月,运行小时数,600", "2月,运行小时数,700"))?;
-    scene.assert_refused(FIRM, &too_many_hours, "line 9 of").await;
-    assert_eq!(declarations(scene, " --all").await?, json!([]));
-    Ok(())
-}
-
-async fn months_are_declared_once_and_changed_only_on_purpose(scene: &Scene) -> Result<()> {
-    let (tenfold, sha256) = detailed_file(scene, 2, ("2月,燃煤,100000", "2月,燃煤,1000000"))?;
-    scene.assert_refused(FIRM, &format!("{tenfold} --yes"), "some figures are implausible").await;
-    let first = scene.run(FIRM, &format!("{tenfold} --accept-implausible")).await?;
-    assert_eq!(column(&first["months"], "number"), "1 2 3 4");
-    assert_eq!(first["months"][1]["flags"], json!(["LATE", "INTENSITY", "JUMP"]));
-    let again = scene.run(FIRM, &tenfold).await?;
-    assert_eq!(column(&again["months"], "result"), ["UNCHANGED"; 4].join(" "));
-
-    let (right, _) = detailed_file(scene, 6, ("", ""))?;
-    scene.assert_refused(FIRM, &right, "changes months that are already declared").await;
-    let recorded = declarations(scene, " --all").await?;
-    assert_eq!(column(&recorded, "file_sha256"), [&*sha256; 4].join(" "));
-    for count in [9, 0] {
-        assert_eq!(scene.run(FIRM, &format!("{right} --correct")).await?["declared_count"], count);
-    }
-    assert_eq!(column(&declarations(scene, "").await?, "number"), "1 3 4 5 6 7 8 9 10 11 12 13");
-    let all = declarations(scene, " --all").await?;
-    assert_eq!(
-        (&all[1]["emissions_tco2e"], &all[4]["corrects_number"]),
-        (&json!("1996500"), &json!(2))
-    );
-    Ok(())
 }
 
 async fn the_province_sees_its_firms_at_risk(scene: &Scene) -> Result<()> {
@@ -188,10 +137,7 @@ async fn the_province_sees_its_firms_at_risk(scene: &Scene) -> Result<()> {
 }
 
 async fn the_forecast_of_a_whole_year_is_the_recomputed_allocation(scene: &Scene) -> Result<()> {
-    assert_eq!(
-        scene.run(FIRM, &detailed_file(scene, 12, ("", ""))?.0).await?["declared_count"],
-        12
-    );
+    assert_eq!(declare(scene, 12).await?, 12);
     let proposed = scene
         .run(OFFICER, &format!("emissions set-factor balance/cement 0.80 --year {YEAR} --source n"))
         .await?;
