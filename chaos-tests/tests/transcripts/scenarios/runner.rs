@@ -121,13 +121,19 @@ impl Runner {
                 step.results = comparison.actual;
                 comparison.mismatches.retain(|mismatch| !mismatch.is_rewritable);
             }
-            if !comparison.mismatches.is_empty() {
+            if comparison.success_differs && !rewrites {
+                // The other results describe an output that the command did not print.
+                comparison.mismatches.truncate(1);
+            }
+            let differs = !comparison.mismatches.is_empty();
+            if differs {
                 eprintln!("> {command}\n{}{}", response.stdout, response.stderr);
             }
             for mismatch in comparison.mismatches {
                 let place = format!("{}:{}", file.display(), mismatch.line);
                 self.failures.push(format!("{place}: {users}: {}", mismatch.description));
             }
+            ensure!(!(waits && differs), "the results did not appear within {TIMEOUT:?}");
             ensure!(rewrites || !comparison.success_differs, "the later steps were not run");
             self.remember(&call, &response).await?;
             for (name, value) in comparison.stored {
