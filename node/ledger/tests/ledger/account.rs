@@ -4,7 +4,7 @@ use registry_ledger::journal::{Event, EventKind};
 use registry_ledger::{AccountId, AccountKind, Command, Ledger, Loader, Reason, Receipt};
 
 use crate::rejections::Row;
-use crate::rules::activate;
+use crate::versions::built_under;
 use crate::world::{BUYER, SELLER, World, credit_code, open_account};
 
 fn change(account: AccountId, name: Option<&str>, uscc: Option<&str>) -> Command {
@@ -12,21 +12,14 @@ fn change(account: AccountId, name: Option<&str>, uscc: Option<&str>) -> Command
     Command::ChangeAccount { account, name, uscc, document: "licence 2".to_owned() }
 }
 
-/// Under the rules that let holders change.
-fn market() -> World {
-    let mut world = World::market();
-    while world.ledger.rules_version() < 6 {
-        activate(&mut world);
-    }
-    world
-}
-
 fn refusing(command: Command) -> (World, Command) {
-    (market(), command)
+    (World::market(), command)
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || (World::market(), change(SELLER, Some("x"), None))),
+    (Reason::RulesVersion, "rules_version", || {
+        (built_under(5, World::market), change(SELLER, Some("x"), None))
+    }),
     (Reason::UnknownAccount, "account_id", || refusing(change(AccountId(4), Some("x"), None))),
     (Reason::BadCharacter, "name", || refusing(change(SELLER, Some("a\nb"), None))),
     (Reason::CheckCharacter, "uscc", || refusing(change(SELLER, None, Some("914403001922038217")))),
@@ -47,7 +40,7 @@ fn loaded(ledger: &Ledger) -> Ledger {
 
 #[test]
 fn a_holder_has_another_name_and_code_and_its_event_says_what_they_were() {
-    let mut world = market();
+    let mut world = World::market();
     let before = world.ledger.account(SELLER).unwrap();
     world.ledger.take_events();
     world.ok(change(SELLER, Some("华中碳汇"), None));
@@ -74,7 +67,7 @@ fn a_holder_has_another_name_and_code_and_its_event_says_what_they_were() {
 
 #[test]
 fn a_code_that_nobody_has_any_more_is_free_wherever_a_node_begins() {
-    let mut live = market();
+    let mut live = World::market();
     live.ok(change(SELLER, None, Some(&credit_code(70))));
     live.ledger.seal();
     let again = World { ledger: loaded(&live.ledger), ..live.clone() };

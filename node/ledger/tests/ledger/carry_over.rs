@@ -1,7 +1,5 @@
 //! Carry-over by application: limits, who is excluded, applications, and their processing.
 
-use std::sync::LazyLock;
-
 use registry_ledger::{
     AccountId, CARRY_OVERS_PER_ORDER, CarryOverCommand, CarryOverFigures, CarryOverState, Command,
     DayState, EntryFilter, FreezeTarget, InstrumentCode, MarketReceipt, Price, Quantity, Reason,
@@ -15,6 +13,7 @@ use crate::freeze::{impose, lift};
 use crate::holder::{firms, order, repo_offer};
 use crate::rejections::Row;
 use crate::rules_v9::{Checked, Plays, freeze, market, of_market, under_rules_v9};
+use crate::versions::{CachedWorld, built_under, pin_rules};
 use crate::world::{BUYER, GOODS, HOUR_MS, POOR, SELLER, World, cea, date, trade};
 use crate::{locks, repo};
 
@@ -79,11 +78,11 @@ fn last_day(world: World, to: DayState) -> World {
 
 /// After the cut-off, in a registry that settled a sale before the days that count.
 pub(crate) fn cut_off() -> World {
-    static BUILT: LazyLock<World> = LazyLock::new(|| {
+    static BUILT: CachedWorld = CachedWorld::new(|| {
         let early = market().day("2023-12-29", &[trade(1)], DayState::Final);
         last_day(early, DayState::Final).on("2026-01-10")
     });
-    BUILT.clone()
+    BUILT.get()
 }
 
 /// Firm 1 may carry 40,001 t over.
@@ -148,7 +147,8 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     (Reason::DeadlineMissed, "account_id", || (missed(fixed(), 2024), apply(SELLER, 1))),
     (Reason::DeadlineMissed, "application_ids[0]", || {
-        (just_in_time().after([compliance::decline(hubei(), 1)]), process(&[1]))
+        // Since version 12, a declined application gives the firm a grace period.
+        (built_under(11, just_in_time).after([compliance::decline(hubei(), 1)]), process(&[1]))
     }),
     (Reason::DeadlineMissed, "to_instrument", || (fixed().on("2026-06-11"), apply(SELLER, 1))),
     (Reason::CarryOverLimit, "to_instrument", || (cut_off(), apply(SELLER, 1))),
@@ -267,6 +267,8 @@ fn only_a_firms_own_delay_in_the_years_that_count_excludes_it() {
 
 #[test]
 fn any_holder_turns_2019_into_2020_at_once_and_without_a_limit() {
+    // Since version 9, CEA-2019 cannot be registered.
+    let _rules = pin_rules(8);
     let (instrument, reference_price) = (code("CEA-2019"), Price(1));
     let old = [
         Command::RegisterInstrument { instrument, reference_price },

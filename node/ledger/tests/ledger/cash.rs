@@ -10,6 +10,7 @@ use registry_ledger::{
 
 use crate::journal::Replay;
 use crate::rejections::Row;
+use crate::versions::{built_under, pin_rules};
 use crate::world::{
     ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, WINDOW_MS, World, date, deliver, fail, hex,
     retry, today, trade,
@@ -247,7 +248,8 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     // The seller's tonnes went elsewhere while the trade was held.
     (Reason::GoodsShort, "trade_number", || {
-        let mut world = funded();
+        // Since version 9, the seller cannot move allowances that a held trade needs.
+        let mut world = built_under(8, funded);
         let trading = world.ledger.account(SELLER).unwrap().holdings[0].1.trading;
         let from = registry_ledger::FreePosition::Trading;
         let instrument = crate::world::cea();
@@ -480,6 +482,7 @@ fn postings_give_every_balance_and_control_account() {
 
 #[test]
 fn events_are_golden_and_name_whom_they_are_about() {
+    let _rules = pin_rules(1);
     let mut world = lived_through();
     let events = events(&mut world);
     // What follows the log's place, time and actor: from the kind on.
@@ -515,6 +518,7 @@ fn kind(event: &Event) -> u8 {
 
 #[test]
 fn records_are_golden_and_come_back() {
+    let _rules = pin_rules(1);
     let mut world = lived_through();
     let mut found = Vec::new();
     for (key, value) in world.ledger.records() {
@@ -543,6 +547,7 @@ fn records_are_golden_and_come_back() {
 
 #[test]
 fn receipts_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = held();
     let mut answered = |command: Command| {
         world.ok(command);

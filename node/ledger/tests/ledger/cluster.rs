@@ -8,12 +8,11 @@ use registry_ledger::{
 };
 
 use crate::pledge::controlled;
+use crate::versions::pin_rules;
 use crate::world::World;
 
 pub(crate) fn formed() -> World {
-    let mut world = World::empty();
-    world.ok(crate::world::genesis());
-    world
+    World::founded()
 }
 
 pub(crate) fn topology(world: &World) -> Topology {
@@ -78,6 +77,8 @@ const BOTH: &[&[u64]] = &[&[11, 12, 13], &[21, 22, 23]];
 
 #[test]
 fn a_founded_cluster_has_the_voters_of_its_genesis_and_no_record_of_its_own() {
+    // The first activation of rules writes the cluster's record.
+    let _rules = pin_rules(1);
     let world = formed();
     let founded = topology(&world);
     assert_eq!(founded.layout, Layout::DualCity);
@@ -287,6 +288,8 @@ fn every_refusal_changes_nothing() {
 
 #[test]
 fn while_one_change_is_under_way_no_other_begins() {
+    // Since version 3, a city that is out can promote a learner.
+    let _rules = pin_rules(2);
     let mut world = formed();
     for (node, city) in [(14, "shanghai"), (24, "wuhan")] {
         asked(&mut world, add_learner(node, city)).unwrap();
@@ -314,6 +317,8 @@ fn while_one_change_is_under_way_no_other_begins() {
 
 #[test]
 fn the_record_comes_back_from_its_bytes() {
+    // The record includes the activation of version 2.
+    let _rules = pin_rules(1);
     let mut world = formed();
     asked(&mut world, add_learner(14, "shanghai")).unwrap();
     let (city, document) = ("wuhan".to_owned(), "d".to_owned());

@@ -10,8 +10,10 @@ use registry_ledger::{
 };
 
 use crate::control::{approval, propose};
+use crate::holder::order;
 use crate::journal::Replay;
 use crate::rejections::Row;
+use crate::versions::pin_rules;
 use crate::world::{
     ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, credit_code, date, hex, today, trade,
 };
@@ -279,7 +281,7 @@ fn frozen() -> World {
 pub(crate) const ROWS: &[Row] = &[
     // A frozen account gives nothing away by its holder's will.
     (Reason::AccountFrozen, "account_id", || (frozen(), apply(SELLER, 2020, cea(), 1))),
-    (Reason::AccountFrozen, "account_id", || (frozen(), cancel(SELLER, cea(), 1))),
+    (Reason::AccountFrozen, "account_id", || (frozen(), order(SELLER, cancel(SELLER, cea(), 1)))),
     (Reason::AccountFrozen, "account_id", || (frozen(), carry(SELLER, "CEA-2020", "CEA-2025", 1))),
     (Reason::AccountFrozen, "from_account_id", || (frozen(), transfer(SELLER, BUYER, None))),
     // Provinces.
@@ -439,12 +441,20 @@ pub(crate) const ROWS: &[Row] = &[
     }),
     // Cancellation.
     (Reason::UnknownAccount, "account_id", || (due(), cancel(NOBODY, cea(), 1))),
-    (Reason::WrongInstrument, "instrument", || (due(), cancel(SELLER, code("CEA-2030"), 1))),
-    (Reason::NotPositive, "quantity_tco2e", || (due(), cancel(SELLER, cea(), 0))),
-    (Reason::InsufficientHolding, "quantity_tco2e", || (due(), cancel(SELLER, cea(), 2_001))),
+    (Reason::WrongInstrument, "instrument", || {
+        (due(), order(SELLER, cancel(SELLER, code("CEA-2030"), 1)))
+    }),
+    (Reason::NotPositive, "quantity_tco2e", || (due(), order(SELLER, cancel(SELLER, cea(), 0)))),
+    (Reason::InsufficientHolding, "quantity_tco2e", || {
+        (due(), order(SELLER, cancel(SELLER, cea(), 2_001)))
+    }),
     // What waits to be surrendered is not given up as well.
-    (Reason::InsufficientHolding, "quantity_tco2e", || (applied(), cancel(SELLER, cea(), 1_401))),
-    (Reason::FieldMissing, "beneficiary", || (due(), without_text(cancel(SELLER, cea(), 1)))),
+    (Reason::InsufficientHolding, "quantity_tco2e", || {
+        (applied(), order(SELLER, cancel(SELLER, cea(), 1_401)))
+    }),
+    (Reason::FieldMissing, "beneficiary", || {
+        (due(), order(SELLER, without_text(cancel(SELLER, cea(), 1))))
+    }),
     // Transfers without a trade.
     (Reason::UnknownAccount, "from_account_id", || (due(), transfer(NOBODY, BUYER, None))),
     (Reason::UnknownAccount, "to_account_id", || (due(), transfer(SELLER, NOBODY, None))),
@@ -507,6 +517,8 @@ fn a_province_allocates_and_takes_back_what_was_too_much() {
 
 #[test]
 fn a_freeze_stops_what_the_holder_wants_and_nothing_else() {
+    // Since version 8, a merger needs the decision of a province.
+    let _rules = pin_rules(7);
     let mut world = frozen();
     world.ok(approve(hubei(), 1));
     world.ok(recall(SELLER, cea(), 1));
@@ -640,9 +652,9 @@ fn a_carry_over_burns_as_much_as_it_mints() {
 #[test]
 fn a_cancellation_is_for_good_and_listed() {
     let mut world = due();
-    world.ok(cancel(SELLER, cea(), 7));
+    world.ok(order(SELLER, cancel(SELLER, cea(), 7)));
     world.ok(issue(FUND, ccer(), 20));
-    world.ok(cancel(FUND, ccer(), 20));
+    world.ok(order(FUND, cancel(FUND, ccer(), 20)));
     assert_eq!(retired(&world, cea()).cancelled, Quantity(7));
     assert_eq!(holding(&world, FUND, ccer()), Holding::default());
     let listed = world.ledger.cancellations_after(EntryFilter::default(), 1, 5);
@@ -653,6 +665,8 @@ fn a_cancellation_is_for_good_and_listed() {
 
 #[test]
 fn a_transfer_moves_a_part_or_everything_registered() {
+    // Since version 8, the province decides on a merger: see `holder::reorganisation`.
+    let _rules = pin_rules(7);
     let mut world = due();
     world.ok(transfer(SELLER, BUYER, Some((cea(), 500))));
     assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(500));
@@ -669,6 +683,8 @@ fn a_transfer_moves_a_part_or_everything_registered() {
 
 #[test]
 fn what_needs_a_checker_has_one() {
+    // Since version 8, two officers of the registry cannot decide on a merger.
+    let _rules = pin_rules(7);
     let two = [
         allocate(SELLER, 1),
         recall(OWN, cea(), 1),
@@ -719,6 +735,8 @@ fn lived_through() -> World {
 
 #[test]
 fn postings_give_every_holding_and_control_account() {
+    // Since version 8, one officer can neither cancel allowances nor merge firms.
+    let _rules = pin_rules(7);
     let mut replay = Replay::default();
     let mut world = lived_through();
     replay.follow(&mut world.ledger);
@@ -742,6 +760,7 @@ const START: usize = 1 + 1 + 1 + 6 + 1 + "registry/officer-1".len();
 
 #[test]
 fn events_are_golden_and_name_whom_they_are_about() {
+    let _rules = pin_rules(1);
     let mut world = lived_through();
     let events = world.ledger.take_events();
     let events: Vec<_> =
@@ -774,6 +793,7 @@ fn events_are_golden_and_name_whom_they_are_about() {
 
 #[test]
 fn records_are_golden_and_come_back() {
+    let _rules = pin_rules(1);
     let mut world = lived_through();
     let mut last_of_kind = std::collections::BTreeMap::new();
     for (key, value) in world.ledger.records() {
@@ -799,6 +819,7 @@ fn records_are_golden_and_come_back() {
 
 #[test]
 fn receipts_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = sold_much();
     let mut answered = |command: Command| {
         world.ok(command);

@@ -67,8 +67,11 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::TooManyProposals, "content", || {
         let mut world = World::market();
         let content = vec![7; PROPOSAL_BYTES_LIMIT];
-        for _ in 0..256 {
-            world.ok(Command::Propose { content: content.clone(), time_to_live_ms: 1 });
+        // Four other makers use up their own limits of 64 MiB, and so the registry's 256 MiB.
+        for number in 0..256 {
+            let maker = format!("registry/officer-{}", 2 + number % 4);
+            let proposal = Command::Propose { content: content.clone(), time_to_live_ms: 1 };
+            world.apply_as(&maker, proposal).outcome.unwrap();
         }
         (world, propose(&hundred()))
     }),

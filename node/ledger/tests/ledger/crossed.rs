@@ -11,6 +11,7 @@ use crate::pledge::{
     DAY_MS, PLEDGEE, PLEDGOR, accept, activate, active, add, called, close_at, command, controlled,
     default, done, offer, offered, release, settled,
 };
+use crate::rules_v9::Plays as _;
 use crate::world::{HOUR_MS, World, cea, date};
 
 fn court_release(version: u32) -> Command {
@@ -122,7 +123,7 @@ fn a_court_s_release_is_carried_out_although_the_parties_go_on() {
 
 #[test]
 fn a_pledgor_cannot_put_a_default_off_by_changing_the_pledge() {
-    let mut world = called();
+    let mut world = called().until(DayState::Confirmed);
     world.now.0 += 4 * DAY_MS;
     let seen = pledge(&world).version;
     // One tonne, far from enough to cure, just before the bank's declaration.

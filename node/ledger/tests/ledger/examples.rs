@@ -22,6 +22,7 @@ use crate::rules_v9::{Checked, Plays, market, traded_on, under_rules_v9};
 use crate::served::{
     FIRM, VINTAGE, entrust, frozen, of_receipt, owing, pre_allocate, shortfall, tonnes,
 };
+use crate::versions::pin_rules;
 use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, cea, date, to_trading, today, trade};
 
 /// An open day on which an instrument has this previous close, and firm 1 much of it to sell.
@@ -126,6 +127,8 @@ fn example_5_4_a_deduction_is_withheld_by_recalls_and_its_rest_follows_from_them
 
 #[test]
 fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrears() {
+    // Since version 9, CEA-2019 cannot be registered.
+    let _rules = pin_rules(8);
     let rows = [
         (2023, "2024-12-31", "2019 2023"),
         (2024, "2025-12-31", "2019 2023 2024"),

@@ -5,20 +5,13 @@ use registry_ledger::{
 };
 
 use crate::pledge::{DAY_MS, PLEDGEE, PLEDGOR};
-use crate::rules::activate;
 use crate::rules_v9::Plays;
+use crate::versions::{at_least, exactly, pin_rules, starting_rules};
 use crate::world::{BUYER, ICBC, POOR, SELLER, World, cea};
 use crate::{cash, compliance, freeze, locks, pledge};
 
 const OFFICER: &str = "registry/officer-1";
 const BALANCES_RECORD: u8 = 7;
-
-fn under(version: u32, mut world: World) -> World {
-    while world.ledger.rules_version() < version {
-        activate(&mut world);
-    }
-    world
-}
 
 /// Applies `reserve`, and then puts the accounts' balances back to what they were before it.
 fn without_its_reservation(mut world: World, reserve: impl FnOnce(&mut World)) -> World {
@@ -32,7 +25,7 @@ fn without_its_reservation(mut world: World, reserve: impl FnOnce(&mut World)) -
 }
 
 fn offer_without_its_tonnes(version: u32) -> World {
-    without_its_reservation(under(version, pledge::settled()), |world| {
+    without_its_reservation(exactly(version, pledge::settled()), |world| {
         pledge::done(world, PLEDGOR, pledge::offered(pledge::offer()));
     })
 }
@@ -40,13 +33,15 @@ fn offer_without_its_tonnes(version: u32) -> World {
 #[test]
 fn a_command_that_finds_its_reservation_missing_is_rejected_and_raises_the_alarm() {
     let after = |world, command| {
-        without_its_reservation(under(FINANCIAL_CONTROLS, world), |world| drop(world.ok(command)))
+        without_its_reservation(at_least(FINANCIAL_CONTROLS, world), |world| {
+            drop(world.ok(command))
+        })
     };
     let withdrawal = || after(World::market(), cash::withdraw(BUYER, ICBC, Fen(100)));
     let owing = compliance::world()
         .after([compliance::issue(SELLER, cea(), 9), compliance::record(SELLER, 2020, 9)]);
     let surrender = || after(owing.clone(), compliance::apply(SELLER, 2020, cea(), 9));
-    let frozen = without_its_reservation(under(FINANCIAL_CONTROLS, World::market()), |world| {
+    let frozen = without_its_reservation(at_least(FINANCIAL_CONTROLS, World::market()), |world| {
         let target =
             FreezeTarget::Tonnes { account: SELLER, instrument: cea(), quantity: Quantity(9) };
         pledge::controlled(world, freeze::impose(target)).unwrap();
@@ -57,7 +52,7 @@ fn a_command_that_finds_its_reservation_missing_is_rejected_and_raises_the_alarm
         (withdrawal(), OFFICER, cash::reject(ICBC, 1), "withdrawal 1"),
         (surrender(), OFFICER, compliance::approve(compliance::hubei(), 1), "surrender 1"),
         (surrender(), OFFICER, compliance::decline(compliance::hubei(), 1), "surrender 1"),
-        (offer_without_its_tonnes(FINANCIAL_CONTROLS), PLEDGEE, pledge::accept(1), "pledge 1"),
+        (offer_without_its_tonnes(starting_rules()), PLEDGEE, pledge::accept(1), "pledge 1"),
         (frozen, OFFICER, freeze::lift(1), "freeze 1"),
         (lock, OFFICER, locks::take_back(POOR), "lock 1"),
     ] {
@@ -73,6 +68,7 @@ fn a_command_that_finds_its_reservation_missing_is_rejected_and_raises_the_alarm
 
 #[test]
 fn a_fault_in_the_middle_of_a_change_marks_the_ledger_as_corrupt_from_version_12() {
+    let _rules = pin_rules(11);
     let expired = |version| {
         let mut world = offer_without_its_tonnes(version);
         world.now.0 += 2 * DAY_MS;
@@ -87,7 +83,8 @@ fn a_fault_in_the_middle_of_a_change_marks_the_ledger_as_corrupt_from_version_12
 
 #[test]
 fn a_withdrawal_without_its_money_is_confirmed_as_before_under_version_11() {
-    let mut world = without_its_reservation(under(PROOFS, World::market()), |world| {
+    let _rules = pin_rules(11);
+    let mut world = without_its_reservation(exactly(PROOFS, World::market()), |world| {
         world.ok(cash::withdraw(BUYER, ICBC, Fen(100)));
     });
     world.ok(cash::confirm(ICBC, 1));

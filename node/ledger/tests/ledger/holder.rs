@@ -9,8 +9,6 @@ mod persons;
 mod reorganisation;
 mod restrictions;
 
-use std::sync::LazyLock;
-
 use registry_ledger::journal::{Event, EventKind};
 use registry_ledger::{
     ACCOUNT_LIFECYCLE, AccountId, Authority, Command, ComplianceCommand, DailyTotals, Date,
@@ -26,7 +24,7 @@ use crate::parameters::under_market_rules;
 use crate::pledge::{self, DAY_MS, PLEDGEE, PLEDGOR, controlled, done, offer, offered};
 use crate::rejections::Row;
 use crate::repo;
-use crate::rules::activate;
+use crate::versions::{CachedWorld, at_least};
 use crate::world::{
     BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, issue, open_account, open_day, today,
     trade,
@@ -40,11 +38,8 @@ pub(crate) const CHECKER: &str = "registry/officer-2";
 /// An emitter of Hubei that has and owes nothing.
 pub(crate) const EMPTY: AccountId = AccountId(6);
 
-pub(crate) fn under_new_rules(mut world: World) -> World {
-    while world.ledger.rules_version() < ACCOUNT_LIFECYCLE {
-        activate(&mut world);
-    }
-    world
+pub(crate) fn under_new_rules(world: World) -> World {
+    at_least(ACCOUNT_LIFECYCLE, world)
 }
 
 /// The day that is open in [`firms`].
@@ -52,11 +47,13 @@ pub(crate) fn monday() -> Date {
     date("2021-12-20")
 }
 
-/// Noon of [`monday`], under version 7. Firm 1 of Hubei has tonnes and money, owes 1,000 t, has
+/// Noon of [`monday`], under version 7 or later.
+///
+/// Firm 1 of Hubei has tonnes and money, owes 1,000 t, has
 /// an active pledge 1 and a defaulted pledge 2, is asked for help by firm 3 and is offered repo 1
 /// by firm 2.
 pub(crate) fn firms_before() -> World {
-    static BUILT: LazyLock<World> = LazyLock::new(|| {
+    static BUILT: CachedWorld = CachedWorld::new(|| {
         let mut world = under_market_rules(compliance::world());
         world.ok(open_account(EMPTY.0));
         world.ok(assign(EMPTY, hubei()));
@@ -73,10 +70,10 @@ pub(crate) fn firms_before() -> World {
         world.ok(repo_offer(BUYER, SELLER));
         world
     });
-    BUILT.clone()
+    BUILT.get()
 }
 
-/// The same under version 8.
+/// Returns [`firms_before`] under version 8 or later.
 pub(crate) fn firms() -> World {
     under_new_rules(firms_before())
 }

@@ -8,6 +8,7 @@ use registry_ledger::{
 };
 
 use crate::rejections::Row;
+use crate::versions::pin_rules;
 use crate::world::{ABC, HOUR_MS, ICBC, World, hex};
 
 pub(crate) const NAME: &str = "sh-carbon";
@@ -281,6 +282,7 @@ const START: usize = 1 + 1 + 1 + 6 + 1 + "registry/officer-1".len();
 
 #[test]
 fn events_are_golden_and_name_whom_they_are_about() {
+    let _rules = pin_rules(1);
     let mut world = lived_through();
     let sealed = world.ledger.take_events();
     let events: Vec<_> =
@@ -302,6 +304,7 @@ fn events_are_golden_and_name_whom_they_are_about() {
 
 #[test]
 fn records_are_golden_and_come_back() {
+    let _rules = pin_rules(1);
     let mut world = lived_through();
     let records = world.ledger.records();
     let own = |key: &[u8]| (36..=38).contains(&key[0]);
@@ -330,6 +333,7 @@ fn records_are_golden_and_come_back() {
 
 #[test]
 fn receipts_and_the_hash_of_a_batch_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = credited();
     let mut answered = |command: Command| {
         world.ok(command);

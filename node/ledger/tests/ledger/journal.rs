@@ -14,6 +14,7 @@ use registry_ledger::{
 
 use crate::control::{approval, propose};
 use crate::opening::{books, load};
+use crate::versions::{pin_rules, starting_rules};
 use crate::world::{
     BUYER, POOR, SELLER, WINDOW_MS, World, amend, deliver, fail, hex, object, resolve, retry,
     settle, submit, today, trade,
@@ -302,7 +303,8 @@ fn every_change_is_one_event_and_only_changes_are() {
             shown.split([' ', '{']).next().unwrap().to_owned()
         })
         .collect();
-    assert_eq!(names.join(" "), LIFE);
+    let activations = " ClusterChanged".repeat(starting_rules() as usize - 1);
+    assert_eq!(names.join(" "), LIFE.replace("Founded", &format!("Founded{activations}")));
     let settled = events.iter().find_map(|event| match event.what {
         EventKind::TradesSettled { first_sequence, count, .. } => Some((first_sequence, count)),
         _ => None,
@@ -330,6 +332,7 @@ fn every_change_is_one_event_and_only_changes_are() {
 
 #[test]
 fn events_are_golden() {
+    let _rules = pin_rules(1);
     let (world, events) = lived_through();
     let bytes = events.iter().find(|event| matches!(event.what, EventKind::Issued { .. })).unwrap();
     assert_eq!(hex(&bytes.to_bytes()), GOLDEN_ISSUE);

@@ -58,5 +58,6 @@ mod search;
 mod served;
 mod settlement_day;
 mod spill;
+mod versions;
 mod world;
 mod year;

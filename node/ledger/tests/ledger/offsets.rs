@@ -15,6 +15,7 @@ use crate::compliance::{
 use crate::holder::{allowance, close, order, set_limits};
 use crate::rejections::Row;
 use crate::rules_v9::{Checked, Plays, freeze, market, of_market, set};
+use crate::versions::pin_rules;
 use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, credit_code, date, open_account};
 use crate::{opening, parameters};
 
@@ -286,6 +287,7 @@ fn two_people_apply_beyond_the_limits_and_offsets_keep_an_account_open() {
 
 #[test]
 fn a_reference_that_is_only_written_differently_is_not_received_twice_from_version_12() {
+    let _rules = pin_rules(11);
     let again = || receive(OffsetItem { reference: "ｆ - 1".to_owned(), ..item() });
     let mut world = received();
     world.clone().ok(again());

@@ -10,14 +10,11 @@ use registry_ledger::{
 use crate::compliance::{code, year};
 use crate::rejections::Row;
 use crate::repo;
-use crate::rules::activate;
+use crate::versions::{at_least, built_under, pin_rules};
 use crate::world::{BUYER, HOUR_MS, World, cea, date, hex, open_day, settle, submit, today, trade};
 
-pub(crate) fn under_market_rules(mut world: World) -> World {
-    while world.ledger.rules_version() < DATED_PARAMETERS {
-        activate(&mut world);
-    }
-    world
+pub(crate) fn under_market_rules(world: World) -> World {
+    at_least(DATED_PARAMETERS, world)
 }
 
 fn market() -> World {
@@ -52,7 +49,7 @@ fn repos_off(mut world: World) -> World {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || (World::market(), band("2022-01-04"))),
+    (Reason::RulesVersion, "rules_version", || (built_under(6, World::market), band("2022-01-04"))),
     (Reason::WrongInstrument, "instrument", || {
         (market(), set(Name::BlockBand, Scope::Instrument(code("CEA-2030")), "5", None))
     }),
@@ -290,6 +287,7 @@ fn every_parameter_of_trading_binds_single_trades_and_chunks_at_its_edge() {
 
 #[test]
 fn a_row_its_event_and_its_answer_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = market();
     world.ok(set(Name::CcerShare, Scope::Year(year(2025)), "7.50", Some("2022-01-04")));
     // Number 1, name 7, no instrument, the year, "7.5", the date, "notice 4".

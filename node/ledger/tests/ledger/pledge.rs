@@ -7,6 +7,7 @@ use registry_ledger::{
 };
 
 use crate::control::{approval, propose};
+use crate::rules_v9::Plays as _;
 use crate::world::{ABC, HOUR_MS, ICBC, SELLER, World, cea, date, issue, open_day, today, trade};
 
 pub(crate) const PLEDGOR: &str = "firm/1";
@@ -391,7 +392,7 @@ fn a_settled_close_below_the_warning_line_calls_for_more() {
 
 #[test]
 fn a_default_follows_the_time_to_cure() {
-    let mut world = called();
+    let mut world = called().until(DayState::Confirmed);
     world.now.0 += 3 * DAY_MS;
     assert_eq!(done(&mut world, PLEDGEE, default(4)).0, PledgeState::Defaulted);
     controlled(&mut world, enforce(5)).unwrap();

@@ -15,6 +15,7 @@ use crate::pledge::{
     default, done, enforce, leave_others, offer, offered, other_tonnes, release, sale, sell,
     settled, substitute, take_others,
 };
+use crate::versions::pin_rules;
 use crate::world::{BUYER, SELLER, World, cea, date, hex, open_day};
 
 /// Every kind of event of pledges and freezes happens in one of these worlds.
@@ -77,6 +78,7 @@ pub(crate) fn start(event: &Event) -> usize {
 
 #[test]
 fn events_are_golden() {
+    let _rules = pin_rules(1);
     let mut kinds: BTreeMap<u8, String> = BTreeMap::new();
     for mut world in lived_through() {
         for sealed in world.ledger.take_events() {
@@ -100,6 +102,7 @@ fn events_are_golden() {
 
 #[test]
 fn records_are_golden_and_come_back() {
+    let _rules = pin_rules(1);
     let mut found = Vec::new();
     for mut world in lived_through() {
         let mut replay = Replay::default();
@@ -126,6 +129,7 @@ fn records_are_golden_and_come_back() {
 
 #[test]
 fn receipts_are_golden() {
+    let _rules = pin_rules(1);
     let mut found = BTreeMap::new();
     for world in lived_through() {
         for (key, value) in world.ledger.records() {

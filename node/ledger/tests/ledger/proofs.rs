@@ -5,27 +5,24 @@ mod golden;
 mod policies;
 mod signatures;
 
-use std::sync::LazyLock;
-
 use registry_ledger::{
     AccountId, CertificateSubject, Command, MarketReceipt, PROOFS, PledgeId, ProofCommand, Reason,
     Receipt, SigningRole,
 };
 
 use crate::compliance::{self, apply, approve, cancel, hubei, record, year};
+use crate::holder::order;
 use crate::rejections::Row;
 use crate::rules::activate;
 use crate::rules_v9::{Plays as _, of_market};
+use crate::versions::{CachedWorld, at_least, pin_rules, starting_rules};
 use crate::world::{BUYER, SELLER, World, cea, date, issue};
 use crate::{pledge, restoration};
 
 const KEY: [u8; 32] = [3; 32];
 
-fn under_proofs(mut world: World) -> World {
-    while world.ledger.rules_version() < PROOFS {
-        activate(&mut world);
-    }
-    world
+fn under_proofs(world: World) -> World {
+    at_least(PROOFS, world)
 }
 
 fn set_policy(origin: &str) -> Command {
@@ -74,14 +71,14 @@ fn event_of(receipt: Receipt) -> u64 {
 
 /// With active pledge 1, under a policy.
 fn pledged() -> World {
-    static BUILT: LazyLock<World> =
-        LazyLock::new(|| under_proofs(pledge::active()).after([set_policy("ets/a")]));
-    BUILT.clone()
+    static BUILT: CachedWorld =
+        CachedWorld::new(|| under_proofs(pledge::active()).after([set_policy("ets/a")]));
+    BUILT.get()
 }
 
 /// Firm 1 has met 2020 by surrender 1, waits with surrender 2 for 2021, and has cancellation 1.
 fn complied() -> World {
-    static BUILT: LazyLock<World> = LazyLock::new(|| {
+    static BUILT: CachedWorld = CachedWorld::new(|| {
         let before = compliance::world().after([
             issue(SELLER, registry_ledger::Quantity(1_000)),
             record(SELLER, 2020, 300),
@@ -89,11 +86,15 @@ fn complied() -> World {
             apply(SELLER, 2020, cea(), 300),
             approve(hubei(), 1),
             apply(SELLER, 2021, cea(), 200),
-            cancel(SELLER, cea(), 40),
         ]);
+        // Since version 8, an officer needs an order to cancel a firm's allowances.
+        let cancellation = cancel(SELLER, cea(), 40);
+        let needs_order = starting_rules() >= registry_ledger::ACCOUNT_LIFECYCLE;
+        let before =
+            before.after([if needs_order { order(SELLER, cancellation) } else { cancellation }]);
         under_proofs(before).after([set_policy("ets/a")])
     });
-    BUILT.clone()
+    BUILT.get()
 }
 
 fn restored() -> World {
@@ -127,6 +128,7 @@ pub(crate) const ROWS: &[Row] = &[
 
 #[test]
 fn nothing_of_it_is_there_before_its_rules() {
+    let _rules = pin_rules(10);
     let mut world = pledge::active();
     while world.ledger.rules_version() < PROOFS - 1 {
         activate(&mut world);

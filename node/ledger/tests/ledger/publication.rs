@@ -13,6 +13,7 @@ use crate::default::sale;
 use crate::prices::listed;
 use crate::rejections::Row;
 use crate::rules_v9::{Checked, Plays, market, set, under_rules_v9};
+use crate::versions::pin_rules;
 use crate::world::{
     HOUR_MS, SELLER, WINDOW_MS, World, cea, date, fail, open_account, today, trade,
 };
@@ -93,6 +94,8 @@ fn a_day_is_reported_only_while_its_manifest_stands() {
 
 #[test]
 fn earlier_totals_of_allowances_count_once_and_2019_is_in_one_line_with_2020() {
+    // Since version 9, CEA-2019 cannot be registered.
+    let _rules = pin_rules(8);
     let (instrument, reference_price) = (code("CEA-2019"), Price(4_306));
     let old =
         compliance::world().after([Command::RegisterInstrument { instrument, reference_price }]);
@@ -141,6 +144,8 @@ fn the_index_is_the_closes_by_the_weights_of_their_day_rounded_half_up() {
 
 #[test]
 fn late_is_who_applied_late_and_a_provinces_delay_is_not_the_firms() {
+    // Since version 12, a declined application gives the firm a grace period.
+    let _rules = pin_rules(11);
     use ObligationStatus::{InArrears, Met, MetLate, Open};
     let status = |world: &World| {
         let line = world.ledger.obligation(SELLER, year(2020), None).unwrap();

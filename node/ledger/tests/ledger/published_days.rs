@@ -6,8 +6,9 @@ use registry_ledger::{
     TradeNumber, calendar,
 };
 
+use crate::versions::pin_rules;
 use crate::world::{
-    ABC, BUYER, HOUR_MS, ICBC, SELLER, World, cea, date, genesis, issue, open_account, to_trading,
+    ABC, BUYER, HOUR_MS, ICBC, SELLER, World, cea, date, issue, open_account, to_trading,
 };
 
 /// Of the state after each day, as commit `2ef6cba` had it: whatever changes in the program,
@@ -167,11 +168,22 @@ fn blocks(tonnes: i64, fen: i64) -> Vec<(TradeKind, i64, i64)> {
 
 #[test]
 fn six_published_days_settle_to_their_published_figures() {
-    for (day, digest) in DAYS.iter().zip(DIGESTS) {
+    settle_published_days();
+}
+
+#[test]
+fn the_digests_of_the_published_days_are_golden() {
+    let _rules = pin_rules(1);
+    assert_eq!(settle_published_days(), DIGESTS);
+}
+
+/// Settles each day and asserts its published figures. Returns the state digests.
+fn settle_published_days() -> Vec<String> {
+    let mut digests = Vec::new();
+    for day in &DAYS {
         let trading_day = date(day.date);
-        let mut world = World::empty();
-        world.now = LedgerTime(calendar::beijing_midnight(trading_day).0 + 16 * HOUR_MS);
-        world.ok(genesis());
+        let afternoon = LedgerTime(calendar::beijing_midnight(trading_day).0 + 16 * HOUR_MS);
+        let mut world = World::founded_at(afternoon);
         for bank in [ICBC, ABC] {
             world.ok(Command::OpenBank { bank, name: "bank".to_owned() });
         }
@@ -198,9 +210,10 @@ fn six_published_days_settle_to_their_published_figures() {
         assert_eq!(summary.state, DayState::Delivered);
         assert_eq!(summary.delivered_count, summary.trade_count);
         assert_eq!(world.ledger.instruments()[0].last_close, Price(day.close));
-        assert_eq!(format!("{:?}", world.state_digest()), digest, "{}", day.date);
+        digests.push(format!("{:?}", world.state_digest()));
         world.ledger.check_invariants().unwrap();
     }
+    digests
 }
 
 fn settle_day(world: &mut World, chunk: registry_ledger::Chunk) {

@@ -10,6 +10,7 @@ use registry_ledger::{
 };
 
 use crate::compliance::{carry, sold};
+use crate::versions::pin_rules;
 use crate::world::{ABC, HOUR_MS, ICBC, SELLER, WINDOW_MS, World, date, open_day, today, trade};
 
 /// Behind the day that is final already.
@@ -113,7 +114,13 @@ impl Twins {
             Command::ResumeDay(date),
             open_day(date),
         ] {
-            assert!(self.play(command).outcome.is_err());
+            // Since version 9, an objection is late only after the next day has opened.
+            let is_in_time = matches!(command, Command::RaiseObjection { .. })
+                && self.whole.ledger.rules_version() >= 9
+                && self.whole.ledger.last_day().unwrap().date == date;
+            if !is_in_time {
+                assert!(self.play(command).outcome.is_err());
+            }
         }
     }
 
@@ -175,7 +182,12 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 60, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn nobody_can_tell_that_days_were_put_away(days in [any_trades(), any_trades(), any_trades()]) {
+    fn nobody_can_tell_that_days_were_put_away(
+        days in [any_trades(), any_trades(), any_trades()],
+        // Version 8 is the last that rejects every objection to a final day.
+        version in prop_oneof![1 => Just(8), 3 => Just(registry_ledger::RULES_KNOWN)],
+    ) {
+        let _rules = pin_rules(version);
         let mut twins = Twins::new();
         for (text, sides) in DATES.iter().zip(&days) {
             let date = date(text);

@@ -7,6 +7,7 @@ use registry_ledger::{
 };
 
 use crate::opening::{books, load};
+use crate::versions::pin_rules;
 use crate::world::{
     ABC, BUYER, ICBC, SELLER, World, cea, hex, object, settle, submit, today, trade,
 };
@@ -31,6 +32,7 @@ fn trade_bytes_are_golden() {
 
 #[test]
 fn canonical_hashes_are_golden() {
+    let _rules = pin_rules(1);
     let empty = TradesHasher::new(today());
     let mut two = TradesHasher::new(today());
     two.add(&trade(1));
@@ -74,6 +76,7 @@ fn every_kind_of_record() -> World {
 
 #[test]
 fn stored_records_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = every_kind_of_record();
     let state_digest = world.state_digest();
     let mut first_of_kind = std::collections::BTreeMap::new();
@@ -88,6 +91,7 @@ fn stored_records_are_golden() {
 
 #[test]
 fn answer_to_a_take_over_is_golden() {
+    let _rules = pin_rules(1);
     let mut world = World::market();
     world.ok(load(vec![books(9), books(7)]));
     let mut answers = world.ledger.records();

@@ -5,6 +5,7 @@ use registry_ledger::{
     LedgerTime, Price, Quantity, Reason, Trade, TradeKind, TradeNumber,
 };
 
+use crate::versions::built_under;
 use crate::world::{
     ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, amend, cea, confirm, credit_code,
     date, deliver, fail, genesis, issue, object, open_account, open_day, resolve, retry, settle,
@@ -299,7 +300,8 @@ const ROWS: &[Row] = &[
     (Reason::TradeDuplicate, "trade_numbers[1]", || (held(), retry(&[1, 1]))),
     (Reason::UnknownTrade, "trade_numbers[1]", || (held(), retry(&[1, 7]))),
     (Reason::TradeNotHeld, "trade_numbers[0]", || (held(), retry(&[2]))),
-    (Reason::TopupDeadline, "date", || (after_deadline(held()), retry(&[1]))),
+    // Since version 9, a held trade can be retried after the deadline.
+    (Reason::TopupDeadline, "date", || (after_deadline(built_under(8, held)), retry(&[1]))),
     (Reason::TopupOpen, "date", || (held(), fail(&[1]))),
     (Reason::TradeNotHeld, "trade_numbers[1]", || (after_deadline(held()), fail(&[1, 2]))),
     // The end of the day.
@@ -310,7 +312,8 @@ const ROWS: &[Row] = &[
         (at(DayState::Delivered), Command::FinalizeDay(today()))
     }),
     (Reason::StatementsMissing, "date", || (at(DayState::Delivered), object(BUYER))),
-    (Reason::ObjectionLate, "date", || (at(DayState::Final), object(BUYER))),
+    // Since version 9, an account can object until the next day opens.
+    (Reason::ObjectionLate, "date", || (built_under(8, || at(DayState::Final)), object(BUYER))),
     (Reason::UnknownAccount, "account_id", || (with_statements(), object(POOR))),
     (Reason::FieldMissing, "text", || {
         let (date, account, text) = (today(), BUYER, String::new());

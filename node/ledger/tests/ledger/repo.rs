@@ -9,6 +9,7 @@ use registry_ledger::{
 
 use crate::journal::Replay;
 use crate::rejections::Row;
+use crate::versions::pin_rules;
 use crate::world::{ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, cea, date, hex};
 
 const DAY_MS: i64 = 24 * HOUR_MS;
@@ -323,6 +324,7 @@ const START: usize = 1 + 1 + 1 + 6 + 1 + "registry/officer-1".len();
 
 #[test]
 fn events_are_golden_and_name_whom_they_are_about() {
+    let _rules = pin_rules(1);
     let mut world = lived_through();
     let sealed = world.ledger.take_events();
     let events: Vec<_> =
@@ -355,6 +357,7 @@ fn events_are_golden_and_name_whom_they_are_about() {
 
 #[test]
 fn records_and_receipts_are_golden_and_come_back() {
+    let _rules = pin_rules(1);
     let mut world = lived_through();
     let records = world.ledger.records();
     let own = |key: &[u8]| key[0] == 40;

@@ -1,5 +1,7 @@
 //! Old rules and new ones side by side: they differ where the change says and
 //! nowhere else, and a log over the activation gives one state.
+//!
+//! The comparisons pin version 1, and their fixtures activate the two versions that they compare.
 
 mod accounts;
 mod cities;
@@ -11,14 +13,15 @@ mod rules_v9;
 mod salt;
 
 use registry_ledger::{
-    ClusterCommand, Command, Entry, InstrumentCode, Ledger, Loader, ProposalId, Reason, Receipt,
-    Rejection, Request, calendar,
+    ClusterCommand, Command, Entry, InstrumentCode, Ledger, Loader, ProposalId, RULES_KNOWN,
+    Reason, Receipt, Rejection, Request, calendar,
 };
 
 use crate::compliance::{
     allocate, apply, approve, cancel, carry, ccer, hubei, recall, sold, transfer,
 };
 use crate::control::{approval, propose};
+use crate::versions::pin_rules;
 use crate::world::{BUYER, HOUR_MS, SELLER, World, cea, date};
 
 const MAKER: &str = "registry/officer-1";
@@ -39,6 +42,7 @@ fn proposed(world: &mut World, command: &Command) -> ProposalId {
 /// The next version.
 pub(crate) fn activate(world: &mut World) {
     let next = world.ledger.rules_version() + 1;
+    assert!(next <= RULES_KNOWN, "the test must call `pin_rules` first");
     let proposal = proposed(world, &activation(next));
     let approve = Command::Approve(approval(proposal, activation(next)));
     world.apply_as(CHECKER, approve).outcome.unwrap();
@@ -67,6 +71,7 @@ fn records(world: &World) -> Vec<(Vec<u8>, Vec<u8>)> {
 
 #[test]
 fn old_and_new_rules_differ_in_surrenders_and_carry_overs_after_the_last_day_only() {
+    let _rules = pin_rules(1);
     let old = the_day_after();
     let mut new = old.clone();
     activate(&mut new);
@@ -110,7 +115,6 @@ fn old_and_new_rules_differ_in_surrenders_and_carry_overs_after_the_last_day_onl
 #[test]
 fn under_the_new_rules_the_last_day_is_the_whole_day_in_beijing() {
     let mut world = the_day_after();
-    activate(&mut world);
     world.ok(usable_until(cea(), Some("2021-12-20")));
     let midnight = calendar::beijing_midnight(date("2021-12-20")).0;
     world.now.0 = midnight + 24 * HOUR_MS - 1;
@@ -184,6 +188,7 @@ fn from_every_position(ledger: &Ledger, entries: &[Entry]) -> (Ledger, Vec<Optio
 
 #[test]
 fn a_log_over_the_activation_gives_one_state_wherever_a_node_begins() {
+    let _rules = pin_rules(1);
     let mut world = the_day_after();
     world.ledger.seal();
     let entries = tail(&mut world);

@@ -2,7 +2,6 @@
 //! ledger that is checked in every way after each command.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
 use registry_ledger::history::{self, AccountBalances, End, Source};
 use registry_ledger::journal::{Event, EventKind, Subject};
@@ -14,21 +13,18 @@ use registry_ledger::{
 
 use crate::holder::{OFFICER, restarted};
 use crate::journal::Replay;
-use crate::rules::activate;
+use crate::versions::{CachedWorld, at_least};
 use crate::world::{HOUR_MS, World, date, open_day, today};
 use crate::{compliance, freeze, parameters};
 
-pub(crate) fn under_rules_v9(mut world: World) -> World {
-    while world.ledger.rules_version() < RULES_V9 {
-        activate(&mut world);
-    }
-    world
+pub(crate) fn under_rules_v9(world: World) -> World {
+    at_least(RULES_V9, world)
 }
 
-/// [`compliance::world`] under version 9.
+/// [`compliance::world`] under version 9 or later.
 pub(crate) fn market() -> World {
-    static BUILT: LazyLock<World> = LazyLock::new(|| under_rules_v9(compliance::world()));
-    BUILT.clone()
+    static BUILT: CachedWorld = CachedWorld::new(|| under_rules_v9(compliance::world()));
+    BUILT.get()
 }
 
 /// A row for all, from the first day that it can have.

@@ -14,6 +14,7 @@ use crate::holder::{OFFICER, restarted, under_new_rules};
 use crate::prices::previous_close;
 use crate::publication::{earlier, volume};
 use crate::rules_v9::{Plays, market, set, under_rules_v9};
+use crate::versions::pin_rules;
 use crate::world::{
     BUYER, ICBC, POOR, SELLER, World, cea, credit_code, date, fail, hex, open_day, settle, today,
     trade,
@@ -87,6 +88,7 @@ fn assert_outcome(world: &World, golden: &str) {
 
 #[test]
 fn offsets_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = offsets::bridged();
     let now = signed(world.now.0);
     let [reference, project, name, kind, done] =
@@ -129,6 +131,7 @@ fn offsets_are_golden() {
 
 #[test]
 fn auctions_a_previous_close_and_earlier_totals_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = market();
     let (reference, hours) = (text("A-1"), text("10:00-11:00"));
     // 250 t at 60.00 to 70.00.
@@ -153,6 +156,7 @@ fn auctions_a_previous_close_and_earlier_totals_are_golden() {
 
 #[test]
 fn a_price_line_is_golden_and_as_before_without_what_is_new() {
+    let _rules = pin_rules(1);
     let key = format!("0b {DAY} {CEA}");
     let (price, none) = ("00000000000010d2", "0000000000000000");
     let empty = format!("{price} 00 {none} {none} {none} {none}");
@@ -174,6 +178,7 @@ fn a_price_line_is_golden_and_as_before_without_what_is_new() {
 
 #[test]
 fn a_default_is_golden() {
+    let _rules = pin_rules(1);
     let mut world = overdue(tonnes(30, 80), &[sale(1)]);
     let own = format!("01 03 {CEA} 01 3b 01 03 {CEA} 02 3c");
     let lent = format!("01 05 {CEA} 01 8b01 01 03 {CEA} 02 8c01");
@@ -192,6 +197,7 @@ fn a_default_is_golden() {
 
 #[test]
 fn fees_payouts_consents_and_a_new_parameter_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = fees::traded(DayState::Final);
     // 1,077 fen.
     let charged = format!("4d 02 {DAY} ea10 02 03 02 66 01 e910 04 66 03 ea10");
@@ -216,6 +222,7 @@ fn fees_payouts_consents_and_a_new_parameter_are_golden() {
 
 #[test]
 fn locks_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = locks::holder();
     let (reference, now) = (text("M-1"), signed(world.now.0));
     let offered =
@@ -235,6 +242,7 @@ fn locks_are_golden() {
 
 #[test]
 fn a_carry_over_is_golden() {
+    let _rules = pin_rules(1);
     let mut world = carry_over::cut_off();
     let now = signed(world.now.0);
     let (sector, apply_until) = (Sector::Cement, Some(date("2026-09-01")));

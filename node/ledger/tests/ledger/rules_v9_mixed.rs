@@ -1,7 +1,5 @@
 //! The commands of version 9 in any order, all on one firm's few tonnes and little money.
 
-use std::sync::LazyLock;
-
 use proptest::prelude::*;
 use registry_ledger::{Command, DayState, Fen, OffsetItem, ParameterName as Name, Quantity};
 
@@ -17,6 +15,7 @@ use crate::holder::{OFFICER, deposit};
 use crate::locks;
 use crate::offsets::{self, answer, item, offset_for, receive};
 use crate::rules_v9::{Checked, Plays, freeze, set};
+use crate::versions::CachedWorld;
 use crate::world::{
     ABC, BUYER, ICBC, POOR, WINDOW_MS, World, cea, credit_code, date, to_trading, trade,
 };
@@ -25,7 +24,7 @@ const DAY: &str = "2026-01-12";
 
 /// Firm 3 has an offset, a limit, an obligation, a lock, and four trades that are overdue.
 fn world() -> World {
-    static BUILT: LazyLock<World> = LazyLock::new(|| {
+    static BUILT: CachedWorld = CachedWorld::new(|| {
         let before = [
             set(Name::CcerBridge, "on"),
             set(Name::TradingFee, "1"),
@@ -39,7 +38,7 @@ fn world() -> World {
         let trades = [sale(1), purchase(2), sale(3), purchase(4)];
         world.day(DAY, &trades, DayState::Delivered).later(WINDOW_MS + 1)
     });
-    BUILT.clone()
+    BUILT.get()
 }
 
 /// With so many tonnes, about the thing with this number.

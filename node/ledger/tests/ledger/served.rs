@@ -1,4 +1,4 @@
-//! A year under version 7 of the rules: deadlines and arrears, and surrender for a firm that
+//! A year since version 7 of the rules: deadlines and arrears, and surrender for a firm that
 //! cannot do it itself.
 
 use registry_ledger::journal::{Event, EventKind, Subject};
@@ -16,6 +16,7 @@ use crate::freeze::freeze_account;
 use crate::journal::Replay;
 use crate::parameters::{set, under_market_rules};
 use crate::rejections::Row;
+use crate::versions::{built_under, pin_rules};
 use crate::world::{BUYER, POOR, SELLER, World, cea, date, hex};
 
 pub(crate) const FIRM: AccountId = SELLER;
@@ -118,7 +119,7 @@ pub(crate) fn of_receipt(receipt: Receipt) -> ComplianceReceipt {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || (world(), entrust(1))),
+    (Reason::RulesVersion, "rules_version", || (built_under(6, world), entrust(1))),
     (Reason::OtherProvince, "province", || (owing(), entrust_of(HELPER, 2025, VINTAGE, 1))),
     (Reason::AccountFrozen, "province", || (frozen(owing(), OWN), entrust(1))),
     (Reason::InsufficientHolding, "quantity_tco2e", || (owing(), entrust(2_000_001))),
@@ -130,7 +131,7 @@ pub(crate) const ROWS: &[Row] = &[
     (Reason::OverSurrender, "quantity_tco2e", || {
         (after(owing(), [entrust(1_000_000)]), entrust(1))
     }),
-    (Reason::RulesVersion, "rules_version", || (world(), ask(1))),
+    (Reason::RulesVersion, "rules_version", || (built_under(6, world), ask(1))),
     (Reason::UnknownAccount, "helper_account_id", || (owing(), ask_of(NOBODY, VINTAGE, 1))),
     (Reason::AccountKind, "helper_account_id", || (owing(), ask_of(OWN, VINTAGE, 1))),
     (Reason::SelfTransfer, "helper_account_id", || (owing(), ask_of(FIRM, VINTAGE, 1))),
@@ -223,6 +224,7 @@ fn whoever_says_no_the_helper_keeps_its_tonnes_and_both_hear_of_it() {
 
 #[test]
 fn arrears_take_a_vintage_after_its_last_day_and_older_rules_take_neither_it_nor_a_later_one() {
+    let _rules = pin_rules(6);
     let mut old = after(world(), [record(FIRM, 2020, 100), issue(FIRM, cea(), 1)]);
     old.ok(issue(FIRM, code(VINTAGE), 1));
     old.ok(Command::SetUsableUntil { instrument: cea(), usable_until: Some(date("2025-12-31")) });

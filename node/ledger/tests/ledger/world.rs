@@ -2,11 +2,13 @@
 //! and buyers with money.
 
 use registry_ledger::{
-    AccountId, AccountKind, Answer, BankId, Chunk, Command, Date, DayState, Digest, Entry, Fen,
-    FreePosition, Genesis, InstrumentCode, Ledger, LedgerTime, Manifest, Member, Price, Quantity,
-    Receipt, Rejection, Request, Trade, TradeKind, TradeNumber, calendar, formats::TradesHasher,
-    uscc,
+    AccountId, AccountKind, Answer, BankId, Chunk, ClusterCommand, Command, Date, DayState, Digest,
+    Entry, Fen, FreePosition, Genesis, InstrumentCode, Ledger, LedgerTime, Manifest, Member, Price,
+    Quantity, Receipt, Rejection, Request, Trade, TradeKind, TradeNumber, calendar,
+    formats::TradesHasher, uscc,
 };
+
+use crate::versions::starting_rules;
 
 pub(crate) const SELLER: AccountId = AccountId(1);
 pub(crate) const BUYER: AccountId = AccountId(2);
@@ -72,10 +74,28 @@ impl World {
         Self { ledger: Ledger::new(), now, log_index: 0 }
     }
 
+    /// Returns a registry after its genesis. It is under the newest rules, unless the test has
+    /// pinned a version.
+    pub(crate) fn founded() -> Self {
+        Self::founded_at(Self::empty().now)
+    }
+
+    pub(crate) fn founded_at(now: LedgerTime) -> Self {
+        let mut world = Self { now, ..Self::empty() };
+        world.ok(genesis());
+        for rules_version in 2..=starting_rules() {
+            let document = "bootstrap".to_owned();
+            let activation = ClusterCommand::ActivateRules { rules_version, document };
+            let entry = world.entry("registry/officer-1", Command::Cluster(activation));
+            world.ledger.apply(&entry).outcome.unwrap();
+        }
+        world.ledger.seal();
+        world
+    }
+
     /// With the market, before any day.
     pub(crate) fn market() -> Self {
-        let mut world = Self::empty();
-        world.ok(genesis());
+        let mut world = Self::founded();
         for (bank, name) in [(ICBC, "工商银行"), (ABC, "农业银行")] {
             world.ok(Command::OpenBank { bank, name: name.to_owned() });
         }

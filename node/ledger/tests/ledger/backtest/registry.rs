@@ -1,7 +1,6 @@
 //! Enters one generated firm in its own ledger, through the ledger's commands.
 
 use std::ops::Range;
-use std::sync::LazyLock;
 
 use registry_ledger::{
     AccountId, Activity, Command, ComplianceStep, EmissionsCommand, Factor, Figure, FirmRow,
@@ -12,6 +11,7 @@ use super::plants::{Firm, Month};
 use crate::compliance::{self, year};
 use crate::pledge_products::{apply_file, row, version_15};
 use crate::rules_v9::Plays;
+use crate::versions::CachedWorld;
 use crate::world::World;
 
 /// Last year and this year. The allocation plan has benchmarks for both.
@@ -53,8 +53,8 @@ pub(super) fn emissions(firm: &Firm, index: usize) -> i64 {
 impl Registry {
     /// In July of this year, the firm has declared six months, and last year if it has one.
     pub(super) fn with(firm: &Firm) -> Self {
-        static EMPTY: LazyLock<World> =
-            LazyLock::new(|| version_15(compliance::world()).on("2026-07-20"));
+        static EMPTY: CachedWorld =
+            CachedWorld::new(|| version_15(compliance::world()).on("2026-07-20"));
         let installations = firm.plants.iter().enumerate().map(|(number, it)| Installation {
             name: number.to_string(),
             class: it.class,
@@ -67,7 +67,7 @@ impl Registry {
             signing_key: Some(KEY),
             ..row(ACCOUNT, 0)
         };
-        let mut registry = Self(EMPTY.clone());
+        let mut registry = Self(EMPTY.get());
         apply_file(&mut registry.0, ComplianceStep::Emitters, YEARS[1], emitter);
         if firm.has_last_year {
             registry.declare(firm, 0, 12);

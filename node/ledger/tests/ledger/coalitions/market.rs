@@ -1,8 +1,6 @@
 //! The market of a run: its parties, its start, and the one place where commands are applied and
 //! judged.
 
-use std::sync::LazyLock;
-
 use registry_ledger::{
     AccountId, AccountKind, BankId, Command, ControlsCommand, Date, DayState, Fen, FreePosition,
     ParameterName as Name, PledgeOffer, PledgeTerms, Price, Quantity, Reason, Receipt, Rejection,
@@ -25,6 +23,7 @@ use crate::holder::{allowance, order, set_limits};
 use crate::pledge::{self, DAY_MS};
 use crate::random::Random;
 use crate::rules_v9::{Plays, set};
+use crate::versions::CachedWorld;
 use crate::world::{ABC, HOUR_MS, ICBC, World, cea, credit_code, date, genesis, to_trading, trade};
 
 /// Two honest firms that can always deliver and pay.
@@ -167,8 +166,8 @@ pub(super) fn loan(
 
 impl Market {
     pub(super) fn new(coalition: Coalition, seed: u64, is_verbose: bool) -> Self {
-        static HONEST: LazyLock<World> = LazyLock::new(honest_parties);
-        let (mut world, mut random) = (HONEST.clone(), Random(seed << 2 | coalition as u64));
+        static HONEST: CachedWorld = CachedWorld::new(honest_parties);
+        let (mut world, mut random) = (HONEST.get(), Random(seed << 2 | coalition as u64));
         for account in coalition.accounts() {
             let (tonnes, fen) = (random.pick(&[0, 300_000]), random.pick(&[0, 1_000_000_000]));
             endow(&mut world, *account, tonnes, fen);

@@ -11,6 +11,7 @@ use crate::holder::{OFFICER, deposit};
 use crate::opening::{books, load};
 use crate::repo;
 use crate::rules_v9::{Checked, Plays, market};
+use crate::versions::pin_rules;
 use crate::world::{ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, date, trade};
 
 const NOT_THE_BANK: (Reason, &str) = (Reason::BankMustConfirm, "bank_id");
@@ -40,6 +41,7 @@ fn only_the_bank_reports_its_balance() {
 
 #[test]
 fn the_books_show_who_reported_last() {
+    let _rules = pin_rules(11);
     let reporters = both_versions(market()).map(|mut it| {
         assert_accepted(&mut it, "bank/102", report(ICBC, MONEY));
         it.after([report(ICBC, Fen(1))]).world.ledger.banks().remove(0).reported_by
@@ -55,6 +57,7 @@ pub(super) fn difference(it: &mut Checked, bank: BankId, as_of: &str, balance: i
 
 #[test]
 fn a_report_is_compared_with_the_books_at_the_end_of_its_date() {
+    let _rules = pin_rules(11);
     let differences = both_versions(market()).map(|it| {
         let it = it.later(8 * HOUR_MS - 1).after([deposit(POOR, 1)]);
         let it = it.later(1).after([deposit(POOR, 20), deposit(POOR, 300)]);
@@ -90,6 +93,7 @@ fn no_kind_of_movement_changes_the_balance_of_an_earlier_date() {
 
 #[test]
 fn an_imported_account_gets_its_money_from_its_bank() {
+    let _rules = pin_rules(12);
     let without_money = |number| OpeningBooks { cash: Vec::new(), ..books(number) };
     let (import, expected) =
         (load(vec![without_money(20), books(21)]), (Reason::BankMustConfirm, "accounts[1].cash"));

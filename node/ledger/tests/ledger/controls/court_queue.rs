@@ -11,6 +11,7 @@ use crate::compliance::{holding, issue};
 use crate::freeze::{execute, impose, lift};
 use crate::holder::{OFFICER, deposit};
 use crate::rules_v9::{Checked, Plays, market};
+use crate::versions::pin_rules;
 use crate::world::{ABC, BUYER, ICBC, POOR, World, cea, date, to_trading};
 
 pub(crate) fn impose_with(target: FreezeTarget, queues: bool, last_day: Option<&str>) -> Command {
@@ -62,6 +63,7 @@ fn three_courts(target: fn(i64) -> FreezeTarget) -> Checked {
 
 #[test]
 fn a_second_court_can_queue_from_version_13_on() {
+    let _rules = pin_rules(12);
     let mut it =
         assert_needs_version_13(defendant().after([impose(tonnes(700))]), queue(tonnes(500)));
     let events = it.events_of(queue(tonnes(1)));

@@ -11,6 +11,7 @@ use crate::compliance::{apply, approve, decline, hubei, issue, record, year};
 use crate::default::sale;
 use crate::holder::{ask_help, give_help};
 use crate::rules_v9::{Checked, Plays, market};
+use crate::versions::pin_rules;
 use crate::world::{ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, date, to_trading, trade};
 
 fn status(it: &Checked, account: AccountId, on: &str) -> ObligationStatus {
@@ -29,6 +30,7 @@ fn delivered_on(day: &str, world: World) -> Checked {
 
 #[test]
 fn a_purchase_that_is_delivered_late_can_be_surrendered_until_the_end_of_its_grace() {
+    let _rules = pin_rules(12);
     for (delay_ms, expected) in [(0, Met), (1, MetLate)] {
         let statuses = versions_12_and_13(undelivered(100)).map(|it| {
             let it = it.on("2022-01-04").until(DayState::Final);
@@ -45,6 +47,7 @@ fn a_purchase_that_is_delivered_late_can_be_surrendered_until_the_end_of_its_gra
 
 #[test]
 fn nobody_is_late_while_the_deadline_day_awaits_its_delivery_within_the_grace() {
+    let _rules = pin_rules(12);
     let statuses = versions_12_and_13(undelivered(100))
         .map(|it| ["2022-01-30", "2022-01-31"].map(|on| status(&it, BUYER, on)));
     assert_eq!(statuses, [[InArrears; 2], [Open, InArrears]]);
@@ -107,6 +110,7 @@ fn held_purchase() -> World {
 
 #[test]
 fn a_held_purchase_that_settles_after_the_deadline_has_days_of_grace() {
+    let _rules = pin_rules(12);
     let (date, numbers) = (date("2021-12-31"), vec![TradeNumber(1)]);
     let retry = [to_trading(POOR, Quantity(100)), Command::RetryHeld { date, numbers }];
     let statuses = versions_12_and_13(held_purchase()).map(|it| {
@@ -119,6 +123,7 @@ fn a_held_purchase_that_settles_after_the_deadline_has_days_of_grace() {
 
 #[test]
 fn a_held_purchase_that_officers_cover_after_the_deadline_has_days_of_grace() {
+    let _rules = pin_rules(12);
     let fail = Command::FailHeld { date: date("2021-12-31"), numbers: vec![TradeNumber(1)] };
     let statuses = versions_12_and_13(held_purchase()).map(|it| {
         let it = it.on("2022-01-04").after([fail.clone()]).until(DayState::Final);
@@ -135,6 +140,7 @@ pub(super) fn asked_for_help() -> World {
 
 #[test]
 fn help_that_the_province_declines_counts_until_the_firm_could_replace_it() {
+    let _rules = pin_rules(12);
     let statuses = versions_12_and_13(asked_for_help().after([give_help(BUYER, 1)])).map(|it| {
         let it = it.on("2022-01-10").after([decline(hubei(), 1)]);
         ["2022-02-09", "2022-02-10"].map(|on| status(&it, SELLER, on))
@@ -166,6 +172,7 @@ fn entrust(tonnes: i64) -> Command {
 
 #[test]
 fn an_entrusted_surrender_after_the_deadline_is_punctual_but_the_firms_own_part_is_not() {
+    let _rules = pin_rules(12);
     let world = market().after([record(SELLER, 2020, 100), issue(SELLER, cea(), 1)]);
     let own = [entrust(99), apply(SELLER, 2020, cea(), 1), approve(hubei(), 2)];
     for (commands, expected) in [(vec![entrust(100)], Met), (own.to_vec(), MetLate)] {

@@ -9,6 +9,7 @@ use super::{
 use crate::compliance::{self, allocate, code, recall};
 use crate::holder::OFFICER;
 use crate::rules_v9::{Checked, Plays, market, set};
+use crate::versions::pin_rules;
 use crate::world::{BUYER, POOR, SELLER, cea};
 
 const USED: (Reason, &str) = (Reason::DocumentUsed, "document");
@@ -32,6 +33,7 @@ fn a_second_issuance_is_rejected_however_its_document_is_written() {
 
 #[test]
 fn the_checker_can_see_the_earlier_issuance_from_version_12_on() {
+    let _rules = pin_rules(11);
     let [old, new] = both_versions(market());
     let event = next_event(&new.world);
     let earlier = [old, new].map(|it| {
@@ -65,6 +67,7 @@ fn reverse_issuance(event: u64) -> Command {
 
 #[test]
 fn the_reversal_of_a_duplicate_keeps_the_document_in_use_from_version_13_on() {
+    let _rules = pin_rules(12);
     let issuance = issue(POOR, 5, "Notice 7");
     let worlds = versions_12_and_13(market()).map(|it| {
         let duplicate = reverse_issuance(next_event(&it.world) + 1);

@@ -12,6 +12,7 @@ use crate::freeze::{impose, lift};
 use crate::holder::OFFICER;
 use crate::pledge;
 use crate::rules_v9::{Checked, Plays};
+use crate::versions::pin_rules;
 use crate::world::{HOUR_MS, ICBC, POOR, date};
 
 pub(super) fn until(target: FreezeTarget, last_day: &str) -> Command {
@@ -25,6 +26,7 @@ pub(super) fn renew(freeze: u64, last_day: &str) -> Command {
 
 #[test]
 fn a_last_day_and_a_renewal_need_version_13() {
+    let _rules = pin_rules(12);
     assert_needs_version_13(defendant(), until(tonnes(1), "2021-12-20"));
     let it =
         assert_needs_version_13(defendant().after([impose(tonnes(1))]), renew(1, "2021-12-20"));

@@ -16,6 +16,7 @@ use crate::compliance::NOBODY;
 use crate::freeze::{execute, impose, lift};
 use crate::holder::OFFICER;
 use crate::rules_v9::{Checked, Plays, freeze};
+use crate::versions::pin_rules;
 use crate::world::{ABC, BUYER, ICBC, MONEY, POOR, World};
 
 const TOO_LITTLE: (Reason, &str) = (Reason::InsufficientCash, "amount_yuan");
@@ -40,6 +41,7 @@ fn frozen() -> Checked {
 
 #[test]
 fn only_the_frozen_amount_cannot_be_spent() {
+    let _rules = pin_rules(12);
     let mut it = assert_needs_version_13(defendant(), impose(money(700)));
     assert_eq!(cash_at(&it, POOR, ICBC), [300, 700]);
     for spending in [withdraw(POOR, ICBC, Fen(301)), fee(POOR, ICBC, Fen(301))] {
@@ -78,6 +80,7 @@ fn paid_money_leaves_the_banks_books_on_its_date_and_the_rest_stays_frozen() {
 
 #[test]
 fn a_payment_takes_only_money_that_its_own_freeze_holds() {
+    let _rules = pin_rules(12);
     let mut it = frozen().after([impose(tonnes(5)), withdraw(POOR, ICBC, Fen(300))]);
     let cases = [
         (pay(1, 701), TOO_LITTLE),
@@ -118,6 +121,7 @@ fn notices(it: &mut Checked, command: Command) -> [Vec<EventKind>; 2] {
 
 #[test]
 fn each_bank_learns_of_its_held_withdrawal_from_version_13_on() {
+    let _rules = pin_rules(12);
     let [old, new] = versions_12_and_13(withdrawing()).map(|mut it| notices(&mut it, freeze(POOR)));
     let held =
         |(withdrawal, bank)| vec![EventKind::WithdrawalHeld { withdrawal, account: POOR, bank }];

@@ -4,7 +4,7 @@ use registry_ledger::{Command, DayState, Fen, PROOFS, Sector};
 use sha2::{Digest as _, Sha256};
 
 use super::cover::{PRICE, short_buyer, take_security};
-use super::{basic, document, next_event, reverse_deposit, strict, under_version};
+use super::{basic, document, next_event, reverse_deposit, strict};
 use super::{days, documents, excess, persons, pledges, punctuality, sectors};
 use crate::cash::{repay, report};
 use crate::compliance::correct;
@@ -13,6 +13,7 @@ use crate::rules_v9::{Plays, market};
 use crate::rules_v9_golden::{
     CEA, DAY, FIRST, assert_events, assert_record, has_record, signed, text,
 };
+use crate::versions::{built_under, pin_rules};
 use crate::world::{BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, date, fail, hex};
 use crate::{pledge, repo};
 
@@ -30,7 +31,8 @@ fn with_old_commands(world: World) -> World {
 
 #[test]
 fn older_commands_write_the_new_records_only_under_version_12() {
-    let old = with_old_commands(under_version(PROOFS, market()));
+    let _rules = pin_rules(1);
+    let old = with_old_commands(built_under(PROOFS, market));
     assert!((56..=65).all(|kind| !has_record(&old, kind)));
 
     let mut world = with_old_commands(basic(market()));
@@ -45,6 +47,7 @@ fn older_commands_write_the_new_records_only_under_version_12() {
 
 #[test]
 fn corrections_are_golden() {
+    let _rules = pin_rules(1);
     let (mut world, ruling) = (basic(market()), text(&document()));
     let event = next_event(&world);
     world.ok(deposit(POOR, 7));
@@ -64,6 +67,7 @@ fn corrections_are_golden() {
 
 #[test]
 fn a_security_is_golden() {
+    let _rules = pin_rules(1);
     let (mut world, repay_by) = (strict(short_buyer(0)), format!("{:08x}", 20_211_221));
     let secured =
         format!("ac {DAY} 01 03 66 {repay_by} 02 01 03 {CEA} 03 c701 01 03 {CEA} 04 c801");
@@ -82,6 +86,7 @@ fn a_security_is_golden() {
 
 #[test]
 fn a_maximum_secured_amount_and_a_margin_price_are_golden() {
+    let _rules = pin_rules(1);
     let (mut world, ceiling) = (strict(pledge::active()), signed(5_000_000));
     let entered = format!("b0 01 01 66 {ceiling} {} 00", text(&document()));
     assert_events(&mut world, pledges::set_ceiling(5_000_000), &[&entered]);
@@ -98,6 +103,7 @@ fn a_maximum_secured_amount_and_a_margin_price_are_golden() {
 
 #[test]
 fn sectors_and_persons_are_golden() {
+    let _rules = pin_rules(1);
     let (mut world, ruling) = (basic(market()), text(&document()));
     let command = sectors::set_sectors(SELLER, &[Sector::Cement, Sector::Power]);
     assert_events(&mut world, command, &[&format!("b2 01 02 01 03 {ruling} 00")]);

@@ -20,6 +20,7 @@ use crate::rules_v9::{Checked, Plays, freeze, market};
 use crate::rules_v9_golden::{
     CEA, DAY, FIRST, assert_events, assert_record, has_record, signed, text,
 };
+use crate::versions::pin_rules;
 use crate::world::{ABC, BUYER, ICBC, POOR, SELLER, World, cea, fail, hex, object, resolve, trade};
 
 fn day(digits: u32) -> String {
@@ -38,6 +39,7 @@ fn released(bank: &str, fen: i64) -> String {
 
 #[test]
 fn frozen_money_its_last_day_and_its_queue_are_golden() {
+    let _rules = pin_rules(1);
     let (mut world, ruling) = (version_13(defendant()), text(&document()));
     let (target, order) = (format!("04 03 66 {}", signed(1_000)), text("court") + &text("order"));
     let frozen = format!("39 01 {target} 03 {order} 00 {}", reserved("66", 1_000));
@@ -66,6 +68,7 @@ fn frozen_money_its_last_day_and_its_queue_are_golden() {
 
 #[test]
 fn a_queue_for_allowances_and_a_held_withdrawal_are_golden() {
+    let _rules = pin_rules(1);
     let mut world =
         version_13(defendant()).after([impose(tonnes(1_000)), withdraw(POOR, ICBC, Fen(1))]);
     assert_events(&mut world, queue(tonnes(20)), &["", "b5 02 03 28 00 00"]);
@@ -75,6 +78,7 @@ fn a_queue_for_allowances_and_a_held_withdrawal_are_golden() {
 
 #[test]
 fn a_reversed_trade_is_golden() {
+    let _rules = pin_rules(1);
     let (mut world, ruling) = (version_13(objected()), text(&document()));
     let (event, more, less) = (small(next_event(&world)), signed(PRICE), signed(-PRICE));
     let allowances = format!("01 02 {CEA} 03 c701 01 01 {CEA} 02 c801");
@@ -93,6 +97,7 @@ fn a_reversed_trade_is_golden() {
 
 #[test]
 fn locked_proceeds_are_golden() {
+    let _rules = pin_rules(1);
     let (mut world, repay_by) = (strict(version_13(short_seller(0))), day(20_211_221));
     let locked = format!("bc {DAY} 01 03 67 {CEA} {repay_by} {}", reserved("67", PRICE));
     assert_events(&mut world, fail(&[1]), &["", "", &locked]);
@@ -111,6 +116,7 @@ fn locked_proceeds_are_golden() {
 
 #[test]
 fn a_pending_recall_is_golden() {
+    let _rules = pin_rules(1);
     let mut world = version_13(market());
     let set = format!("bf 03 {CEA} 28 {} 00", text(&document()));
     assert_events(&mut world, set_pending(POOR, 20), &[&set]);
@@ -119,6 +125,7 @@ fn a_pending_recall_is_golden() {
 
 #[test]
 fn older_commands_write_the_records_of_delays_and_issuances_only_under_version_13() {
+    let _rules = pin_rules(1);
     let delivered = |world: World| world.on("2022-01-04").until(DayState::Delivered);
     assert!(!has_record(&delivered(basic(delays::undelivered(100))), 72));
     let mut world = delivered(version_13(delays::undelivered(100)));

@@ -8,6 +8,7 @@ use crate::compliance::issue;
 use crate::default::{purchase, sale};
 use crate::holder::{OFFICER, deposit};
 use crate::rules_v9::{Plays, market};
+use crate::versions::pin_rules;
 use crate::world::{POOR, cea, settle, to_trading};
 
 fn of(tonnes: i64, trade: Trade) -> registry_ledger::Command {
@@ -16,6 +17,7 @@ fn of(tonnes: i64, trade: Trade) -> registry_ledger::Command {
 
 #[test]
 fn an_immediate_purchase_takes_only_money_that_no_accepted_trade_needs() {
+    let _rules = pin_rules(12);
     let world = market().after([deposit(POOR, PRICE + 4_306)]);
     let world = world.day("2021-12-16", &[purchase(1)], DayState::Open);
     let expected = (Reason::OwedForTrades, "amount_yuan");
@@ -26,6 +28,7 @@ fn an_immediate_purchase_takes_only_money_that_no_accepted_trade_needs() {
 
 #[test]
 fn an_immediate_sale_takes_only_allowances_that_no_accepted_trade_needs() {
+    let _rules = pin_rules(12);
     let world = market().after([issue(POOR, cea(), 101), to_trading(POOR, Quantity(101))]);
     let world = world.day("2021-12-16", &[sale(1)], DayState::Open);
     let expected = (Reason::OwedForTrades, "quantity_tco2e");

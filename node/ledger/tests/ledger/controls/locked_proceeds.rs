@@ -14,6 +14,7 @@ use crate::default::{give_back, overdue, sale, tonnes};
 use crate::freeze::impose;
 use crate::holder::OFFICER;
 use crate::rules_v9::{Checked, Plays, freeze};
+use crate::versions::pin_rules;
 use crate::world::{ABC, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, trade};
 
 pub(super) fn take_proceeds(bank: BankId) -> Command {
@@ -41,6 +42,7 @@ fn fail_first_trade(it: Checked, day: &str) -> Checked {
 
 #[test]
 fn only_the_proceeds_of_the_lent_tonnes_are_locked() {
+    let _rules = pin_rules(12);
     for (own, locked) in [(0, PRICE), (30, 301_420), (100, 0)] {
         let cash =
             three_regimes(short_seller(own)).map(|it| cash_at(&it.after([fail(&[1])]), POOR, ABC));
@@ -59,6 +61,7 @@ fn the_proceeds_are_locked_when_the_reserve_also_pays_for_the_buyer() {
 
 #[test]
 fn a_seller_in_default_cannot_pass_the_proceeds_to_a_friend() {
+    let _rules = pin_rules(12);
     let sale = Trade { kind: TradeKind::Block, quantity: Quantity(230_000), ..sale(1) };
     let (quantity, price) = (Quantity(1), Price(990_380_000));
     let gift = Trade { buyer: POOR, buyer_bank: ABC, quantity, price, ..bid(1) };
@@ -128,6 +131,7 @@ fn a_taking_that_ends_the_debt_unlocks_the_proceeds_at_other_banks() {
 
 #[test]
 fn proceeds_are_not_taken_from_a_frozen_account_at_another_bank_or_under_version_12() {
+    let _rules = pin_rules(12);
     let mut it = debtor().on("2021-12-22").after([freeze(POOR)]);
     assert_rejected(&mut it, OFFICER, take_proceeds(ABC), (Reason::AccountFrozen, "account_id"));
     assert_rejected(&mut it, OFFICER, take_proceeds(ICBC), (Reason::UnknownClaim, "account_id"));

@@ -49,28 +49,21 @@ use crate::default::{overdue, purchase};
 use crate::holder::{OFFICER, deposit, why};
 use crate::parameters;
 use crate::rejections::Row;
-use crate::rules::activate;
 use crate::rules_v9::{Checked, Plays, market, set};
+use crate::versions::{at_least, built_under, exactly};
 use crate::world::{BUYER, ICBC, POOR, World, cea};
 
-fn under_version(version: u32, mut world: World) -> World {
-    while world.ledger.rules_version() < version {
-        activate(&mut world);
-    }
-    world
-}
-
 pub(crate) fn basic(world: World) -> World {
-    under_version(FINANCIAL_CONTROLS, world)
+    at_least(FINANCIAL_CONTROLS, world)
 }
 
 pub(crate) fn strict(world: World) -> World {
     basic(world).after([set(Name::Controls, "strict")])
 }
 
-/// The world under version 13 of the rules, in the mode that it has.
+/// The world under version 13 or later, in the mode that it has.
 pub(crate) fn version_13(world: World) -> World {
-    under_version(FREEZES_HAVE_TERMS, world)
+    at_least(FREEZES_HAVE_TERMS, world)
 }
 
 pub(crate) fn strict_13(world: World) -> World {
@@ -78,17 +71,18 @@ pub(crate) fn strict_13(world: World) -> World {
 }
 
 fn versions_12_and_13(world: World) -> [Checked; 2] {
-    [basic(world.clone()), version_13(world)].map(Checked::new)
+    [exactly(FINANCIAL_CONTROLS, world.clone()), version_13(world)].map(Checked::new)
 }
 
 /// The world under `strict` of version 12, `basic` of version 13 and `strict` of version 13.
 fn three_regimes(world: World) -> [Checked; 3] {
-    [strict(world.clone()), version_13(world.clone()), strict_13(world)].map(Checked::new)
+    let old = strict(exactly(FINANCIAL_CONTROLS, world.clone()));
+    [old, version_13(world.clone()), strict_13(world)].map(Checked::new)
 }
 
 /// The world under versions 11 and 12 of the rules.
 fn both_versions(world: World) -> [Checked; 2] {
-    [under_version(PROOFS, world.clone()), basic(world)].map(Checked::new)
+    [exactly(PROOFS, world.clone()), basic(world)].map(Checked::new)
 }
 
 /// The world under `basic` and `strict`.
@@ -194,7 +188,7 @@ fn reverse_deposit(event: u64, account: AccountId, fen: i64) -> Command {
 
 pub(crate) const ROWS: &[Row] = &[
     (Reason::RulesVersion, "rules_version", || {
-        (under_version(PROOFS, market()), reverse_deposit(1, BUYER, 1))
+        (built_under(PROOFS, market), reverse_deposit(1, BUYER, 1))
     }),
     (Reason::SecondOfficerNeeded, "", || (strict(market()), fee(BUYER, ICBC, Fen(1)))),
     (Reason::BankMustConfirm, "bank_id", || (strict(market()), payment("1", deposit(POOR, 1)))),

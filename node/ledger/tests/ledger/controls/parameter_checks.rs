@@ -7,6 +7,7 @@ use crate::compliance::{record, year};
 use crate::holder::OFFICER;
 use crate::parameters;
 use crate::rules_v9::{Plays, market};
+use crate::versions::pin_rules;
 use crate::world::date;
 
 const IMPLAUSIBLE: (Reason, &str) = (Reason::Implausible, "value");
@@ -17,6 +18,7 @@ fn closed_days(of: u32, days: &str, from: &str) -> Command {
 
 #[test]
 fn a_date_is_rejected_from_the_first_day_that_contradicts_another() {
+    let _rules = pin_rules(11);
     // For 2025, sales count from 1 January 2024 to the cut-off on 31 December 2025.
     let cases = [
         (Name::SurrenderDeadline, "2025-12-31", "2026-01-01"),
@@ -44,6 +46,7 @@ fn under_strict_a_deadline_that_binds_firms_does_not_move_into_the_past() {
 
 #[test]
 fn only_a_leap_year_has_29_february() {
+    let _rules = pin_rules(11);
     let leap_day = |of| closed_days(of, "02-29", "2022-01-01");
     let it = assert_newly_rejected(both_versions(market()), OFFICER, leap_day(2027), IMPLAUSIBLE);
     it.after([leap_day(2028), closed_days(2027, "02-28..03-01", "2022-01-01")]);
@@ -51,6 +54,7 @@ fn only_a_leap_year_has_29_february() {
 
 #[test]
 fn a_closed_day_before_its_rows_start_is_rejected_if_it_could_still_open() {
+    let _rules = pin_rules(11);
     let ignored = closed_days(2022, "01-03", "2022-01-04");
     let it = assert_newly_rejected(both_versions(market()), OFFICER, ignored, IMPLAUSIBLE);
     let weekend = closed_days(2022, "01-01..01-02", "2022-01-04");

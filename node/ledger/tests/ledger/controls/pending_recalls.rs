@@ -13,6 +13,7 @@ use crate::compliance::{FUND, NOBODY, apply, cancel, code, holding, hubei, issue
 use crate::default::{overdue, sale};
 use crate::holder::{OFFICER, ask_help, close, give_help, ok_as, transfer};
 use crate::rules_v9::{Checked, Plays, market};
+use crate::versions::pin_rules;
 use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, cea, fail, to_trading, today, trade};
 use crate::{locks, pledge, repo};
 
@@ -38,6 +39,7 @@ fn without_and_with(world: World, account: AccountId) -> [Checked; 2] {
 
 #[test]
 fn recalls_of_the_instrument_reduce_the_claim_down_to_zero() {
+    let _rules = pin_rules(12);
     let other = code("CEA-2021");
     let it = assert_needs_version_13(
         holder().after([issue(SELLER, other, 9)]),

@@ -14,6 +14,7 @@ use crate::auctions::{announce, bid, notice};
 use crate::holder::{OFFICER, allowance, ok_as, set_limits};
 use crate::pledge::{self, DAY_MS, PLEDGEE, PLEDGOR, active, after_maturity, offer, offered};
 use crate::rules_v9::{Checked, Plays, set, traded_on};
+use crate::versions::pin_rules;
 use crate::world::{BUYER, ICBC, POOR, SELLER, WINDOW_MS, World, date, open_day, trade};
 
 const PLEDGE: PledgeId = PledgeId(1);
@@ -58,6 +59,7 @@ fn a_new_pledge_states_its_maximum_and_a_day_to_cure() {
 
 #[test]
 fn a_maximum_needs_version_12_and_is_at_least_the_principal() {
+    let _rules = pin_rules(11);
     let [mut old, mut new] = both_versions(pledge::settled());
     let expected = (Reason::RulesVersion, "rules_version");
     assert_rejected(&mut old, PLEDGOR, offered(offer_up_to(PRINCIPAL)), expected);
@@ -169,6 +171,7 @@ fn an_active_pledge_is_checked_against_a_margin_price_for_ten_days() {
 
 #[test]
 fn collateral_is_not_auctioned_below_the_block_band() {
+    let _rules = pin_rules(12);
     let mut world = basic(active()).day("2021-12-17", &[], DayState::Final).on("2022-07-05");
     ok_as(&mut world, PLEDGEE, pledge::default(3));
     let (day, quantity) = (date("2022-07-05"), Quantity(500));
@@ -197,6 +200,7 @@ fn decline(version: u32) -> Command {
 
 #[test]
 fn declining_an_accepted_pledge_needs_two_officers() {
+    let _rules = pin_rules(12);
     let expected = (Reason::SecondOfficerNeeded, "");
     let it = assert_strict_since_13(pledge::accepted(), OFFICER, decline(2), expected);
     let it = it.after([order_of_officers(decline(2))]);

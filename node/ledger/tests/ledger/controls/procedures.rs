@@ -12,6 +12,7 @@ use crate::holder::{
     ANNA, BO, CHECKER, OFFICER, allowance, deeds, deposit, firms, order, set_limits,
 };
 use crate::rules_v9::{Checked, Plays, market, set};
+use crate::versions::pin_rules;
 use crate::world::{BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, cea, date};
 use crate::{carry_over, parameters};
 
@@ -110,6 +111,7 @@ fn strict_begins_at_once_and_ends_at_the_next_midnight_at_the_earliest() {
 
 #[test]
 fn the_new_parameters_and_orders_need_version_12() {
+    let _rules = pin_rules(11);
     let commands = [
         set(Name::Controls, "basic"),
         set(Name::CoverLimit, "1"),

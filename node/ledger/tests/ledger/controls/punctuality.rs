@@ -8,6 +8,7 @@ use crate::carry_over::{figures, fix};
 use crate::compliance::{self, approve, correct, decline, holding, hubei, issue, record, year};
 use crate::holder::OFFICER;
 use crate::rules_v9::{Checked, Plays, market, set};
+use crate::versions::pin_rules;
 use crate::world::{BUYER, HOUR_MS, SELLER, World, cea, date, trade};
 
 pub(super) fn apply(tonnes: i64) -> registry_ledger::Command {
@@ -30,6 +31,7 @@ pub(super) fn status(it: &Checked, on: &str) -> ObligationStatus {
 
 #[test]
 fn an_increase_has_its_own_deadline() {
+    let _rules = pin_rules(11);
     let corrected =
         || both_versions(surrendered()).map(|it| it.on("2022-01-10").after([correct(1, 1_001)]));
     assert_eq!(corrected().map(|it| status(&it, "2022-02-09")), [InArrears, Open]);
@@ -73,6 +75,7 @@ fn a_first_entry_after_the_deadline_has_grace_only_under_strict() {
 
 #[test]
 fn a_declined_application_counts_until_the_firm_could_replace_it() {
+    let _rules = pin_rules(11);
     let declined = both_versions(owing().after([apply(1_000)]))
         .map(|it| it.on("2022-01-10").after([decline(hubei(), 1)]));
     assert_eq!(declined.each_ref().map(|it| status(it, "2022-02-09")), [InArrears, Open]);
@@ -91,6 +94,7 @@ fn an_application_and_its_replacement_do_not_meet_the_deadline_together() {
 
 #[test]
 fn a_corrected_punctual_firm_may_still_carry_over() {
+    let _rules = pin_rules(11);
     let world = market().after([issue(SELLER, cea(), 10), record(SELLER, 2024, 5)]);
     let world = world.after([compliance::apply(SELLER, 2024, cea(), 5), approve(hubei(), 1)]);
     let world = world.day("2025-12-31", &[], DayState::Final).on("2026-01-10");
@@ -101,6 +105,7 @@ fn a_corrected_punctual_firm_may_still_carry_over() {
 
 #[test]
 fn todays_purchases_can_be_surrendered_once_the_day_accepts_no_more_trades() {
+    let _rules = pin_rules(11);
     let world = market().after([issue(BUYER, cea(), 30), record(BUYER, 2020, 500)]);
     let world = world.day("2021-12-31", &[], DayState::Open);
     let purchase = crate::rules_v9::traded_on(date("2021-12-31"), trade(1));

@@ -9,6 +9,7 @@ use crate::compliance::issue;
 use crate::holder::{OFFICER, deposit, order};
 use crate::repo;
 use crate::rules_v9::{Checked, Plays, market};
+use crate::versions::pin_rules;
 use crate::world::{ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, cea, date, to_trading, trade};
 
 fn offer(opening: i64, back: i64) -> Command {
@@ -48,6 +49,7 @@ pub(super) fn instructed(it: &Checked, day: &str, bank: BankId) -> Vec<(u32, i64
 
 #[test]
 fn a_leg_is_instructed_together_with_the_days_trades() {
+    let _rules = pin_rules(11);
     let worlds = both_versions(market()).map(|it| {
         let it = it.day("2021-12-16", &[trade(1)], DayState::Confirmed);
         it.after([offer(4_000, 4_100), repo::accept(1, BUYER)]).until(DayState::Final)
@@ -59,6 +61,7 @@ fn a_leg_is_instructed_together_with_the_days_trades() {
 
 #[test]
 fn a_leg_after_the_delivery_belongs_to_the_next_settlement_day() {
+    let _rules = pin_rules(11);
     let [_, it] = both_versions(market());
     let it = it.day("2021-12-16", &[], DayState::Delivered);
     let it = it.after([offer(4_000, 3_900), repo::accept(1, BUYER)]).until(DayState::Final);
@@ -72,6 +75,7 @@ fn a_leg_after_the_delivery_belongs_to_the_next_settlement_day() {
 
 #[test]
 fn a_rejected_leg_does_not_reveal_the_other_partys_balance_from_version_13_on() {
+    let _rules = pin_rules(12);
     let stock = [issue(POOR, cea(), 77), to_trading(POOR, Quantity(77)), deposit(POOR, 7_700)];
     let cases = [
         (RepoTerms { seller: POOR, ..repo::terms() }, Reason::GoodsShort),

@@ -18,6 +18,7 @@ use crate::default::{overdue, purchase};
 use crate::fees;
 use crate::holder::OFFICER;
 use crate::rules_v9::{Checked, Plays, freeze, market, set};
+use crate::versions::pin_rules;
 use crate::world::{
     ABC, BUYER, GOODS, ICBC, MONEY, POOR, SELLER, World, cea, date, fail, object, resolve,
     to_trading, today, trade,
@@ -53,6 +54,7 @@ fn to_registered(tonnes: i64) -> Command {
 
 #[test]
 fn both_legs_go_back_once_and_the_trade_keeps_its_status() {
+    let _rules = pin_rules(12);
     let event = next_event(&version_13(objected()));
     let mut it = assert_needs_version_13(objected(), reversal());
     assert_eq!([BUYER, SELLER].map(|of| available(&it.world, of)), [MONEY.0, 0]);

@@ -14,6 +14,7 @@ use crate::cash::withdraw;
 use crate::compliance::hubei;
 use crate::journal::Replay;
 use crate::parameters::set;
+use crate::versions::pin_rules;
 use crate::world::{BUYER, ICBC, POOR, SELLER, World, hex};
 
 /// The times of `World::market` and of `firms`.
@@ -59,6 +60,7 @@ fn market() -> World {
 
 #[test]
 fn restrictions_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = market();
     let (why, order) = (text("fraud"), text("order 1"));
     let of_buyer = [Subject::Account(BUYER)];
@@ -80,6 +82,7 @@ fn restrictions_are_golden() {
 
 #[test]
 fn limits_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = market();
     let (letter, of_buyer) = (text("letter"), [Subject::Account(BUYER)]);
     let limits = set_limits(BUYER, Some(allowance(1_000, 50)));
@@ -91,6 +94,7 @@ fn limits_are_golden() {
 
 #[test]
 fn a_closure_is_golden() {
+    let _rules = pin_rules(1);
     let mut world = market();
     let request = text("request");
     let golden = format!("24 03 01 02 {request} 00");
@@ -100,6 +104,7 @@ fn a_closure_is_golden() {
 
 #[test]
 fn a_reorganisation_is_golden() {
+    let _rules = pin_rules(1);
     let mut world = firms();
     let division = transfer(TransferCause::Division, [SELLER, POOR], Some(hubei()), Some(POOR));
     let both = [Subject::Account(SELLER), Subject::Account(POOR)];
@@ -110,6 +115,7 @@ fn a_reorganisation_is_golden() {
 
 #[test]
 fn a_payment_on_a_claim_is_golden() {
+    let _rules = pin_rules(1);
     let subjects = [
         Subject::Account(SELLER),
         Subject::Bank(ICBC),
@@ -123,6 +129,7 @@ fn a_payment_on_a_claim_is_golden() {
 
 #[test]
 fn the_new_parameters_and_the_kind_of_a_person_are_golden() {
+    let _rules = pin_rules(1);
     let mut world = market();
     let (on, notice) = (text("on"), text("notice 4"));
     for (name, start) in [(ParameterName::SecondPerson, "01 0f"), (ParameterName::Persons, "02 10")]

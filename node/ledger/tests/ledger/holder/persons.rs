@@ -8,6 +8,7 @@ use super::{after, firms, firms_before, ok_as, restarted, why};
 use crate::compliance::{assign, cancel, hubei, record};
 use crate::opening::{books, load};
 use crate::parameters::set;
+use crate::versions::built_under;
 use crate::world::{cea, credit_code, issue};
 
 const PERSON: AccountId = AccountId(7);
@@ -27,7 +28,9 @@ fn taken_over(number: u32) -> Command {
 
 #[test]
 fn a_person_gets_an_account_only_while_persons_are_on() {
-    for mut world in [firms_before(), firms(), after([persons("on", Some("2021-12-21"))])] {
+    for mut world in
+        [built_under(7, firms_before), firms(), after([persons("on", Some("2021-12-21"))])]
+    {
         assert_eq!(why(&world.refused(open(7))), (Reason::SwitchedOff, "kind"));
         assert_eq!(why(&world.refused(taken_over(7))), (Reason::SwitchedOff, "accounts[1].kind"));
     }

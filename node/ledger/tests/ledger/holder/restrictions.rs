@@ -16,6 +16,7 @@ use crate::cash::{fee, withdraw};
 use crate::compliance::{OWN, allocate, carry, hubei, recall};
 use crate::freeze::{execute, impose};
 use crate::repo;
+use crate::versions::pin_rules;
 use crate::world::{BUYER, ICBC, POOR, SELLER, World, cea, issue, to_trading};
 
 const SCOPES: [Restricted; 4] = [Trading, Units, Cash, All];
@@ -49,6 +50,8 @@ fn a_scope_forbids_its_deeds_also_as_orders_and_no_others() {
 
 #[test]
 fn a_scope_forbids_what_the_table_says_beside_deeds() {
+    // Since version 12, a cash restriction also blocks the acceptance of the repo.
+    let _rules = pin_rules(11);
     let given = |cause, province| transfer(cause, [SELLER, BUYER], province, Some(SELLER));
     let from = "from_account_id";
     let rows: [(AccountId, Command, &[Restricted], &str); 8] = [

@@ -11,6 +11,7 @@ use crate::compliance::{FUND, allocate};
 use crate::holder::{EMPTY, OFFICER, ok_as, pay};
 use crate::pledge::{DAY_MS, PLEDGEE, PLEDGOR};
 use crate::rules_v9_golden::{CEA, FIRST, assert_record, has_record, signed, text};
+use crate::versions::pin_rules;
 use crate::world::{World, hex};
 
 const SALT_BYTES: usize = 16;
@@ -38,6 +39,7 @@ fn assert_event(world: &mut World, (actor, command): (&str, Command), index: usi
 
 #[test]
 fn undertakings_are_golden() {
+    let _rules = pin_rules(1);
     let world = &mut market();
     let (id, now) = (world.ledger.next_event(), world.now.0.cast_unsigned());
     let (number, key) = (unsigned(id), format!("5a 00000006 {id:016x}"));
@@ -63,6 +65,7 @@ fn undertakings_are_golden() {
 
 #[test]
 fn insurers_are_golden() {
+    let _rules = pin_rules(1);
     let (world, policy) = (&mut market(), text("P-1"));
     let named = format!("df 01 01 66 05 {policy} 00");
     assert_event(world, (PLEDGOR, name_insurer(ACTIVE, FUND)), 0, &named);

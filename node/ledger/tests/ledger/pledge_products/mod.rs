@@ -8,8 +8,6 @@ mod limits;
 mod outflows;
 mod undertakings;
 
-use std::sync::LazyLock;
-
 use registry_ledger::history::Source as _;
 use registry_ledger::journal::EventKind;
 use registry_ledger::{
@@ -21,8 +19,8 @@ use registry_ledger::{
 use crate::compliance::{self, FUND, assign, hubei, year};
 use crate::holder::{EMPTY, OFFICER, deposit, firms, monday, ok_as, why};
 use crate::pledge::{DAY_MS, PLEDGEE, PLEDGOR, offer, offered};
-use crate::rules::activate;
 use crate::rules_v9::{Checked, Plays, of_market};
+use crate::versions::{CachedWorld, at_least, pin_rules};
 use crate::world::{
     HOUR_MS, ICBC, SELLER, World, cea, credit_code, date, issue, open_account, open_day, trade,
 };
@@ -41,11 +39,8 @@ const CLAIM: i64 = 2_100_000;
 pub(crate) const REASONS: [Reason; 4] =
     [Reason::UnknownUndertaking, Reason::InsurerNamed, Reason::NotInsured, Reason::ClaimTakenOver];
 
-pub(crate) fn version_15(mut world: World) -> World {
-    while world.ledger.rules_version() < YEAR_FROM_FILES {
-        activate(&mut world);
-    }
-    world
+pub(crate) fn version_15(world: World) -> World {
+    at_least(YEAR_FROM_FILES, world)
 }
 
 /// Noon of Monday, whose settlement day is open. The last close is Thursday's 43.06 yuan. Firm 1 has
@@ -78,14 +73,14 @@ fn with_pledges(has_insurer: bool) -> World {
 }
 
 fn market() -> World {
-    static BUILT: LazyLock<World> = LazyLock::new(|| with_pledges(false));
-    BUILT.clone()
+    static BUILT: CachedWorld = CachedWorld::new(|| with_pledges(false));
+    BUILT.get()
 }
 
 /// Both pledges have the insurer [`FUND`].
 fn insured() -> World {
-    static BUILT: LazyLock<World> = LazyLock::new(|| with_pledges(true));
-    BUILT.clone()
+    static BUILT: CachedWorld = CachedWorld::new(|| with_pledges(true));
+    BUILT.get()
 }
 
 fn taken_over() -> World {
@@ -187,6 +182,7 @@ fn assert_rejected(world: &mut World, actor: &str, command: Command, expected: (
 
 #[test]
 fn every_command_needs_version_15() {
+    let _rules = pin_rules(14);
     let mut world = crate::pre_trade::version_14(firms());
     for (actor, command) in [
         (BORROWER, undertake(EMPTY, terms())),

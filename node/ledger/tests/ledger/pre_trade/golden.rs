@@ -4,10 +4,12 @@ use registry_ledger::ReleaseScope;
 
 use super::{fen, open, release, reserve, tonnes};
 use crate::rules_v9_golden::{CEA, DAY, assert_events, assert_record, has_record};
+use crate::versions::pin_rules;
 use crate::world::{BUYER, SELLER};
 
 #[test]
 fn reservations_are_golden() {
+    let _rules = pin_rules(1);
     let world = &mut open();
     assert_events(world, reserve(SELLER, tonnes(20)), &[&format!("c0 {DAY} 01 {CEA} 28 00")]);
     assert_record(world, &format!("4b 00000001 {CEA}"), "28");

@@ -15,18 +15,15 @@ use registry_ledger::{
 
 use crate::cash::withdraw;
 use crate::rejections::Row;
-use crate::rules::activate;
 use crate::rules_v9::{Plays, market};
+use crate::versions::{at_least, built_under};
 use crate::world::{BUYER, ICBC, MONEY, SELLER, World, cea, today};
 
-pub(crate) fn version_14(mut world: World) -> World {
-    while world.ledger.rules_version() < ORDERS_CAN_RESERVE {
-        activate(&mut world);
-    }
-    world
+pub(crate) fn version_14(world: World) -> World {
+    at_least(ORDERS_CAN_RESERVE, world)
 }
 
-/// The test market under version 14, with the test day open.
+/// The test market under version 14 or later, with the test day open.
 fn open() -> World {
     version_14(market()).day("2021-12-16", &[], DayState::Open)
 }
@@ -48,7 +45,9 @@ fn release(scope: ReleaseScope) -> Command {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || (World::open(), reserve(SELLER, tonnes(1)))),
+    (Reason::RulesVersion, "rules_version", || {
+        (built_under(13, World::open), reserve(SELLER, tonnes(1)))
+    }),
     (Reason::ReservedForOrders, "amount_yuan", || {
         (open().after([reserve(BUYER, fen(1))]), withdraw(BUYER, ICBC, MONEY))
     }),

@@ -8,7 +8,6 @@
 #![allow(clippy::print_stdout, reason = "a replay and the totals are for a reader")]
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
 
 use registry_ledger::{
     AccountId, Asset, Chunk, Command, Date, DayState, Fen, FreePosition, FreezeTarget,
@@ -25,6 +24,7 @@ use crate::opening::{books, load};
 use crate::pledge::{offer, offered};
 use crate::random::Random;
 use crate::rules_v9::{Plays, market, set, traded_on};
+use crate::versions::CachedWorld;
 use crate::world::{ICBC, World, cea, date, open_day, trade};
 
 const DAYS: u64 = 1_000;
@@ -309,12 +309,12 @@ impl Drop for ReplayHint {
 
 /// Runs every day. Returns the totals, or `None` if only one day was replayed.
 fn run(reserves: bool, test: &'static str) -> Option<Totals> {
-    static OPENED: LazyLock<World> = LazyLock::new(|| {
+    static OPENED: CachedWorld = CachedWorld::new(|| {
         let world = version_14(market()).after([set(ParameterName::TradingFee, "0.05")]);
         let world = world.day("2021-12-16", &[trade(1)], DayState::Final).on(DAY);
         world.after([load(FIRMS.map(books).to_vec()), open_day(date(DAY))])
     });
-    let mut opened = OPENED.clone();
+    let mut opened = OPENED.get();
     opened.ledger.take_events();
     let replayed = std::env::var("EXCHANGE_SEED").ok().map(|seed| seed.parse::<u64>().unwrap());
     let mut totals = Totals::default();

@@ -15,6 +15,7 @@ use super::{
 };
 use crate::pledge::{PLEDGEE, release};
 use crate::rules_v9::Plays as _;
+use crate::versions::pin_rules;
 use crate::world::{ICBC, SELLER, World, cea, hex, today};
 
 fn lived_through() -> [World; 2] {
@@ -49,6 +50,7 @@ fn lived_through() -> [World; 2] {
 
 #[test]
 fn events_and_records_are_golden_and_come_back() {
+    let _rules = pin_rules(1);
     let mut found = BTreeMap::new();
     for mut world in lived_through() {
         for sealed in world.ledger.take_events() {

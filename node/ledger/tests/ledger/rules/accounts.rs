@@ -17,6 +17,7 @@ use crate::holder::{
 };
 use crate::parameters::{set, under_market_rules};
 use crate::pledge::{PLEDGEE, PLEDGOR, add, enforcing, release};
+use crate::versions::pin_rules;
 use crate::world::{BUYER, ICBC, SELLER, World, cea};
 
 fn merger() -> Command {
@@ -25,6 +26,7 @@ fn merger() -> Command {
 
 #[test]
 fn what_is_new_needs_the_eighth_version() {
+    let _rules = pin_rules(1);
     let mut old = firms_before();
     for command in [
         restrict(SELLER, Restricted::All),
@@ -46,6 +48,7 @@ fn what_is_new_needs_the_eighth_version() {
 
 #[test]
 fn a_firm_with_one_certificate_goes_on_as_before() {
+    let _rules = pin_rules(1);
     let deeds = deeds().map(|deed| deed.command).into_iter().filter(|it| *it != pay(2, 4, 7_000));
     let others = [at_once(trade_at_noon(1)), withdraw(SELLER, ICBC, Fen(i64::MAX)), add(2, 1)];
     for command in deeds.chain(others) {
@@ -59,6 +62,7 @@ fn a_firm_with_one_certificate_goes_on_as_before() {
 
 #[test]
 fn one_officer_cancelled_and_two_merged_firms_before_the_eighth_version() {
+    let _rules = pin_rules(1);
     for (command, reason) in
         [(cancel(SELLER, cea(), 1), Reason::SecondPersonNeeded), (merger(), Reason::WrongDeciders)]
     {
@@ -74,6 +78,7 @@ fn one_officer_cancelled_and_two_merged_firms_before_the_eighth_version() {
 
 #[test]
 fn refusals_of_earlier_versions_keep_their_words() {
+    let _rules = pin_rules(1);
     let (pledge, document) = (PledgeId(1), "order 6".to_owned());
     let by_court = Command::Pledge(PledgeCommand::ReleaseByCourt { pledge, version: 5, document });
     let for_sale_only = "pledge 1 is ENFORCING, this needs ACTIVE or MARGIN_CALL or DEFAULTED";
@@ -117,6 +122,7 @@ fn refusals_of_earlier_versions_keep_their_words() {
 
 #[test]
 fn a_log_over_the_eighth_version_gives_one_state_wherever_a_node_begins() {
+    let _rules = pin_rules(1);
     let mut world = firms_before();
     let of_officers = proposed_by(&mut world, OFFICER, merger());
     let activate = proposed_by(&mut world, OFFICER, activation(8));

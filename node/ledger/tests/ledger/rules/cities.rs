@@ -12,6 +12,7 @@ use crate::cluster::{
     topology,
 };
 use crate::control::{approval, propose};
+use crate::versions::pin_rules;
 use crate::world::World;
 
 /// A cluster under some version of the rules, in which a node stands by in each city.
@@ -108,6 +109,7 @@ fn after(world: &World, command: &ClusterCommand) -> (Told, Topology) {
 
 #[test]
 fn old_and_new_rules_differ_in_a_return_taken_back_and_in_promotions_in_a_city_that_is_out_only() {
+    let _rules = pin_rules(1);
     let mut differ = Vec::new();
     for stage in STAGES {
         let [first, second, third] = [1, 2, 3].map(|version| at(version, stage));
@@ -150,6 +152,7 @@ fn old_and_new_rules_differ_in_a_return_taken_back_and_in_promotions_in_a_city_t
 /// Answers are remembered: they are the same for ever.
 #[test]
 fn what_the_old_rules_refuse_they_refuse_word_for_word() {
+    let _rules = pin_rules(1);
     let rows = [
         (
             RETURNING,
@@ -274,6 +277,7 @@ fn dead_nodes_of_a_city_that_is_out_are_replaced_before_it_returns() {
 /// A return waits for nodes that are dead; over the activation it is taken back.
 #[test]
 fn a_log_over_the_third_activation_gives_one_state_wherever_a_node_begins() {
+    let _rules = pin_rules(1);
     let mut world = at(2, RETURNING);
     let mut entries: Vec<Entry> = Vec::new();
     let mut proposals = world.clone();

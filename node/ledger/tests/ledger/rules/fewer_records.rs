@@ -8,6 +8,7 @@ use registry_ledger::{
 use super::activate;
 use crate::holder::restarted;
 use crate::rules_v9::{Checked, Plays, traded_on, under_rules_v9};
+use crate::versions::{at_least, pin_rules};
 use crate::world::{
     ABC, BUYER, ICBC, MONEY, POOR, SELLER, World, cea, date, hex, open_day, settle, trade,
 };
@@ -22,9 +23,7 @@ fn ninth() -> World {
 }
 
 fn tenth() -> World {
-    let mut world = ninth();
-    activate(&mut world);
-    world
+    at_least(10, ninth())
 }
 
 fn bought_by(buyer: AccountId, number: u64) -> Trade {
@@ -53,6 +52,7 @@ fn changed_by_opening(world: &mut World, day: &str) -> usize {
 
 #[test]
 fn opening_a_day_changes_no_account_and_releases_all_that_was_bought() {
+    let _rules = pin_rules(1);
     let trades = [bought_by(BUYER, 1), bought_by(POOR, 2)];
     let [mut old, mut new] =
         [ninth(), tenth()].map(|world| world.day("2021-12-16", &trades, DayState::Final));
@@ -92,6 +92,7 @@ fn what_was_bought_on_earlier_days_is_sold_and_what_is_bought_today_is_not() {
 
 #[test]
 fn what_was_bought_before_the_version_came_is_released_alike_by_who_loaded_it() {
+    let _rules = pin_rules(1);
     let mut world = ninth().after([open_day(date("2021-12-16"))]);
     world = world.after([settle(bought_by(BUYER, 1)), settle(bought_by(POOR, 2))]);
     activate(&mut world);
@@ -148,6 +149,7 @@ fn apply_all(ledger: &mut Ledger, entries: &[Entry]) -> Vec<Answer> {
 
 #[test]
 fn the_answers_of_an_entry_share_records_and_each_is_found_until_it_is_forgotten() {
+    let _rules = pin_rules(1);
     for (world, records) in [(ninth(), 200..=200), (tenth(), 2..=6)] {
         let mut world = world.after([open_day(date("2021-12-16"))]);
         let before = records_of(&world.ledger, ANSWERS).len();

@@ -16,6 +16,7 @@ use crate::pledge::{
     done, offer, offered, settled,
 };
 use crate::repo::{accept as accept_repo, propose_for, terms};
+use crate::versions::pin_rules;
 use crate::world::{
     BUYER, HOUR_MS, POOR, SELLER, WINDOW_MS, World, cea, date, fail, issue, open_day, retry,
     to_trading, today, trade,
@@ -53,6 +54,7 @@ fn called_at_a_suspended_close(price: i64) -> World {
 
 #[test]
 fn a_suspension_hid_a_dispute_before_the_fourth_version() {
+    let _rules = pin_rules(1);
     let [mut old, mut new] = old_and_new(called_at_a_suspended_close(3_990));
     done(&mut old, PLEDGEE, default(4));
     assert_eq!(new.refused_as(PLEDGEE, default(4)).reason, Reason::CurePeriodOpen);
@@ -72,6 +74,7 @@ fn a_suspension_hid_a_dispute_before_the_fourth_version() {
 
 #[test]
 fn a_frozen_province_allocates_nothing_since_the_fourth_version() {
+    let _rules = pin_rules(1);
     let mut world = sold();
     freeze_account(&mut world, OF_HUBEI);
     let [mut old, mut new] = old_and_new(world);
@@ -93,6 +96,7 @@ fn after_a_suspension(mut world: World, suspended_after_ms: i64) -> World {
 
 #[test]
 fn the_time_for_top_ups_waits_for_a_suspended_day_since_the_fourth_version() {
+    let _rules = pin_rules(1);
     let sale = Trade { seller: POOR, ..trade(1) };
     let mut held = World::with_trades(&[sale, trade(2)], DayState::Delivered);
     held.ok(issue(POOR, Quantity(100)));
@@ -126,6 +130,7 @@ fn the_time_for_top_ups_waits_for_a_suspended_day_since_the_fourth_version() {
 
 #[test]
 fn one_maker_leaves_room_for_proposals_of_others_since_the_fourth_version() {
+    let _rules = pin_rules(1);
     let large = Command::Propose { content: vec![7; PROPOSAL_BYTES_LIMIT], time_to_live_ms: 1 };
     let small = Command::Propose { content: vec![7], time_to_live_ms: 1 };
     let fill = [
@@ -150,6 +155,7 @@ fn one_maker_leaves_room_for_proposals_of_others_since_the_fourth_version() {
 
 #[test]
 fn a_repo_opens_before_its_return_is_due_since_the_fourth_version() {
+    let _rules = pin_rules(1);
     let mut world = World::market();
     world.ok(propose_for(terms(), 3 * DAY_MS));
     let [mut old, mut new] = old_and_new(world);
@@ -169,6 +175,7 @@ fn a_repo_opens_before_its_return_is_due_since_the_fourth_version() {
 
 #[test]
 fn no_pledge_begins_after_its_loans_maturity_since_the_fourth_version() {
+    let _rules = pin_rules(1);
     let mut offer = offer();
     offer.terms.maturity = date("2021-12-17");
     offer.time_to_live_ms = 3 * DAY_MS;
@@ -200,6 +207,7 @@ fn no_pledge_begins_after_its_loans_maturity_since_the_fourth_version() {
 
 #[test]
 fn a_carry_over_counts_no_days_that_can_still_be_opened_since_the_fourth_version() {
+    let _rules = pin_rules(1);
     // The last settlement day was a Thursday; it is the Monday after.
     let mut world = sold();
     world.now.0 += 3 * DAY_MS;

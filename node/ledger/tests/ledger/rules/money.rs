@@ -7,6 +7,7 @@ use registry_ledger::{
 
 use super::{activate, activation, from_every_position};
 use crate::control::{approval, propose};
+use crate::versions::pin_rules;
 use crate::world::{ABC, BUYER, HOUR_MS, ICBC, SELLER, World, hex};
 
 /// `1000.00`, as the registry writes it.
@@ -40,6 +41,7 @@ fn is_reused(answer: &Answer) -> bool {
 
 #[test]
 fn a_repeat_that_is_written_otherwise_is_known_since_the_fifth_version() {
+    let _rules = pin_rules(1);
     let mut old = under_the_fourth();
     let mut new = old.clone();
     activate(&mut new);
@@ -57,6 +59,7 @@ fn a_repeat_that_is_written_otherwise_is_known_since_the_fifth_version() {
 
 #[test]
 fn answers_from_before_the_fifth_version_are_found_as_they_were_asked_for() {
+    let _rules = pin_rules(1);
     let mut world = under_the_fourth();
     let written = [CANONICAL, SHORT];
     let first = written.map(|written| deposit(&mut world, &format!("a{}", written[0]), written));
@@ -74,6 +77,7 @@ fn answers_from_before_the_fifth_version_are_found_as_they_were_asked_for() {
 
 #[test]
 fn whose_id_is_used_is_told_what_became_of_the_first_request() {
+    let _rules = pin_rules(1);
     let mut world = World::market();
     let first = deposit(&mut world, "a", CANONICAL);
     let refused = deposit(&mut world, "a", [9; 32]).outcome.unwrap_err();
@@ -122,6 +126,7 @@ fn old_and_new() -> [World; 2] {
 
 #[test]
 fn a_payment_is_booked_once_by_all_officers_since_the_fifth_version() {
+    let _rules = pin_rules(1);
     let [mut old, mut new] = old_and_new();
     let every_way = [into_account(BUYER, ICBC), into_suspense(), into_reserve()];
     for (number, first) in (1..).zip(&every_way) {
@@ -147,7 +152,7 @@ fn a_payment_is_booked_once_by_all_officers_since_the_fifth_version() {
 
 #[test]
 fn who_books_a_payment_again_is_told_when_and_as_what_it_was_booked() {
-    let [_, mut new] = old_and_new();
+    let mut new = World::market();
     new.ok(payment("p1", into_account(BUYER, ICBC)));
     let event = new.ledger.payment(ICBC, &reference("P1")).unwrap().event;
     assert_eq!(event, new.ledger.journal().leaves() - 1, "the reference is an event of its own");
@@ -160,7 +165,7 @@ fn who_books_a_payment_again_is_told_when_and_as_what_it_was_booked() {
 
 #[test]
 fn a_refused_payment_can_still_be_booked() {
-    let [_, mut new] = old_and_new();
+    let mut new = World::market();
     let nobody = AccountId(99);
     let refused = new.refused(payment("p1", into_account(nobody, ICBC)));
     assert_eq!(refused.reason, Reason::UnknownAccount);
@@ -170,6 +175,7 @@ fn a_refused_payment_can_still_be_booked() {
 
 #[test]
 fn no_more_of_a_payment_leaves_suspense_than_it_brought_since_the_fifth_version() {
+    let _rules = pin_rules(1);
     let [old, new] = old_and_new().map(|mut world| {
         world.ok(payment("p1", into_suspense()));
         world.ok(payment("p2", into_suspense()));
@@ -194,7 +200,7 @@ fn no_more_of_a_payment_leaves_suspense_than_it_brought_since_the_fifth_version(
 
 #[test]
 fn only_payments_have_references() {
-    let [_, mut new] = old_and_new();
+    let mut new = World::market();
     let fee = Command::ChargeFee {
         account: BUYER,
         bank: ICBC,
@@ -207,6 +213,7 @@ fn only_payments_have_references() {
 
 #[test]
 fn payments_are_known_wherever_a_node_begins() {
+    let _rules = pin_rules(1);
     let mut world = under_the_fourth();
     world.ledger.seal();
     let is_free = |id: &ProposalId| !world.ledger.was_proposed(*id);
@@ -238,6 +245,7 @@ fn payments_are_known_wherever_a_node_begins() {
 /// As `docs/formats.md` has them.
 #[test]
 fn records_of_payments_are_golden() {
+    let _rules = pin_rules(1);
     let [_, mut new] = old_and_new();
     let bookings =
         [("p1", into_account(BUYER, ICBC)), ("p2", into_suspense()), ("p3", into_reserve())];

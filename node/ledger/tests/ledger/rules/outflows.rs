@@ -14,6 +14,7 @@ use crate::default::{overdue, purchase, sale, tonnes};
 use crate::holder::{OFFICER, deposit, firms, ok_as, repo_offer, restarted, restrict, why};
 use crate::pledge::{self, PLEDGEE, PLEDGOR, offer, offered};
 use crate::rules_v9::{Checked, Plays, market};
+use crate::versions::pin_rules;
 use crate::world::{
     ABC, BUYER, HOUR_MS, ICBC, MONEY, POOR, SELLER, World, cea, fail, open_day, settle, submit,
     to_trading, today, trade,
@@ -52,6 +53,7 @@ fn assert_newly_rejected(
 
 #[test]
 fn a_fee_leaves_the_money_that_trades_need() {
+    let _rules = pin_rules(1);
     let world = market().day("2021-12-16", &[trade(1)], DayState::Open);
     let too_much = fee(BUYER, ICBC, Fen(MONEY.0 - PRICE + 1));
     let owed = (Reason::OwedForTrades, "amount_yuan");
@@ -62,6 +64,7 @@ fn a_fee_leaves_the_money_that_trades_need() {
 
 #[test]
 fn a_repayment_to_the_reserve_leaves_the_money_that_trades_need() {
+    let _rules = pin_rules(1);
     let world = overdue([fund(ICBC, Fen(PRICE))], &[purchase(1), purchase(2)]);
     let world = world.after([fail(&[1]), deposit(POOR, PRICE + 5)]);
     let owed = (Reason::OwedForTrades, "amount_yuan");
@@ -87,6 +90,7 @@ fn due_repo_and(trade: Trade) -> World {
 
 #[test]
 fn the_return_of_a_repo_leaves_what_trades_need() {
+    let _rules = pin_rules(1);
     let seller_buys = Trade { buyer: SELLER, buyer_bank: ABC, seller: POOR, ..trade(1) };
     let buyer_sells = Trade { seller: BUYER, buyer: POOR, ..trade(1) };
     for (trade, shortage) in [(seller_buys, RepoShortage::Cash), (buyer_sells, RepoShortage::Goods)]
@@ -118,6 +122,7 @@ fn after_default(own: i64, in_reserve: i64, restriction: Command) -> [TradeStatu
 
 #[test]
 fn a_default_is_not_covered_from_restricted_allowances() {
+    let _rules = pin_rules(1);
     let newly_failed = [TradeStatus::Delivered, TradeStatus::Failed(HeldReason::GoodsShort)];
     for scope in [Restricted::Trading, Restricted::Units, Restricted::All] {
         assert_eq!(after_default(100, 0, restrict(POOR, scope)), newly_failed, "{scope:?}");
@@ -131,6 +136,7 @@ fn a_default_is_not_covered_from_restricted_allowances() {
 
 #[test]
 fn a_provincial_account_sells_only_in_its_own_auction() {
+    let _rules = pin_rules(1);
     let world = || market().after([to_trading(OWN, Quantity(100)), open_day(today())]);
     let ordinary = Trade { seller: OWN, ..trade(1) };
     let in_auction = Trade { seller: OWN, ..bid(1) };
@@ -169,6 +175,7 @@ fn with_substitute_offer() -> World {
 
 #[test]
 fn a_restriction_blocks_each_step_of_a_pledge_that_was_offered_before_it() {
+    let _rules = pin_rules(1);
     let expected = (Reason::AccountRestricted, "pledge_id");
     let accept = Command::Pledge(PledgeCommand::Accept { pledge: NEW_PLEDGE, version: 1 });
     assert_newly_rejected(
@@ -195,6 +202,7 @@ fn a_restriction_blocks_each_step_of_a_pledge_that_was_offered_before_it() {
 
 #[test]
 fn a_restriction_blocks_an_offered_lock_but_not_an_accepted_lock() {
+    let _rules = pin_rules(1);
     let offered = || locks::holder().after([locks::offer(POOR, FUND, 100)]);
     let expected = (Reason::AccountRestricted, "lock_id");
     assert_newly_rejected(restricted(offered(), POOR), OFFICER, locks::accept(FUND), expected);
@@ -206,6 +214,7 @@ fn a_restriction_blocks_an_offered_lock_but_not_an_accepted_lock() {
 
 #[test]
 fn a_cash_restriction_blocks_the_opening_of_a_repo_with_interest() {
+    let _rules = pin_rules(1);
     let world = firms().after([repo_offer(SELLER, BUYER), restrict(SELLER, Restricted::Cash)]);
     let expected = (Reason::AccountRestricted, "repo_id");
     assert_newly_rejected(world, "firm/2", repo::accept(2, BUYER), expected);
@@ -213,6 +222,7 @@ fn a_cash_restriction_blocks_the_opening_of_a_repo_with_interest() {
 
 #[test]
 fn an_officer_declines_an_offer_that_shields_allowances_from_a_recall() {
+    let _rules = pin_rules(1);
     let decline = Command::Pledge(PledgeCommand::Decline { pledge: NEW_PLEDGE, version: 1 });
     let cases =
         [(with_pledge_offer(), decline), (with_substitute_offer(), pledge::leave_others(4))];

@@ -21,6 +21,7 @@ use crate::pledge::{
 };
 use crate::prices::{listed, previous_close};
 use crate::rules_v9::{Checked, Plays, set, traded_on};
+use crate::versions::pin_rules;
 use crate::world::{
     BUYER, GOODS, HOUR_MS, ICBC, POOR, SELLER, WINDOW_MS, World, cea, date, fail, object, open_day,
     resolve, retry, settle, submit, today, trade,
@@ -52,6 +53,7 @@ fn usable_until(day: &str) -> Command {
 
 #[test]
 fn every_command_and_parameter_of_the_ninth_version_is_refused_before_it() {
+    let _rules = pin_rules(1);
     let commands = [
         offsets::receive(offsets::item()),
         offsets::offset_for(SELLER, 2020, 1),
@@ -94,6 +96,7 @@ fn every_command_and_parameter_of_the_ninth_version_is_refused_before_it() {
 
 #[test]
 fn all_else_is_answered_and_recorded_alike() {
+    let _rules = pin_rules(1);
     let [old, new] = old_and_new(firms());
     let alike = |worlds: &mut [World; 2], actor: &str, command: &Command| {
         let [one, other] = worlds.each_mut().map(|it| it.apply_as(actor, command.clone()).outcome);
@@ -136,6 +139,7 @@ fn all_else_is_answered_and_recorded_alike() {
 
 #[test]
 fn a_day_opens_with_its_earliest_trade_unless_it_was_opened_before() {
+    let _rules = pin_rules(1);
     let trades = [listed(1, 5, 4_301), listed(2, 3, 4_302)];
     let [old, new] = old_and_new(World::market()).map(|it| it.after([open_day(today())]));
     let [_, opened_before] = old_and_new(World::open());
@@ -148,6 +152,7 @@ fn a_day_opens_with_its_earliest_trade_unless_it_was_opened_before() {
 
 #[test]
 fn a_held_trade_is_tried_again_or_covered_after_the_time_for_top_ups() {
+    let _rules = pin_rules(1);
     let held = World::with_trades(&[purchase(1)], DayState::Delivered).later(WINDOW_MS + 1);
     let [mut old, new] = old_and_new(held.clone().after([deposit(POOR, 430_600)]));
     assert_eq!(old.refused(retry(&[1])).reason, Reason::TopupDeadline);
@@ -170,6 +175,7 @@ fn a_held_trade_is_tried_again_or_covered_after_the_time_for_top_ups() {
 
 #[test]
 fn what_is_to_be_delivered_stays_and_2019_is_not_registered() {
+    let _rules = pin_rules(1);
     let waiting = World::with_trades(&[trade(1)], DayState::Open);
     binds_now(waiting, OFFICER, committed::take_out(GOODS.0), Reason::OwedForTrades);
     let (instrument, reference_price) = (code("CEA-2019"), Price(1));
@@ -179,6 +185,7 @@ fn what_is_to_be_delivered_stays_and_2019_is_not_registered() {
 
 #[test]
 fn only_emitters_that_kept_their_deadlines_carry_over_by_order() {
+    let _rules = pin_rules(1);
     let order = |account| carry(account, "CEA-2020", "CEA-2025", 10);
     binds_now(sold(), OFFICER, order(OWN), Reason::AccountKind);
     let late = sold().on("2026-01-10").after([record(SELLER, 2024, 1)]);
@@ -187,6 +194,7 @@ fn only_emitters_that_kept_their_deadlines_carry_over_by_order() {
 
 #[test]
 fn an_account_objects_three_times_until_the_next_day_opens() {
+    let _rules = pin_rules(1);
     let [mut old, new] = old_and_new(World::with_trades(&[trade(1)], DayState::Final));
     assert_eq!(old.refused(object(SELLER)).reason, Reason::ObjectionLate);
     let mut it = Checked::new(new).on("2021-12-17").after([object(SELLER)]);
@@ -203,6 +211,7 @@ fn an_account_objects_three_times_until_the_next_day_opens() {
 
 #[test]
 fn no_repo_returns_after_its_vintages_last_day() {
+    let _rules = pin_rules(1);
     let offer = repo::propose_for(repo::terms(), HOUR_MS);
     let expiring = World::market().after([offer.clone(), usable_until("2021-12-17")]);
     binds_now(expiring.clone(), OFFICER, offer.clone(), Reason::VintageExpiring);
@@ -212,6 +221,7 @@ fn no_repo_returns_after_its_vintages_last_day() {
 
 #[test]
 fn a_margin_call_leads_to_a_default_only_at_a_close_that_is_confirmed() {
+    let _rules = pin_rules(1);
     let uncured = called().later(4 * DAY_MS);
     let new = binds_now(uncured.clone(), PLEDGEE, default(4), Reason::CurePeriodOpen);
     done(&mut new.until(DayState::Confirmed), PLEDGEE, default(4));
@@ -225,6 +235,7 @@ fn a_margin_call_leads_to_a_default_only_at_a_close_that_is_confirmed() {
 
 #[test]
 fn no_pledge_is_recognised_at_a_disputed_close_or_too_late_for_its_vintage() {
+    let _rules = pin_rules(1);
     let mut proposed = settled();
     let offer = PledgeOffer { time_to_live_ms: 3 * DAY_MS, ..offer() };
     done(&mut proposed, PLEDGOR, offered(offer));
@@ -241,6 +252,7 @@ fn no_pledge_is_recognised_at_a_disputed_close_or_too_late_for_its_vintage() {
 
 #[test]
 fn a_call_that_a_disputed_close_ended_stays_ended_and_a_new_one_gives_its_time_anew() {
+    let _rules = pin_rules(1);
     let pledge = |world: &World| world.ledger.pledge(PledgeId(1)).unwrap().into_owned();
     let [_, new] = old_and_new(called().until(DayState::Final));
     let world = new.day("2021-12-20", &[trade(1)], DayState::Disputed);
@@ -257,6 +269,7 @@ fn a_call_that_a_disputed_close_ended_stays_ended_and_a_new_one_gives_its_time_a
 
 #[test]
 fn a_log_over_the_ninth_activation_gives_one_state_wherever_a_node_begins() {
+    let _rules = pin_rules(1);
     let mut world = under_new_rules(compliance::world()).after([open_day(today())]);
     let proposal = super::proposed(&mut world, &activation(RULES_V9));
     let commands = [

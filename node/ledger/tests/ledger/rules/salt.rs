@@ -5,6 +5,7 @@ use registry_ledger::{Command, Entry, Ledger, ProposalId, Quantity};
 
 use super::{CHECKER, MAKER, activate, activation, from_every_position};
 use crate::control::{approval, propose};
+use crate::versions::pin_rules;
 use crate::world::{SELLER, World, issue};
 
 /// The fourth version, and entries that go on into the fifth.
@@ -39,6 +40,7 @@ fn events(mut ledger: Ledger) -> Vec<Event> {
 
 #[test]
 fn events_have_a_salt_from_the_one_on_that_puts_the_fifth_version_in_force() {
+    let _rules = pin_rules(1);
     let (ledger, entries) = over_the_activation();
     let (live, refused) = from_every_position(&ledger, &entries);
     assert_eq!((live.rules_version(), refused), (5, vec![None; 4]));
@@ -53,6 +55,7 @@ fn events_have_a_salt_from_the_one_on_that_puts_the_fifth_version_in_force() {
 
 #[test]
 fn only_the_salt_tells_two_logs_apart_that_say_the_same() {
+    let _rules = pin_rules(1);
     let (ledger, entries) = over_the_activation();
     let (one, _) = from_every_position(&ledger, &entries);
     let mut other = entries;

@@ -20,6 +20,7 @@ use crate::control::{approval, propose};
 use crate::holder::restarted;
 use crate::rejections::Row;
 use crate::rules_v9::{Plays as _, freeze};
+use crate::versions::built_under;
 use crate::world::{World, date};
 
 fn begin(header: FileHeader) -> Command {
@@ -43,7 +44,9 @@ fn uploading(part: u32, rows: &[FirmRow]) -> (World, Command) {
 }
 
 pub(crate) const ROWS: &[Row] = &[
-    (Reason::RulesVersion, "rules_version", || (compliance::world(), upload(1, 1, &[]))),
+    (Reason::RulesVersion, "rules_version", || {
+        (built_under(14, compliance::world), upload(1, 1, &[]))
+    }),
     (Reason::UnknownFile, "file_id", || {
         let (world, file) = begun();
         (world, Command::File(FileCommand::Discard { province: shanghai(), file }))

@@ -11,9 +11,11 @@ use super::{FIRM, deduction, event_of, row, set_factor};
 use crate::compliance::{apply, approve, code, hubei, year};
 use crate::rules_v9::Plays as _;
 use crate::rules_v9_golden::has_record;
+use crate::versions::pin_rules;
 
 #[test]
 fn a_year_of_files_has_the_same_bytes_in_every_release() {
+    let _rules = pin_rules(1);
     let mut world = cement_works()
         .after([set_factor("balance/cement", 2025, "0.8"), intensity_consent(Some("2026-12-31"))]);
     world.apply_row(Deductions, 2025, deduction(1, 700));
