@@ -10,7 +10,8 @@ const ANY: &str = "<any>";
 const FIRST: &str = "<first>";
 
 /// Keys whose values depend on timing, on the leader or on chance.
-const VARYING_KEYS: [&str; 18] = [
+const VARYING_KEYS: [&str; 19] = [
+    "beijing_time",
     "canonical",
     "checkpoint",
     "digest",
@@ -34,15 +35,29 @@ const VARYING_SUFFIXES: [&str; 2] = ["_ms", "log_index"];
 /// Durations that the caller has chosen. They do not vary, although their keys end with `_ms`.
 const CHOSEN_DURATIONS: [&str; 2] = ["cure_period_ms", "grace_ms"];
 /// Keys of sentences for people, which may be reworded. `moved` only describes `postings`.
-const SENTENCE_KEYS: [&str; 15] = [
-    "alarms", "does", "effects", "finding", "found", "hint", "meaning", "message", "moved",
-    "notice", "remedy", "to_audit", "verdict", "warning", "where",
+const SENTENCE_KEYS: [&str; 19] = [
+    "alarms",
+    "description",
+    "does",
+    "effects",
+    "explanation",
+    "finding",
+    "found",
+    "hint",
+    "kind_title",
+    "meaning",
+    "message",
+    "moved",
+    "notes",
+    "notice",
+    "remedy",
+    "to_audit",
+    "verdict",
+    "warning",
+    "where",
 ];
 /// Keys that vary even when the data is stored: they describe the command's own run.
-const RUN_KEYS: [&str; 2] = ["restored_state_digest", "took_ms"];
-
-/// Keys whose value is the number of an event.
-const EVENT_NUMBER_KEYS: [&str; 4] = ["event", "event_count", "restriction_id", "through_event"];
+const RUN_KEYS: [&str; 3] = ["generated_at_ms", "restored_state_digest", "took_ms"];
 
 /// How much of a command's output is recorded.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -102,56 +117,6 @@ fn type_name(value: &Value) -> &'static str {
         Value::String(_) => "<string>",
         Value::Array(_) => "<array>",
         Value::Object(_) => "<object>",
-    }
-}
-
-/// Adapts a pattern to a new cluster that activated `count` more versions of the rules than the
-/// recorded cluster. Each activation is one proposal and three events directly after the genesis,
-/// so every later proposal and event has a higher number.
-pub(crate) fn after_more_activations(command: &str, pattern: &Outcome, count: u64) -> Outcome {
-    let mut pattern = pattern.clone();
-    for output in pattern.output.iter_mut().filter(|_| count > 0) {
-        renumber(output, count);
-        // The content of a lifting names its restriction by the number of an event.
-        let is_lifting =
-            command.contains("account lift") || output["command"] == "restriction lifting";
-        if let Some(hash) = output.get_mut("content_sha256").filter(|_| is_lifting) {
-            *hash = json!("<string>");
-        }
-    }
-    pattern
-}
-
-fn renumber(value: &mut Value, count: u64) {
-    match value {
-        Value::Array(items) => items.iter_mut().for_each(|item| renumber(item, count)),
-        Value::String(command) => {
-            let number = command.split(' ').skip_while(|word| *word != "--proposal").nth(1);
-            if let Some(Ok(number)) = number.map(str::parse::<u64>) {
-                let [old, new] = [number, number + count].map(|it| format!("--proposal {it}"));
-                *command = command.replace(&old, &new);
-            }
-        }
-        Value::Object(fields) => {
-            let more_events = match fields.get("kind").and_then(Value::as_str) {
-                None => 3 * count,
-                Some("proposed" | "cluster_changed" | "approved") => count,
-                Some(_) => 0,
-            };
-            for (key, value) in fields {
-                let more = match key.as_str() {
-                    "events" => more_events,
-                    "proposal_id" => count,
-                    key if EVENT_NUMBER_KEYS.contains(&key) => 3 * count,
-                    _ => 0,
-                };
-                match value.as_u64() {
-                    Some(number @ 1..) => *value = json!(number + more),
-                    _ => renumber(value, count),
-                }
-            }
-        }
-        _ => {}
     }
 }
 
@@ -233,19 +198,4 @@ fn a_pattern_of_keys_notices_only_a_removed_key() {
     let recorded = outcome(0, json!({"nodes": [{"name": "a", "lag": 1}, {"name": "b", "lag": 0}]}));
     let today = outcome(0, json!({"nodes": [{"name": "c"}]}));
     assert_eq!(changes(&pattern_of(&recorded, Detail::Keys), &today), ["out/nodes/0/lag: removed"]);
-}
-
-#[test]
-fn more_activations_change_only_event_numbers_and_their_counts() {
-    let audit = |events: u64, activations: u64| {
-        let kinds = json!([
-            {"kind": "cluster_changed", "events": activations},
-            {"kind": "deposited", "events": 4},
-        ]);
-        outcome(0, json!({"events": events, "kinds": kinds, "last": {"event": events}, "days": 5}))
-    };
-    assert_eq!(
-        changes(&after_more_activations("audit", &audit(15, 10), 2), &audit(21, 12)),
-        [""; 0]
-    );
 }

@@ -1,10 +1,12 @@
 //! Packs the data that a release's nodes have stored, and gives it to today's nodes.
 
 use std::fs;
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::ensure;
 use registry_chaos_tests::cluster::Cluster;
+use tempfile::TempDir;
 use tokio::process::Command;
 
 use crate::transcript::released_path;
@@ -25,7 +27,7 @@ pub(crate) async fn pack(
     fs::copy(directory.join("pki/peer-ca.pem"), directory.join("stored-peer-ca.pem"))?;
     // RocksDB's text logs name this machine, and no program reads them.
     let options = ["--exclude=LOG*", "--owner=0", "--group=0", "data", "stored-peer-ca.pem"];
-    run_tar(cluster, "-czf", archive, &[&options, files].concat()).await?;
+    run_tar(directory, "-czf", archive, &[&options, files].concat()).await?;
     start_again(cluster).await
 }
 
@@ -33,18 +35,25 @@ pub(crate) async fn pack(
 pub(crate) async fn unpack(cluster: &mut Cluster, archive: &str) -> anyhow::Result<()> {
     cluster.stop_all().await?;
     fs::remove_dir_all(cluster.plan().work_dir().join("data"))?;
-    run_tar(cluster, "-xzf", archive, &[]).await?;
+    run_tar(cluster.plan().work_dir(), "-xzf", archive, &[]).await?;
     start_again(cluster).await
 }
 
+/// Extracts the data that a release stored into a temporary folder.
+pub(crate) async fn extract(archive: &str) -> anyhow::Result<TempDir> {
+    let folder = TempDir::new()?;
+    run_tar(folder.path(), "-xzf", archive, &[]).await?;
+    Ok(folder)
+}
+
 async fn run_tar(
-    cluster: &Cluster,
+    directory: &Path,
     action: &str,
     archive: &str,
     more: &[&str],
 ) -> anyhow::Result<()> {
     let mut tar = Command::new("tar");
-    tar.current_dir(cluster.plan().work_dir());
+    tar.current_dir(directory);
     let status = tar.arg(action).arg(released_path(archive)).args(more).status().await?;
     ensure!(status.success(), "tar ended with {status}");
     Ok(())

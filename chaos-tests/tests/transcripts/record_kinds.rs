@@ -1,0 +1,76 @@
+//! Checks that the stored data of bbe6f6ea has every kind of record that the release added.
+
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use registry_chaos_tests::cluster::{Cluster, Layout};
+use registry_chaos_tests::scratch;
+use rocksdb::{DB, IteratorMode, MergeOperands, Options};
+use serde_json::Value;
+
+use crate::stored_data::extract;
+
+const BASIC_DATA: &str = "bbe6f6ea/basic/stored/data.tar.gz";
+const STRICT_DATA: &str = "bbe6f6ea/strict/stored/data.tar.gz";
+/// The kinds that versions 12 to 15 of the rules added, according to `docs/formats.md`.
+const ADDED_KINDS: RangeInclusive<u8> = 56..=93;
+/// The kind that exists only between the approval of a compliance file and its last part.
+const APPLYING_FILE: u8 = 83;
+
+/// Reads the kinds from the keys in RocksDB, without the node's code.
+fn stored_kinds(database: &Path) -> anyhow::Result<BTreeSet<u8>> {
+    // RocksDB needs a merge operator to read pages of records. Their values do not matter here.
+    let discard = |_: &[u8], _: Option<&[u8]>, _: &MergeOperands| Some(Vec::new());
+    let mut options = Options::default();
+    options.set_merge_operator_associative("registry.page", discard);
+    let database = DB::open_for_read_only(&options, database, false)?;
+    let mut kinds = BTreeSet::new();
+    for record in database.iterator(IteratorMode::Start) {
+        if let [b'r', kind, ..] = *record?.0 {
+            kinds.insert(kind);
+        }
+    }
+    Ok(kinds)
+}
+
+#[tokio::test]
+async fn data_and_backups_of_bbe6f6ea_have_every_lasting_kind_of_rules_12_to_15()
+-> anyhow::Result<()> {
+    let (basic, strict) = (extract(BASIC_DATA).await?, extract(STRICT_DATA).await?);
+    for database in ["data/sh-1/ledger", "last-backup"] {
+        let mut kinds = stored_kinds(&basic.path().join(database))?;
+        kinds.extend(stored_kinds(&strict.path().join(database))?);
+        let missing: Vec<u8> = ADDED_KINDS.filter(|kind| !kinds.contains(kind)).collect();
+        assert_eq!(missing, [APPLYING_FILE], "{database}");
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_file_that_bbe6f6ea_was_still_applying_is_completed() -> anyhow::Result<()> {
+    let stored = extract(BASIC_DATA).await?;
+    let data = stored.path().join("applying-data");
+    assert!(stored_kinds(&data.join("ledger"))?.contains(&APPLYING_FILE));
+
+    let plan =
+        scratch::plan("released-file", Layout::SingleNode, |_| {})?.of_cluster("restored")?;
+    scratch::copy(&data, &plan.work_dir().join("data/sh-1"))?;
+    let cluster = Cluster::start_bootstrapped(plan, Duration::ZERO).await?;
+    let list = run(&cluster, "year list --province 42").await?;
+    let last =
+        list["compliance_files"].as_array().and_then(|files| files.last()).context("no file")?;
+    let show = format!("year show --province 42 --file {} --wait 2min", last["file_id"]);
+    let file = run(&cluster, &show).await?;
+    assert_eq!(file["step"], "CERTIFICATES", "{file}");
+    assert_eq!(file["state"], "APPLIED", "{file}");
+    assert_eq!(file["refused_count"], 0, "{file}");
+    run(&cluster, "audit").await.map(drop)
+}
+
+async fn run(cluster: &Cluster, command: &str) -> anyhow::Result<Value> {
+    let arguments = command.split(' ').chain(["--output", "json"]);
+    Ok(serde_json::from_str(&cluster.registryctl("registry-officer-1", arguments).await?)?)
+}
