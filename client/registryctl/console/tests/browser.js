@@ -2,23 +2,27 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { chromium } from 'playwright-core';
-import { OUT, PATIENCE_MS, WORK, env, program, until } from './cluster.js';
+import { OUT, PATIENCE_MS, ROOT, WORK, env, program, until } from './cluster.js';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 export const PHONE = { width: 390, height: 844 };
 export const DESK = { width: 1280, height: 800 };
 export const WALL = { width: 3840, height: 2160 };
 export const MOMENT = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/;
+export const RUNS_ALL_TESTS = process.env.ALL_BROWSER_TESTS === '1';
 
 let browser;
 
 export async function launch() {
-  const executablePath = process.env.CHROMIUM ?? execFileSync('sh', ['-c', 'command -v chromium || command -v chromium-browser']).toString().trim();
+  // The headless shell is Chromium without its user interface, and opens a window in a third of the time.
+  const names = [...(RUNS_ALL_TESTS ? [] : ['chromium-headless-shell']), 'chromium', 'chromium-browser'];
+  const search = names.map((name) => `command -v ${name}`).join(' || ');
+  const executablePath = process.env.CHROMIUM ?? execFileSync('sh', ['-c', search]).toString().trim();
   browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic', '--no-proxy-server'] });
 }
 
@@ -87,7 +91,13 @@ export const isRead = (page) => page.waitForFunction(() => {
   return document.querySelector('main section') && !/Reading…|Verifying…|正在读取|正在核验/.test(text) && !document.querySelector('[data-drawn="false"]');
 });
 
-export const picture = (page, name, fullPage = true) => page.screenshot({ path: join(OUT, 'pictures', `${name}.png`), fullPage });
+/** Saves a screenshot if PICTURES=1. Screenshots are slow, and no test reads them. */
+export async function picture(page, name, fullPage = true) {
+  if (process.env.PICTURES !== '1') return;
+  const folder = join(ROOT, 'target/console/pictures');
+  mkdirSync(folder, { recursive: true });
+  await page.screenshot({ path: join(folder, `${name}.png`), fullPage });
+}
 
 export async function axe(page) {
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(AXE);
@@ -95,9 +105,13 @@ export async function axe(page) {
   return violations.map((of) => `${of.id}: ${of.nodes.slice(0, 3).map((node) => `${node.target} ${node.any[0]?.message ?? ''}`).join('; ')}`);
 }
 
-export const overflows = (page) => page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
+/** Returns whether the page is wider than its window. A chart adapts to a new width only in the next frame. */
+export const overflows = (page) => page.evaluate(async () => {
+  for (let frame = 0; frame < 2; frame += 1) await new Promise(requestAnimationFrame);
+  return document.documentElement.scrollWidth > innerWidth;
+});
 
-/** Takes its pictures, in which it must fit a phone and a desk, and axe find nothing. */
+/** Asserts that the page fits a phone and a desktop, and that axe finds no problem. */
 export async function fits(page, name, fullPage = true) {
   await isRead(page);
   for (const viewport of [PHONE, DESK]) {

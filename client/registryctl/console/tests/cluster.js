@@ -1,13 +1,14 @@
-// Six real nodes in two cities, as `demo --keep` leaves them, and the command line.
+// Real nodes, as `demo --keep` leaves them, and the command line.
 import { execFile, spawn } from 'node:child_process';
 import { mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 export const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
-export const OUT = join(ROOT, 'target/console');
+/** Each test file has its own folder, so that the files can run concurrently. */
+export const OUT = join(ROOT, 'target/console', basename(process.argv[1], '.test.js'));
 export const WORK = join(OUT, 'cluster');
 export const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 60_000);
 
@@ -23,20 +24,17 @@ export const run = (name, args) => promisify(execFile)(name, args, { env, cwd: W
 /** What `first-hour.env` says: a free day, a price, a seller, a buyer, their banks. */
 export const market = {};
 
-export const removePictures = () => rmSync(join(OUT, 'pictures'), { recursive: true, force: true });
-
-export async function start(historyDays) {
+/** Replaces the running nodes, if there are any, with a new demo under the newest rules. */
+async function start(flags) {
   mkdirSync(WORK, { recursive: true });
   await stop();
   for (const old of ['contexts.toml', 'state', 'drills']) rmSync(join(OUT, old), { recursive: true, force: true });
-  await run(program('demo'), ['--keep', '--free-ports', '--firms', '400', '--history-days', String(historyDays), '--work-dir', WORK]);
-  readMarket();
-}
-
-export function readMarket() {
+  await run(program('demo'), ['--keep', '--free-ports', '--skip', 'years', '--work-dir', WORK, ...flags]);
   for (const [, name, value] of readFileSync(join(WORK, 'first-hour.env'), 'utf8').matchAll(/\b([A-Z_]+)=([\d.-]+)/g)) market[name] = value;
 }
 
+export const startSixNodes = (historyDays) => start(['--firms', '400', '--history-days', String(historyDays)]);
+export const startOneNode = (...flags) => start(['--single-node', '--firms', '400', '--history-days', '0', ...flags]);
 export const stop = () => run(program('demo'), ['stop', '--work-dir', WORK]);
 
 /** A command of words without blanks, and then further arguments as they are. */

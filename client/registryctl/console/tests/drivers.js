@@ -11,7 +11,7 @@ import { launch } from 'puppeteer-core';
  * @property {(url: string) => Promise<unknown>} open loads a new document, and waits until it has loaded
  * @property {<A, R>(script: (argument: A) => R, argument?: A) => Promise<Awaited<R>>} evaluate runs a function in the
  *   page, and awaits its result. The argument and the result must be JSON values.
- * @property {(file: string) => Promise<unknown>} screenshot saves the visible part of the page as a PNG file
+ * @property {(options: { path: string }) => Promise<unknown>} screenshot saves the visible part of the page as a PNG file
  * @property {string[]} errors the uncaught exceptions and console errors so far
  * @property {() => Promise<unknown>} close
  */
@@ -52,7 +52,7 @@ export async function chromium102() {
     open: (url) => send({ open: 'about:blank' }).then(() => send({ open: url })),
     evaluate: (script, argument) => send({ evaluate: call(script, argument) }),
     // Qt copies the last frame that it has received, which is a few frames older than the document.
-    screenshot: (file) => send({ evaluate: call(awaitFrames, 6) }).then(() => send({ screenshot: file })),
+    screenshot: ({ path }) => send({ evaluate: call(awaitFrames, 6) }).then(() => send({ screenshot: path })),
     errors,
     close: () => (child.kill(), closed),
   };
@@ -72,7 +72,7 @@ export async function firefox() {
   return {
     open: (url) => page.goto('about:blank').then(() => page.goto(url)),
     evaluate: (script, argument) => /** @type {Promise<any>} */ (page.evaluate(call(script, argument))),
-    screenshot: (file) => page.screenshot({ path: file }),
+    screenshot: ({ path }) => page.screenshot({ path }),
     errors,
     close: () => browser.close(),
   };

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { look } from './browser.js';
-import { byTwo, officer } from './cluster.js';
 
 /** @import { TestContext } from 'node:test' */
 /** @import { Page } from 'playwright-core' */
@@ -15,14 +14,6 @@ export function scratchFolder(t) {
   const folder = mkdtempSync(join(tmpdir(), 'verifier-'));
   t.after(() => rmSync(folder, { recursive: true }));
   return folder;
-}
-
-/** Puts a policy in force, unless an earlier test has done so. @param {TestContext} t */
-export async function ensurePolicy(t) {
-  if ((await officer('journal policy show')).policies.length > 0) return;
-  const file = join(scratchFolder(t), 'policy.txt');
-  await officer('journal policy draft --origin ets.example/registry --out', file);
-  await byTwo('journal policy set', file);
 }
 
 /**

@@ -1,14 +1,12 @@
 // @ts-check
 // The console and the offline verifier in Chromium 102, the core of a common domestic browser, and in Firefox.
 import assert from 'node:assert/strict';
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { ESLint } from 'eslint';
 import { recorded } from '../verifier/tests/vectors.js';
-import { serve } from './browser.js';
-import { OUT, market, officer, until } from './cluster.js';
+import { RUNS_ALL_TESTS, picture, serve } from './browser.js';
+import { market, officer, until } from './cluster.js';
 import { newCode } from './market.js';
 import { chromium102, firefox } from './drivers.js';
 import { dropInPage } from './offline.js';
@@ -18,23 +16,19 @@ import { pageFor } from './verifier.js';
 /** @import { Driver } from './drivers.js' */
 
 /** @type {{ name: string, start: () => Promise<Driver>, agent: RegExp }[]} */
-export const BROWSERS = [
+const BROWSERS = [
   { name: 'chromium-102', start: chromium102, agent: /Chrome\/102\./ },
   { name: 'firefox', start: firefox, agent: /Firefox\// },
 ];
 
-/**
- * Starts a browser for one test, which should assert that `errors` is empty. Call it before `serve`, so that the browser
- * ends before the console does.
- * @param {TestContext} t @param {(typeof BROWSERS)[number]} browser
- */
-export async function drive(t, { start, agent }) {
-  const driver = await start();
-  t.after(() => driver.close());
-  await driver.open('about:blank');
-  assert.match(await driver.evaluate(() => navigator.userAgent), agent);
-  mkdirSync(join(OUT, 'pictures'), { recursive: true });
-  return driver;
+/** The pages of the menu that every run opens. They cover the chart, the inbox, a long table and the nodes' diagram. */
+const MAIN_PAGES = ['#/prices', '#/inbox', '#/events', '#/cluster'];
+
+/** Returns a policy's vectors: by default, the first for each kind of certificate and each cause of refusal. @param {string} policy */
+function vectorsOf(policy) {
+  const vectors = recorded.vectors.filter((vector) => vector.policy === policy);
+  const outcomes = vectors.map(({ cause, en }) => cause ?? en?.title);
+  return vectors.filter((_, index) => RUNS_ALL_TESTS || outcomes.indexOf(outcomes[index]) === index);
 }
 
 /** Waits until a page of the console has read its data, and shows no error. @param {Driver} driver @param {string} name */
@@ -56,6 +50,89 @@ function hasCandles() {
   return Boolean(pixels?.some((red, at) => at % 4 === 0 && red > 150 && pixels[at + 1] < 100));
 }
 
+/** @param {TestContext} t @param {Driver} driver @param {string} browserName */
+async function showsPages(t, driver, browserName) {
+  await driver.open((await serve(t, 'registry-officer-1')).link);
+  const menu = await until('the menu', async () => {
+    const links = await driver.evaluate(() => [...document.querySelectorAll('header nav a')].map((link) => link.getAttribute('href')));
+    return links.length > 0 && links;
+  });
+  assert.equal(await driver.evaluate(() => document.documentElement.lang), 'zh-CN');
+  assert.ok(menu.includes('#/prices'), String(menu));
+  const { PLEDGE, SELLER } = /** @type {Record<string, string>} */ (market);
+  for (const link of [...(RUNS_ALL_TESTS ? menu : MAIN_PAGES), `#/pledges?pledge=${PLEDGE}`, `#/account?account=${SELLER}`, '#/settlement?date=2021-12-16&trade=7']) {
+    const name = link.slice(2).split('?')[0];
+    await driver.evaluate((to) => void (location.hash = to), link);
+    await showsData(driver, name);
+    if (name === 'prices') await until('the candles', () => driver.evaluate(hasCandles));
+    await picture(driver, `${browserName}-${name}`);
+    // Only the price board fills the window.
+    assert.equal(await driver.evaluate(() => getComputedStyle(document.body).display), name === 'prices' ? 'flex' : 'block', name);
+  }
+  assert.deepEqual(driver.errors, []);
+}
+
+/** @param {TestContext} t @param {Driver} driver @param {string} browserName */
+async function submitsForm(t, driver, browserName) {
+  const uscc = newCode();
+  await driver.open((await serve(t, 'registry-officer-1')).link);
+  /** @param {string} selector */
+  const press = (selector) => until(selector, () => driver.evaluate((which) => {
+    const button = /** @type {HTMLElement | null} */ (document.querySelector(which));
+    button?.click();
+    return Boolean(button);
+  }, selector));
+  await press('header nav a[href="#/forms"]');
+  await press('a[href="#/forms?do=account+open"]');
+  await press('input[name="uscc"]');
+  await driver.evaluate((entered) => Object.entries(entered).forEach(([name, value]) => {
+    Object.assign(document.getElementsByName(name)[0], { value }).dispatchEvent(new Event(name === 'kind' ? 'change' : 'input'));
+  }), { uscc, name: browserName, kind: 'institution' });
+  await picture(driver, `${browserName}-form`);
+  await press('form button.main');
+  await press('.entry > .actions button.main:enabled');
+  await press('.verdict[data-state="done"]');
+  assert.equal((await officer(`account find ${uscc}`)).accounts[0].name, browserName);
+  assert.deepEqual(driver.errors, []);
+}
+
+/** @param {TestContext} t @param {Driver} driver @param {string} browserName */
+async function givesVerdicts(t, driver, browserName) {
+  for (const policy of recorded.policies) {
+    await driver.open(pathToFileURL(await pageFor(t, policy.name)).href);
+    for (const { name, file, cause } of vectorsOf(policy.name)) {
+      assert.equal(await driver.evaluate(dropInPage, [{ name, base64: file }]), cause ?? 'yes', name);
+      if (name === 'pledge') await picture(driver, `${browserName}-verifier`);
+    }
+  }
+  assert.deepEqual(driver.errors, []);
+}
+
+/** Runs the tests in one process of a browser, because a start takes seconds. @param {(typeof BROWSERS)[number]} browser */
+function testsIn({ name, start, agent }) {
+  /** @type {Driver} */
+  let driver;
+  before(async () => {
+    driver = await start();
+    await driver.open('about:blank');
+    assert.match(await driver.evaluate(() => navigator.userAgent), agent);
+  });
+  after(() => driver?.close());
+  /** @param {typeof showsPages} test @returns {(t: TestContext) => Promise<void>} */
+  const inBrowser = (test) => (t) => {
+    driver.errors.length = 0;
+    // A page that outlived its console would report errors during the next test.
+    return test(t, driver, name).finally(() => driver.open('about:blank'));
+  };
+  it(`shows the pages of an officer in ${name}`, inBrowser(showsPages));
+  it(`submits a form in ${name}`, inBrowser(submitsForm));
+  it(`gives the verdicts of the offline verifier in ${name}`, inBrowser(givesVerdicts));
+  it(`notices script errors in ${name}`, inBrowser(async () => {
+    await driver.open('data:text/html,<script>Promise.reject(new Error("rejected")); throw new Error("thrown")</script>');
+    await until('both errors', () => ['thrown', 'rejected'].every((word) => driver.errors.some((error) => error.endsWith(word))));
+  }));
+}
+
 export function otherBrowsers() {
   it('has a linter that refuses features which Chromium 102 lacks', async () => {
     const linter = new ESLint({ cwd: fileURLToPath(new URL('..', import.meta.url)) });
@@ -71,69 +148,5 @@ export function otherBrowsers() {
     }
   });
 
-  for (const browser of BROWSERS) {
-    it(`shows every page of an officer in ${browser.name}`, async (t) => {
-      const driver = await drive(t, browser);
-      await driver.open((await serve(t, 'registry-officer-1')).link);
-      const menu = await until('the menu', async () => {
-        const links = await driver.evaluate(() => [...document.querySelectorAll('header nav a')].map((link) => link.getAttribute('href')));
-        return links.length > 0 && links;
-      });
-      assert.equal(await driver.evaluate(() => document.documentElement.lang), 'zh-CN');
-      assert.ok(menu.includes('#/prices'), String(menu));
-      const { PLEDGE, SELLER } = /** @type {Record<string, string>} */ (market);
-      for (const link of [...menu, `#/pledges?pledge=${PLEDGE}`, `#/account?account=${SELLER}`, '#/settlement?date=2021-12-16&trade=7']) {
-        const name = link.slice(2).split('?')[0];
-        await driver.evaluate((to) => void (location.hash = to), link);
-        await showsData(driver, name);
-        if (name === 'prices') await until('the candles', () => driver.evaluate(hasCandles));
-        await driver.screenshot(join(OUT, 'pictures', `${browser.name}-${name}.png`));
-        // Only the price board fills the window.
-        assert.equal(await driver.evaluate(() => getComputedStyle(document.body).display), name === 'prices' ? 'flex' : 'block', name);
-      }
-      assert.deepEqual(driver.errors, []);
-    });
-
-    it(`submits a form in ${browser.name}`, async (t) => {
-      const driver = await drive(t, browser);
-      const uscc = newCode();
-      await driver.open((await serve(t, 'registry-officer-1')).link);
-      /** @param {string} selector */
-      const press = (selector) => until(selector, () => driver.evaluate((which) => {
-        const button = /** @type {HTMLElement | null} */ (document.querySelector(which));
-        button?.click();
-        return Boolean(button);
-      }, selector));
-      await press('header nav a[href="#/forms"]');
-      await press('a[href="#/forms?do=account+open"]');
-      await press('input[name="uscc"]');
-      await driver.evaluate((entered) => Object.entries(entered).forEach(([name, value]) => {
-        Object.assign(document.getElementsByName(name)[0], { value }).dispatchEvent(new Event(name === 'kind' ? 'change' : 'input'));
-      }), { uscc, name: browser.name, kind: 'institution' });
-      await driver.screenshot(join(OUT, 'pictures', `${browser.name}-form.png`));
-      await press('form button.main');
-      await press('.entry > .actions button.main:enabled');
-      await press('.verdict[data-state="done"]');
-      assert.equal((await officer(`account find ${uscc}`)).accounts[0].name, browser.name);
-      assert.deepEqual(driver.errors, []);
-    });
-
-    it(`gives the verdicts of the offline verifier in ${browser.name}`, async (t) => {
-      const driver = await drive(t, browser);
-      for (const policy of recorded.policies) {
-        await driver.open(pathToFileURL(await pageFor(t, policy.name)).href);
-        for (const { name, file, cause } of recorded.vectors.filter((vector) => vector.policy === policy.name)) {
-          assert.equal(await driver.evaluate(dropInPage, [{ name, base64: file }]), cause ?? 'yes', name);
-          if (name === 'pledge') await driver.screenshot(join(OUT, 'pictures', `${browser.name}-verifier.png`));
-        }
-      }
-      assert.deepEqual(driver.errors, []);
-    });
-
-    it(`notices script errors in ${browser.name}`, async (t) => {
-      const driver = await drive(t, browser);
-      await driver.open('data:text/html,<script>Promise.reject(new Error("rejected")); throw new Error("thrown")</script>');
-      await until('both errors', () => ['thrown', 'rejected'].every((word) => driver.errors.some((error) => error.endsWith(word))));
-    });
-  }
+  for (const browser of BROWSERS) describe(browser.name, () => testsIn(browser));
 }

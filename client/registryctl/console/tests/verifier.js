@@ -11,7 +11,7 @@ import { verify } from '../verifier/verify.js';
 import { DESK, PHONE, axe, overflows, picture, sees, serve } from './browser.js';
 import { ctl, issue, market, officer } from './cluster.js';
 import { MARKUP } from './market.js';
-import { dropInPage, ensurePolicy, openVerifier, scratchFolder, verifyOffline } from './offline.js';
+import { dropInPage, openVerifier, scratchFolder, verifyOffline } from './offline.js';
 import { wall } from './walls.js';
 
 /** @import { TestContext } from 'node:test' */
@@ -134,11 +134,13 @@ function usability() {
   });
 }
 
-function withRealNodes() {
-  before(() => issue('display', 'court'));
+/** These tests need a registry that has no policy. */
+export function verifier() {
+  sameAsCommandLine();
+  usability();
 
   it('is not written or offered before a policy is in force', async (t) => {
-    if ((await officer('journal policy show')).policies.length > 0) return t.skip('an earlier test has set a policy');
+    await issue('display', 'court');
     const file = join(scratchFolder(t), 'verifier.html');
     await assert.rejects(officer('journal policy page --out', file), /no policy .* is in force/);
     assert.ok(!existsSync(file));
@@ -146,9 +148,13 @@ function withRealNodes() {
     const reply = await page.request.get(`${(await serve(t, 'display-court', wall('public'))).origin}/v1/verifier.html`);
     assert.deepEqual([reply.status(), await reply.json()], [404, { error: { reason: 'NO_POLICY' } }]);
   });
+}
+
+/** These tests need nodes in both cities, and a policy in force. */
+export function realCertificates() {
+  before(() => issue('display', 'court'));
 
   it('verifies a real certificate and its printed page with the policy in force', async (t) => {
-    await ensurePolicy(t);
     const folder = scratchFolder(t);
     const [pageFile, policy, text, printed] = ['verifier.html', 'policy.txt', 'pledge.txt', 'pledge.html'].map((name) => join(folder, name));
     const written = await officer('journal policy page --out', pageFile);
@@ -178,7 +184,6 @@ function withRealNodes() {
   });
 
   it('is a download of the public wall, and of no other wall', async (t) => {
-    await ensurePolicy(t);
     const folder = scratchFolder(t);
     await officer('journal policy page --out', join(folder, 'verifier.html'));
     const page = await openVerifier(t, join(folder, 'verifier.html'));
@@ -187,10 +192,4 @@ function withRealNodes() {
     assert.equal(await reply.text(), readFileSync(join(folder, 'verifier.html'), 'utf8'));
     assert.equal((await page.request.get(`${(await serve(t, 'display-court', wall('prices'))).origin}/v1/verifier.html`)).status(), 404);
   });
-}
-
-export function verifier() {
-  sameAsCommandLine();
-  usability();
-  withRealNodes();
 }

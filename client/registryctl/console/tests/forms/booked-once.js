@@ -90,7 +90,7 @@ export function bookedOnce() {
   });
 
   it('when the registry\'s response is lost and the console is killed', async (t) => {
-    const relay = await relayTo(t, (await serving()).leader_address);
+    const relay = await relayTo(t, (await ctl('operator-1', 'cluster status')).leader_address);
     const page = await person(t, who(), { flags: ['--endpoints', relay.address], expected: LOST_CONNECTION });
     await reviewed(page, '24.00');
     await confirmButton(page).click({ trial: true });
@@ -107,8 +107,10 @@ export function bookedOnce() {
     await sees(page, 'tr', /申请出金.*已办理.*24\.00/s);
     assert.equal(await booked('24.00'), 1);
   });
+}
 
-  it('when the leader is killed during the submission', async (t) => {
+export function bookedOnceAfterElection() {
+  it('books a request once when the leader is killed during the submission', async (t) => {
     const page = await person(t, who(), { flags: ['--timeout', '2'] });
     await reviewed(page, '25.00');
     await confirmButton(page).click({ trial: true });
@@ -118,7 +120,11 @@ export function bookedOnce() {
     // While the other city is paused, the leader accepts and replicates the request, but cannot commit it.
     const paused = NODES.filter((node) => node.slice(0, 2) !== name.slice(0, 2));
     t.after(() => signal(paused, 'SIGCONT'));
-    signal(paused, 'SIGSTOP');
+    // The pause begins as late as possible, because a leader that has noticed the pause refuses the request.
+    await page.route('**/api/confirm*', (route) => {
+      signal(paused, 'SIGSTOP');
+      return route.continue();
+    }, { times: 1 });
     await confirmButton(page).click();
     await sees(page, '.fault', '最近一次尝试未取得结果');
     await kill([name]);

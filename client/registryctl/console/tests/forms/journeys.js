@@ -28,7 +28,7 @@ async function approve(page, item, name) {
   await confirm(page);
 }
 
-export function journeys() {
+export function journeyAcrossCities() {
   it('pledges allowances, and a court verifies the certificate offline', async (t) => {
     const [maker, checker, bank, first, second] = await Promise.all([
       representative(t, 'a'), representative(t, 'b'), person(t, 'bank-102', { flags: inWuhan() }),
@@ -101,7 +101,9 @@ export function journeys() {
     await sees(second, '.result', FIRM_NAME);
     await fits(second, 'journey-verified');
   });
+}
 
+export function journeys() {
   it('records emissions, surrenders with the keyboard alone, and the province approves', async (t) => {
     const [firm, province] = await Promise.all([representative(t, 'a'), person(t, `province-${PROVINCE}`)]);
     await submit(province, '登记经核查的排放量', { 账户: FIRM_NAME, 排放年度: 2021, 经核查的排放量: 2_000, 核查报告: file('核查 报告.pdf', 'report') });

@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs';
  * @property {string} policy the name of the policy under which the file is verified
  * @property {string} file in base64
  * @property {string} [cause] why the file is refused
- * @property {object} [zh] what is displayed for a genuine certificate in Chinese
- * @property {object} [en] what is displayed for a genuine certificate in English
+ * @property {{ title: string }} [zh] what is displayed for a genuine certificate in Chinese
+ * @property {{ title: string }} [en] what is displayed for a genuine certificate in English
  */
 
 /**

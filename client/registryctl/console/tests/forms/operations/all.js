@@ -1,9 +1,8 @@
 // Runs every form to its end, in Chinese and without a browser.
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
-import { after, before, it } from 'node:test';
+import { it } from 'node:test';
 import { serve } from '../../browser.js';
-import { WORK, byTwo, issue, market, officer, start, stop } from '../../cluster.js';
+import { issue, market } from '../../cluster.js';
 import { accounts, courtOrders, money, strictControls } from './accounts.js';
 import { carryOver, documents, surrenders } from './compliance.js';
 import { BANK, EXCHANGE, OFFICER, PROVINCE, completed, json, mustHaveChoices, skipped } from './driver.js';
@@ -13,15 +12,7 @@ import { intensity, undertakings } from './green-finance.js';
 import { settlement } from './settlement.js';
 import { complianceFiles } from './year.js';
 
-/** These tests have a cluster of their own, because they settle its only open day. */
 export function operations() {
-  before(async () => {
-    await start(0);
-    const policy = join(WORK, 'policy.txt');
-    await officer('journal policy draft --origin ets.example/registry --out', policy);
-    await byTwo('journal policy set', policy);
-  });
-  after(stop);
   it('manages accounts, proposals and parameters', accounts);
   it('books money', money);
   it('executes court orders', courtOrders);

@@ -1,11 +1,13 @@
-// `make test-console`. The tests share one cluster, and each leaves it serving.
+// The tests on six nodes in two cities. They share one cluster, and each test leaves it serving.
 import { after, before, describe } from 'node:test';
 import * as browser from './browser.js';
 import * as cluster from './cluster.js';
 import { drills } from './drills.js';
 import { emissions } from './emissions.js';
 import { exceptions } from './exceptions.js';
-import { forms } from './forms/all.js';
+import { bookedOnceAfterElection } from './forms/booked-once.js';
+import { journeyAcrossCities } from './forms/journeys.js';
+import { prepare } from './forms/market.js';
 import { guards } from './guards.js';
 import { live } from './live.js';
 import { furnish } from './market.js';
@@ -15,14 +17,12 @@ import { publicWall } from './public.js';
 import { setAside } from './set-aside.js';
 import { setup } from './setup.js';
 import { truth } from './truth.js';
-import { verifier } from './verifier.js';
+import { realCertificates } from './verifier.js';
 import { walls } from './walls.js';
 
-cluster.removePictures();
-
-describe('registryctl console', () => {
+describe('the console on six nodes', () => {
   before(async () => {
-    await cluster.start(Number(process.env.HISTORY_DAYS ?? 30));
+    await cluster.startSixNodes(Number(process.env.HISTORY_DAYS ?? 30));
     await Promise.all([furnish(), browser.launch()]);
   });
   after(async () => {
@@ -32,16 +32,20 @@ describe('registryctl console', () => {
   describe('guards', guards);
   describe('setup', setup);
   describe('pages', pages);
+  describe('other browsers', otherBrowsers);
+  describe('forms', () => {
+    before(prepare);
+    journeyAcrossCities();
+    bookedOnceAfterElection();
+  });
+  // From here on, an officer's lists have 20,000 trades and 10,000 pledges, and take seconds to load.
   describe('live', live);
   describe('exceptions', exceptions);
   describe('emissions', emissions);
   describe('walls', walls);
   describe('public wall', publicWall);
-  describe('offline verifier', verifier);
-  describe('other browsers', otherBrowsers);
+  describe('offline verifier', realCertificates);
   describe('set aside', setAside);
   describe('drills', drills);
   describe('truth', truth);
 });
-
-describe('forms', forms);
