@@ -60,7 +60,7 @@ test-rules: setup-quick ## Runs only the ledger's tests, for a quick result whil
 
 # Builds the node and registryctl of commit $(1), and runs the ignored transcript test $(2) with them.
 with_release = .ci/released "$(1)" registryctl >/dev/null && node=$$(.ci/released "$(1)") && \
-	RELEASED_PROGRAMS=$${node%/*} $(MAKE) --no-print-directory test ARGS="--test transcripts -- --ignored --exact $(2)"
+	RELEASED_PROGRAMS=$${node%/*} $(MAKE) --no-print-directory test ARGS="--test transcripts -- --ignored --exact releases::$(2)"
 
 transcript: setup ## Records the transcript of a release with that release's programs (BASE=<commit>)
 	@export TRANSCRIPT="$(BASE)" && $(call with_release,$(BASE),record)
@@ -80,9 +80,9 @@ test-hardware-keys: setup-quick ## Signs with keys in SoftHSM on real nodes, als
 test-offsite: setup-quick ## Tests encrypted backups of real nodes against SeaweedFS and the age tool
 	@.ci/with-object-store $(MAKE) --no-print-directory test ARGS="--workspace --test recovery --bin registryctl --run-ignored only offsite:: -- --skip ten_gigabytes"
 
-test-console: build ## Tests the console in Chromium and Firefox on six nodes, and writes screenshots to target/console/pictures
+test-console: build ## Tests the console in Chromium and Firefox on real nodes (ALL_BROWSER_TESTS=1 runs every test in every browser)
 	@.ci/setup-console --all-browsers
-	@cd $(CONSOLE) && REGISTRY_PROGRAMS=$(BIN) node --test --test-reporter=spec $(ARGS) tests/all.js
+	@cd $(CONSOLE) && REGISTRY_PROGRAMS=$(BIN) node --test --test-reporter=spec --test-concurrency=1 $(ARGS) tests/*.test.js
 
 console-vendor: ## Rebuilds the console's libraries and the offline verifier's script
 	@.ci/setup-console

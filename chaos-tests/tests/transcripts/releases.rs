@@ -57,13 +57,7 @@ impl Transcript {
         }
     }
 
-    /// Does nothing while the release's rules are the newest rules, because the replay on a new
-    /// cluster is then the same replay.
     async fn replay_under_its_rules(&self) -> anyhow::Result<()> {
-        if self.first_rules == RULES_KNOWN {
-            eprintln!("skipped: the replay on a new cluster runs under the same rules");
-            return Ok(());
-        }
         self.replay_with(Some(self.first_rules)).await
     }
 

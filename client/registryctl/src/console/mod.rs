@@ -16,7 +16,7 @@
 //! - `console/web/vendor`: Preact, htm, Lightweight Charts and the font for figures, with their
 //!   licences. `make console-vendor` builds it from the lock file.
 //! - `console/tests`: run with `make test-console`, and select tests with
-//!   `ARGS=--test-name-pattern=WORD`. Screenshots of every page go to `target/console/pictures`.
+//!   `ARGS=--test-name-pattern=WORD`. `PICTURES=1` saves screenshots in `target/console/pictures`.
 //!   Timings are only printed, unless `BUDGETS=1` enforces their limits.
 
 mod assets;

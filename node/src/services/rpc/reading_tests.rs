@@ -10,6 +10,7 @@ use prost::Message;
 use prost::encoding::{WireType, encode_key, encode_varint};
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, FileDescriptorSet};
+use registry_proto::dispatch::Dispatcher;
 use registry_proto::registry::{Consistency, Stamp, VerifyPledgesReply, verify_pledges_reply};
 use tokio::sync::watch;
 use tonic::body::Body;
@@ -23,8 +24,8 @@ use super::gateway::Gateway;
 use crate::raft::Replica;
 use crate::raft::copies::served_copy_tests::Stored;
 use crate::security::{Caller, Certificates, Principal, Role, Scope};
+use crate::services::dispatcher;
 use crate::services::quota::Quotas;
-use crate::services::routes;
 use crate::services::rpc::requests::Requests;
 
 /// What the small registry has nothing of under that number.
@@ -154,7 +155,7 @@ fn request(
 }
 
 /// The first message of the answer.
-async fn ask(routes: &Routes, rpc: &str, message: &[u8]) -> Result<Bytes, Status> {
+async fn ask(routes: &Dispatcher, rpc: &str, message: &[u8]) -> Result<Bytes, Status> {
     let mut frame = vec![0];
     frame.put_u32(u32::try_from(message.len()).expect("a small message"));
     frame.extend(message);
@@ -226,8 +227,8 @@ fn own_reason(rpc: &str, answer: Result<Bytes, Status>) -> Option<String> {
 #[tokio::test]
 async fn no_read_denies_what_this_node_may_not_have_heard_of() {
     let copy = Served::new().await;
-    let (routes, messages) =
-        (routes(&copy.gateway, None, Requests::new()).expect("services"), messages(&files()));
+    let routes = dispatcher(&copy.gateway, None, Requests::new(), Routes::default());
+    let messages = messages(&files());
     let reads: Vec<Method> = methods()
         .into_iter()
         .filter(|method| method.request.field.iter().any(|field| field.name() == "consistency"))

@@ -18,13 +18,13 @@ use super::{Coalition, Violation};
 use crate::cash::{fund, suspense};
 use crate::compliance::{assign, hubei, issue, record};
 use crate::control::{approval, propose};
-use crate::controls::{document, strict, version_13};
+use crate::controls::{document, strict};
 use crate::holder::{allowance, order, set_limits};
 use crate::pledge::{self, DAY_MS};
 use crate::random::Random;
 use crate::rules_v9::{Plays, set};
 use crate::versions::CachedWorld;
-use crate::world::{ABC, HOUR_MS, ICBC, World, cea, credit_code, date, genesis, to_trading, trade};
+use crate::world::{ABC, HOUR_MS, ICBC, World, cea, credit_code, date, to_trading, trade};
 
 /// Two honest firms that can always deliver and pay.
 pub(super) const TRADERS: [AccountId; 2] = [AccountId(1), AccountId(2)];
@@ -83,7 +83,7 @@ pub(super) struct Market {
 
 /// The honest parties under `basic`, after a day that closed at the fair price.
 fn honest_parties() -> World {
-    let mut world = World::empty().after([genesis()]);
+    let mut world = World::founded();
     for bank in BANKS {
         world.ok(Command::OpenBank { bank, name: "bank".to_owned() });
         world.ok(fund(bank, Fen(20_000_000_000)));
@@ -109,7 +109,7 @@ fn honest_parties() -> World {
     let person =
         ControlsCommand::RegisterPerson { person: "Li".into(), identities, document: document() };
     let first_trade = Trade { price: Price(FAIR_PRICE), ..trade(1) };
-    version_13(world).day("2021-12-24", &[first_trade], DayState::Final).after([
+    world.day("2021-12-24", &[first_trade], DayState::Final).after([
         issue(PROVINCE, cea(), 5_000_000),
         issue(RESERVE, cea(), 5_000_000),
         set(Name::ReserveAccount, &RESERVE.0.to_string()),
@@ -177,7 +177,6 @@ impl Market {
         let (maturity, overdue_day) = random.pick(&MATURITIES);
         let world = strict(with_borrowers_pledge(world, date(maturity)));
         let world = match coalition {
-            Coalition::FirmAndExchangeOperator => crate::pre_trade::version_14(world),
             Coalition::FirmAndInsurer => with_products(world),
             _ => world,
         };

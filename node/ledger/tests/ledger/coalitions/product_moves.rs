@@ -17,17 +17,16 @@ use crate::holder::ok_as;
 use crate::pledge::DAY_MS;
 use crate::pledge_products::{
     apply_file, end_undertaking, name_insurer, remove_insurer, row, take_over, terms, undertake,
-    version_15, waive,
+    waive,
 };
 use crate::world::World;
 
 const PROVINCE_CLERK: &str = "province/42";
 const UNIT: &str = "unit 1";
 
-/// Activates version 15. The coalition's firm gets an installation, and the honest borrower names
+/// The coalition's firm gets an installation, and the honest borrower names
 /// the insurer for its pledge.
-pub(super) fn with_products(world: World) -> World {
-    let mut world = version_15(world);
+pub(super) fn with_products(mut world: World) -> World {
     let (name, capacity) = (UNIT.to_owned(), Figure::new(600, 0));
     let unit =
         Installation { name, class: InstallationClass::CoalLarge, capacity, is_retired: false };

@@ -1,5 +1,6 @@
 //! Compiles the protos without protoc, and saves their descriptors for reflection.
 
+#[path = "build/methods.rs"]
 mod methods;
 
 use std::path::PathBuf;
