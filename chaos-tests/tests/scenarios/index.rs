@@ -39,6 +39,7 @@ topic! { corrections:
     a_steel_firm_gets_its_excess_surrender_back
     a_trade_is_reversed_after_an_objection
     a_wrong_deposit_is_reversed_once
+    payment_instructions_omit_a_repo_under_rules_11
     the_checker_is_warned_of_a_repeated_issuance
     the_checker_sees_how_many_firms_become_late
 }
@@ -120,6 +121,7 @@ topic! { settlement:
 
 topic! { strict:
     a_fee_needs_another_person
+    a_missing_calendar_raises_an_alarm_in_december
     a_public_screen_does_not_see_a_surrender
     cover_is_limited_and_secured
     one_document_issues_only_once
