@@ -103,6 +103,13 @@ impl Catalogue {
             // Try to translate the remaining text as a whole first, because one sentence can itself
             // contain the separator.
             let whole = (!parts.is_empty()).then(|| self.one(text, depth)).flatten();
+            if whole.is_none()
+                && let Some((zh, after)) = self.across_separator(text, end, depth)
+            {
+                parts.push(zh);
+                (is_known, rest) = (true, after);
+                continue;
+            }
             let split = text.split_once(end).filter(|_| whole.is_none());
             let part = split.map_or(text, |(part, _)| part);
             let zh = whole.or_else(|| self.sentence(part, depth));
@@ -111,6 +118,26 @@ impl Catalogue {
             rest = split.map(|(_, rest)| rest);
         }
         is_known.then(|| parts.join(end))
+    }
+
+    /// Translates the first two parts of a text together, if they end with a catalogue entry that
+    /// contains the separator between them. Also returns the remaining parts.
+    fn across_separator<'t>(
+        &self,
+        text: &'t str,
+        end: &str,
+        depth: usize,
+    ) -> Option<(String, Option<&'t str>)> {
+        let mut separators = text.match_indices(end).map(|(at, _)| at);
+        let (first, second) = (separators.next()?, separators.next());
+        let pair = &text[..second.unwrap_or(text.len())];
+        let labelled = |(at, colon): (usize, &str)| {
+            let (label, zh) = (&pair[..at], self.whole.get(&pair[at + colon.len()..])?);
+            Some(format!("{}: {zh}", self.sentence(label, depth).as_deref().unwrap_or(label)))
+        };
+        let alone = self.whole.get(pair).cloned();
+        let zh = alone.or_else(|| pair[..first].match_indices(": ").find_map(labelled))?;
+        Some((zh, second.map(|at| &text[at + end.len()..])))
     }
 
     fn sentence(&self, text: &str, depth: usize) -> Option<String> {

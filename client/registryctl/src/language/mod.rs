@@ -207,6 +207,16 @@ mod tests {
     }
 
     #[test]
+    fn a_sentence_with_a_semicolon_is_translated_in_a_list_of_causes() {
+        let cause = "NO_QUORUM: no quorum: this node cannot confirm reads or commit writes until a \
+                     majority of the nodes in every city responds; retry, or read with STALE_OK";
+        let chinese = Language::Zh.say(cause);
+        assert!(chinese.contains("未达到法定多数"), "{chinese}");
+        let list = |cause: &str| format!("sh-1:7101: {cause}; wh-1:7201: {cause}");
+        assert_eq!(Language::Zh.say(&list(cause)), list(&chinese));
+    }
+
+    #[test]
     fn a_locale_says_its_language_first() {
         for zh in ["zh_CN.UTF-8", "zh", "zh-Hans-CN", "ZH_tw"] {
             assert_eq!(Language::of_locale(zh), Language::Zh, "{zh}");
