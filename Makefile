@@ -46,7 +46,7 @@ coverage: setup-quick ## Writes the lines of the ledger and the services that re
 	@$(QUICK) .ci/coverage target/coverage.txt .ci/test $(or $(ARGS),--test market --test proofs --test transcripts)
 
 RELEASE_TESTS := --test drill --test processes --test simulation --test model --test transcripts
-test-release: build ## Runs the drills, the nemesis, the long random searches and all replays on the release build (ARGS as for "make test")
+test-release: build ## Runs the drills, the nemesis, the long random searches and the replays of all releases on the release build (ARGS as for "make test")
 	@. $(REGISTRY_CACHE)/build.env && AT="$(AT)" .ci/test --release $(or $(ARGS),$(RELEASE_TESTS))
 
 planted-controls: setup-quick ## Disables each financial control, and shows the property that a coalition then violates

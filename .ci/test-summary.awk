@@ -96,7 +96,7 @@ END {
   else if (only_compile)
     last = "The tests are compiled, and no test ran because of --no-run"
   else if (passed == 0)
-    last = "No test ran: no test has that name" (profile ? "" : ", or it runs only under make test-release")
+    last = "No test ran: no test has that name" ", or it runs only under make test" (profile ? "" : "-release")
   else
     last = "PASSED: " count(passed, "test") (skipped ? ", " skipped " skipped" : "") "; nothing to do"
   print "\n" last

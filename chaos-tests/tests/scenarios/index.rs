@@ -62,6 +62,7 @@ topic! { freezes:
     a_bank_sees_a_frozen_withdrawal_under_rules_9
     a_queued_court_follows_an_expired_freeze
     frozen_money_is_paid_only_as_the_court_orders
+    money_is_frozen_in_an_upgraded_market
 }
 
 topic! { green_finance:
@@ -116,6 +117,7 @@ topic! { settlement:
     a_wrong_file_disputes_a_day_only_on_request
     a_wrong_file_does_not_close_a_day
     auctions_and_defaults_are_settled_charged_and_carried_over
+    auctions_and_defaults_are_settled_in_an_upgraded_market
     auctions_and_defaults_are_settled_under_rules_9
 }
 

@@ -20,7 +20,8 @@ pub(crate) const NAME: &str = "demo";
 pub(crate) const LAUNCHER: &str = "registryctl";
 /// The environment variables that take precedence over the current context.
 pub(crate) const CONNECTION_VARIABLES: &str = "REGISTRY_ENDPOINTS REGISTRY_CLUSTER_ID \
-    REGISTRY_IDENTITY REGISTRY_CA REGISTRY_CERT REGISTRY_KEY REGISTRY_CRL";
+    REGISTRY_IDENTITY REGISTRY_CA REGISTRY_CERT REGISTRY_KEY REGISTRY_CRL \
+    REGISTRY_CHECKER_IDENTITY REGISTRY_OFFICER_IDENTITY REGISTRY_EXCHANGE_IDENTITY";
 /// File in the work folder that stores the path of the contexts file.
 const RECORD: &str = "contexts-file";
 /// The context's identity, a registry officer that can open and settle days. The other identities

@@ -172,7 +172,9 @@ impl Observation<'_> {
                 if !file.exists() {
                     return Ok(None);
                 }
-                json!(String::from_utf8_lossy(&fs::read(file)?))
+                // A binary file is escaped, so that different bytes never compare as equal.
+                let text = String::from_utf8(fs::read(file)?);
+                json!(text.unwrap_or_else(|binary| binary.as_bytes().escape_ascii().to_string()))
             }
             "@offset" => {
                 let tally = self.session.offsets_registry.books().tally(argument);
