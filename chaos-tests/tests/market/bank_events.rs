@@ -1,4 +1,4 @@
-//! What the client library tells a bank about its customers: the pledges in its pages and streams
+//! A bank's view of its customers in the client library: the pledges in its pages and streams
 //! of events, and closed accounts.
 
 use std::ops::ControlFlow;

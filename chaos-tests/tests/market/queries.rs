@@ -1,4 +1,4 @@
-//! What people ask, over real connections: overviews, statements,
+//! Queries over real connections: overviews, statements,
 //! earlier balances, histories, holders, totals and candles, by role.
 
 use std::cell::Cell;

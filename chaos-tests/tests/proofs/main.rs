@@ -1,5 +1,5 @@
-//! What outsiders can believe: certificates, the public log,
-//! participants' signatures, and keys that are worth nothing any more or not yet.
+//! Evidence for third parties: certificates, the public log,
+//! participants' signatures, and keys that are no longer valid or not yet valid.
 
 mod certificates;
 mod handovers;

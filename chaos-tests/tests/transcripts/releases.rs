@@ -185,7 +185,7 @@ fn the_list_of_released_changes_is_closed() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Proves that the closed list contains only what c16668c9 had released.
+/// Proves that the closed list contains only the changes that c16668c9 had released.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the programs of c16668c9: make test-released-changes"]
 async fn c16668c9_has_exactly_the_released_changes() -> anyhow::Result<()> {

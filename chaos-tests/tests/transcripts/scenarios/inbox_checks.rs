@@ -1,4 +1,4 @@
-//! Reads the output of `registryctl inbox`, and checks what must hold for every inbox.
+//! Reads the output of `registryctl inbox`, and checks the invariants of every inbox.
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
