@@ -24,7 +24,7 @@ FLAWS = {
     "signs-without-cluster-id": Flaw("signatures", "SIGNATURE_WRONG"),
     "first-page-only": Flaw("paging", "the list is"),
     "feed-restarts": Flaw("resumed_feed", "repeated event"),
-    "feed-resumes-at-end": Flaw("resumed_feed", "skipped event"),
+    "feed-resumes-too-late": Flaw("resumed_feed", "skipped event"),
     "feed-stops-at-end": Flaw("resumed_feed", "ended instead of resuming"),
     "swallows-errors": Flaw("expired_client_certificate", "reported success"),
     "accepts-expired": Flaw("expired_node_certificate", "sent a request"),

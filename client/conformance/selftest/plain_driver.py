@@ -174,15 +174,12 @@ class Client:
             filter=event_pb2.EventFilter(account_id=order["account_id"]),
         )
         remaining = order["count"]
+        # The flaw loses exactly one event, so a later event always reveals the gap.
+        must_skip = FLAW == "feed-resumes-too-late"
 
         def attempt() -> None:
-            nonlocal remaining
-            if request.after_event and FLAW == "feed-resumes-at-end":
-                request.after_event = self.read(
-                    "EventService/GetJournal",
-                    event_pb2.GetJournalRequest(),
-                    event_pb2.GetJournalReply,
-                ).event_count
+            nonlocal remaining, must_skip
+            is_resumed = remaining < order["count"]
             feed: Any = self.channel().unary_stream(
                 "/registry.v1.EventService/WatchEvents",
                 event_pb2.WatchEventsRequest.SerializeToString,
@@ -192,6 +189,9 @@ class Client:
                 self.learn(feed.initial_metadata())
             for message in feed:
                 for event in message.events[:remaining]:
+                    if is_resumed and must_skip:
+                        must_skip = False
+                        continue
                     print(json.dumps({"event": event.event}), flush=True)
                     remaining -= 1
                 if not remaining:
