@@ -553,3 +553,12 @@ async fn a_node_that_lost_its_disk_is_refused_under_its_old_id() {
     let answer = within(answer(leader, open_bank(102))).await.expect("five nodes go on");
     assert_eq!(answer.outcome, Ok(Receipt::Done));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_peer_port_is_open_before_the_node_begins_to_serve() {
+    let folder = tempfile::tempdir().expect("temporary folder");
+    let config = Arc::new(configs(folder.path()).remove(0));
+    let running = started(config.clone()).await;
+    let _not_polled = running.serve_peer_port(config.clone());
+    std::net::TcpStream::connect(config.node.peer_listen).expect("the peer port is open");
+}

@@ -51,7 +51,7 @@ use super::snapshots::trigger;
 use super::state_machine::{Applied, StateMachine, read_mark};
 use super::stop::Stop;
 use crate::config::{Config, Layout, RaftConfig};
-use crate::env::listen;
+use crate::env::{Incoming, listen};
 use crate::raft::Raft;
 use crate::security::{Certificates, Port, secured};
 use crate::storage::recovery as recovery_on_disk;
@@ -285,9 +285,22 @@ fn settings(config: &Config) -> RaftSettings {
 impl Running {
     /// Serves the peer port until the future is dropped. There is no graceful shutdown, because the
     /// peers' streams never end on their own.
-    pub(crate) async fn serve_peer_port(&self, config: Arc<Config>) -> anyhow::Result<()> {
+    ///
+    /// The port is open before the future is first polled, and therefore before the client port. A
+    /// script that has waited for the client ports can bootstrap the cluster at once.
+    pub(crate) fn serve_peer_port(
+        &self,
+        config: Arc<Config>,
+    ) -> impl Future<Output = anyhow::Result<()>> {
+        let address = config.node.peer_listen;
+        let incoming =
+            listen(address).with_context(|| format!("cannot listen on peer port {address}"));
+        async move { self.serve_peers(config, incoming?).await }
+    }
+
+    async fn serve_peers(&self, config: Arc<Config>, incoming: Incoming) -> anyhow::Result<()> {
         let service = PeerService {
-            config: config.clone(),
+            config,
             consensus: self.consensus.clone(),
             snapshots: self.snapshots.clone(),
             incarnations: Arc::default(),
@@ -295,9 +308,6 @@ impl Running {
         let service = RaftServiceServer::new(service)
             .max_decoding_message_size(PEER_MESSAGE_BYTES)
             .max_encoding_message_size(PEER_MESSAGE_BYTES);
-        let address = config.node.peer_listen;
-        let incoming =
-            listen(address).with_context(|| format!("cannot listen on peer port {address}"))?;
         let connections = self.consensus.inner.connections.clone();
         let incoming = secured(incoming, self.certificates.clone(), Port::Peer)
             .map_ok(move |connection| connections.track(connection));
