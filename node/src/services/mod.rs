@@ -123,9 +123,6 @@ pub(crate) enum ServeError {
     /// The HTTP/2 server failed, for example on invalid settings.
     #[error("cannot serve the client port: {0}")]
     Transport(#[from] tonic::transport::Error),
-    /// The compiled proto descriptors cannot be loaded.
-    #[error("cannot serve reflection: {0}")]
-    Reflection(#[from] tonic_reflection::server::Error),
     /// A checkpoint retained for a backup cannot be read.
     #[error("cannot serve backups: {0}")]
     Backups(#[from] StorageError),
@@ -160,7 +157,7 @@ pub(crate) async fn serve_client_port(
         Replica::Copy(_) => None,
     };
     let idle_pins = pins.clone();
-    let standard_services = rpc::reflection::add_to(Routes::new(health_service))?;
+    let standard_services = rpc::reflection::add_to(Routes::new(health_service));
     let routes = dispatcher(&gateway, pins, Arc::clone(&requests), standard_services);
     let routes = MapResponse::new(routes, add_cluster_headers(replica.directory().clone()));
     let trading = replica.clone();

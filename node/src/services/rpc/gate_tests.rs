@@ -79,7 +79,7 @@ fn serve(tls: &TlsConfig, of: Port, port: Port) -> SocketAddr {
     let incoming = TcpIncoming::from(tokio::net::TcpListener::from_std(listener).unwrap());
     let incoming = incoming.map(|accepted| accepted.map(Connection::Tcp)).boxed();
     let (_reporter, health) = tonic_health::server::health_reporter();
-    let routes = reflection::add_to(Routes::new(health)).unwrap();
+    let routes = reflection::add_to(Routes::new(health));
     let gate = Gate::new(port, routes.prepare());
     let secured = secured(incoming, certificates(tls).unwrap(), of);
     drop(tokio::spawn(Server::builder().serve_with_incoming(gate, secured)));
