@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use registry_ledger::{
-    ClusterCommand, Command, Layout, NodeDescription, Reason, Receipt, Recovery, Rejection,
-    Standing, Topology, VoterSets,
+    ClusterCommand, Command, Layout, NodeDescription, RULES_KNOWN, Reason, Receipt, Recovery,
+    Rejection, Standing, Topology, VoterSets,
 };
 
 use crate::pledge::controlled;
@@ -76,17 +76,19 @@ pub(crate) fn recovery(recovery_epoch: u64, lost: &str, survivors: &[u64]) -> Cl
 const BOTH: &[&[u64]] = &[&[11, 12, 13], &[21, 22, 23]];
 
 #[test]
-fn a_founded_cluster_has_the_voters_of_its_genesis_and_no_record_of_its_own() {
+fn a_founded_cluster_has_the_voters_of_its_genesis() {
     // The first activation of rules writes the cluster's record.
-    let _rules = pin_rules(1);
-    let world = formed();
-    let founded = topology(&world);
-    assert_eq!(founded.layout, Layout::DualCity);
-    assert_eq!(founded.voters(), sets(BOTH));
-    assert_eq!(founded.recovery_city, "shanghai", "the first city of the genesis");
-    assert!(!founded.is_changing() && founded.allows(&sets(BOTH)));
-    assert!(!founded.allows(&sets(&[&[21, 22, 23]])), "a city dropped out");
-    assert!(!world.ledger.records().iter().any(|(key, _)| key[0] == 50));
+    for rules in [1, RULES_KNOWN] {
+        let _rules = pin_rules(rules);
+        let world = formed();
+        let founded = topology(&world);
+        assert_eq!(founded.layout, Layout::DualCity);
+        assert_eq!(founded.voters(), sets(BOTH));
+        assert_eq!(founded.recovery_city, "shanghai", "the first city of the genesis");
+        assert!(!founded.is_changing() && founded.allows(&sets(BOTH)));
+        assert!(!founded.allows(&sets(&[&[21, 22, 23]])), "a city dropped out");
+        assert_eq!(world.ledger.records().iter().any(|(key, _)| key[0] == 50), rules > 1);
+    }
 }
 
 #[test]
@@ -289,52 +291,57 @@ fn every_refusal_changes_nothing() {
 #[test]
 fn while_one_change_is_under_way_no_other_begins() {
     // Since version 3, a city that is out can promote a learner.
-    let _rules = pin_rules(2);
-    let mut world = formed();
-    for (node, city) in [(14, "shanghai"), (24, "wuhan")] {
-        asked(&mut world, add_learner(node, city)).unwrap();
-    }
-    asked(&mut world, promote(14, Some(11))).unwrap();
-    let refused = asked(&mut world, promote(24, Some(21))).unwrap_err();
-    assert_eq!(refused.reason, Reason::VotersChanging, "the other city at once");
-    let refused = decided(&mut world, leave("wuhan")).unwrap_err();
-    assert_eq!(refused.reason, Reason::VotersChanging);
-    confirm(&mut world).unwrap();
-    decided(&mut world, leave("wuhan")).unwrap();
-    confirm(&mut world).unwrap();
-    let refused = decided(&mut world, leave("shanghai")).unwrap_err();
-    assert_eq!(refused.reason, Reason::CityOut, "the last one");
-    let refused = asked(&mut world, promote(24, Some(21))).unwrap_err();
-    assert_eq!(refused.reason, Reason::CityOut);
-    for city in ["wuhan", "shanghai"] {
-        let preferred = ClusterCommand::PreferCity { city: Some(city.to_owned()) };
-        assert_eq!(asked(&mut world, preferred).is_ok(), city == "shanghai", "{city}");
-        let (city, document) = (city.to_owned(), "d".to_owned());
-        let right = ClusterCommand::MoveRecoveryRight { city: city.clone(), document };
-        assert_eq!(decided(&mut world, right).is_ok(), city == "shanghai", "{city}");
+    for rules in [2, RULES_KNOWN] {
+        let _rules = pin_rules(rules);
+        let mut world = formed();
+        for (node, city) in [(14, "shanghai"), (24, "wuhan")] {
+            asked(&mut world, add_learner(node, city)).unwrap();
+        }
+        asked(&mut world, promote(14, Some(11))).unwrap();
+        let refused = asked(&mut world, promote(24, Some(21))).unwrap_err();
+        assert_eq!(refused.reason, Reason::VotersChanging, "the other city at once");
+        let refused = decided(&mut world, leave("wuhan")).unwrap_err();
+        assert_eq!(refused.reason, Reason::VotersChanging);
+        confirm(&mut world).unwrap();
+        decided(&mut world, leave("wuhan")).unwrap();
+        confirm(&mut world).unwrap();
+        let refused = decided(&mut world, leave("shanghai")).unwrap_err();
+        assert_eq!(refused.reason, Reason::CityOut, "the last one");
+        let refused = asked(&mut world.clone(), promote(24, Some(21))).err();
+        assert_eq!(refused.map(|it| it.reason), (rules < 3).then_some(Reason::CityOut));
+        for city in ["wuhan", "shanghai"] {
+            let preferred = ClusterCommand::PreferCity { city: Some(city.to_owned()) };
+            assert_eq!(asked(&mut world, preferred).is_ok(), city == "shanghai", "{city}");
+            let (city, document) = (city.to_owned(), "d".to_owned());
+            let right = ClusterCommand::MoveRecoveryRight { city: city.clone(), document };
+            assert_eq!(decided(&mut world, right).is_ok(), city == "shanghai", "{city}");
+        }
     }
 }
 
 #[test]
 fn the_record_comes_back_from_its_bytes() {
-    // The record includes the activation of version 2.
-    let _rules = pin_rules(1);
-    let mut world = formed();
-    asked(&mut world, add_learner(14, "shanghai")).unwrap();
-    let (city, document) = ("wuhan".to_owned(), "d".to_owned());
-    let sealed = ClusterCommand::IssueOverride { city, secret_sha256: [9; 32], document };
-    decided(&mut world, sealed).unwrap();
-    let prefer = ClusterCommand::PreferCity { city: Some("wuhan".to_owned()) };
-    asked(&mut world, prefer).unwrap();
-    decided(&mut world, leave("shanghai")).unwrap();
-    let rules = ClusterCommand::ActivateRules { rules_version: 2, document: "d".to_owned() };
-    decided(&mut world, rules).unwrap();
-    world.state_digest();
-    let mut loader = registry_ledger::Loader::default();
-    for (key, value) in world.ledger.records() {
-        loader.add(&key, &value).unwrap();
+    // The record includes the activation of the next version.
+    for rules in [1, RULES_KNOWN - 1] {
+        let _rules = pin_rules(rules);
+        let mut world = formed();
+        asked(&mut world, add_learner(14, "shanghai")).unwrap();
+        let (city, document) = ("wuhan".to_owned(), "d".to_owned());
+        let sealed = ClusterCommand::IssueOverride { city, secret_sha256: [9; 32], document };
+        decided(&mut world, sealed).unwrap();
+        let prefer = ClusterCommand::PreferCity { city: Some("wuhan".to_owned()) };
+        asked(&mut world, prefer).unwrap();
+        decided(&mut world, leave("shanghai")).unwrap();
+        let activation =
+            ClusterCommand::ActivateRules { rules_version: rules + 1, document: "d".to_owned() };
+        decided(&mut world, activation).unwrap();
+        world.state_digest();
+        let mut loader = registry_ledger::Loader::default();
+        for (key, value) in world.ledger.records() {
+            loader.add(&key, &value).unwrap();
+        }
+        let loaded = loader.finish().unwrap();
+        assert_eq!(loaded.topology(), world.ledger.topology());
+        assert_eq!(loaded.state_digest(), world.ledger.state_digest());
     }
-    let loaded = loader.finish().unwrap();
-    assert_eq!(loaded.topology(), world.ledger.topology());
-    assert_eq!(loaded.state_digest(), world.ledger.state_digest());
 }

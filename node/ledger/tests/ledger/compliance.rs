@@ -5,15 +5,15 @@ use registry_ledger::journal::{Event, EventKind, Subject};
 use registry_ledger::{
     AccountId, AccountKind, AllocationKind, Command, ComplianceCommand, ComplianceReceipt,
     ComplianceYear, DayState, EntryFilter, Holding, InstrumentCode, Ledger, Price, ProvinceCode,
-    Quantity, Reason, Receipt, Retired, Succession, SurrenderQuantities, SurrenderState, Trade,
-    TransferCause,
+    Quantity, RULES_KNOWN, Reason, Receipt, Retired, Succession, SurrenderQuantities,
+    SurrenderState, Trade, TransferCause,
 };
 
 use crate::control::{approval, propose};
 use crate::holder::order;
 use crate::journal::Replay;
 use crate::rejections::Row;
-use crate::versions::pin_rules;
+use crate::versions::{pin_rules, starting_rules};
 use crate::world::{
     ABC, BUYER, HOUR_MS, ICBC, POOR, SELLER, World, cea, credit_code, date, hex, today, trade,
 };
@@ -173,6 +173,22 @@ pub(crate) fn transfer(
         document_sha256: [8; 32],
         succession: Succession::default(),
     })
+}
+
+/// Returns a transfer on which the registry's officers decide. A merger is such a transfer only
+/// before version 8, so a court orders the transfer under later rules.
+fn officers_transfer(
+    from: AccountId,
+    to: AccountId,
+    part: Option<(InstrumentCode, i64)>,
+) -> Command {
+    let mut command = transfer(from, to, part);
+    if starting_rules() >= 8
+        && let Command::Compliance(ComplianceCommand::Transfer { cause, .. }) = &mut command
+    {
+        *cause = TransferCause::Court;
+    }
+    command
 }
 
 fn without_text(command: Command) -> Command {
@@ -518,37 +534,39 @@ fn a_province_allocates_and_takes_back_what_was_too_much() {
 #[test]
 fn a_freeze_stops_what_the_holder_wants_and_nothing_else() {
     // Since version 8, a merger needs the decision of a province.
-    let _rules = pin_rules(7);
-    let mut world = frozen();
-    world.ok(approve(hubei(), 1));
-    world.ok(recall(SELLER, cea(), 1));
-    world.ok(allocate(SELLER, 1));
-    // It may receive.
-    world.ok(issue(POOR, cea(), 2));
-    world.ok(transfer(POOR, SELLER, Some((cea(), 1))));
-    let Command::Compliance(ComplianceCommand::Transfer {
-        from,
-        to,
-        part,
-        document,
-        document_sha256,
-        ..
-    }) = transfer(SELLER, BUYER, Some((cea(), 1)))
-    else {
-        unreachable!()
-    };
-    let cause = TransferCause::Court;
-    world.ok(Command::Compliance(ComplianceCommand::Transfer {
-        cause,
-        from,
-        to,
-        part,
-        document,
-        document_sha256,
-        succession: Succession::default(),
-    }));
-    assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(1));
-    world.ledger.check_invariants().unwrap();
+    for rules in [7, RULES_KNOWN] {
+        let _rules = pin_rules(rules);
+        let mut world = frozen();
+        world.ok(approve(hubei(), 1));
+        world.ok(recall(SELLER, cea(), 1));
+        world.ok(allocate(SELLER, 1));
+        // It may receive.
+        world.ok(issue(POOR, cea(), 2));
+        world.ok(officers_transfer(POOR, SELLER, Some((cea(), 1))));
+        let Command::Compliance(ComplianceCommand::Transfer {
+            from,
+            to,
+            part,
+            document,
+            document_sha256,
+            ..
+        }) = transfer(SELLER, BUYER, Some((cea(), 1)))
+        else {
+            unreachable!()
+        };
+        let cause = TransferCause::Court;
+        world.ok(Command::Compliance(ComplianceCommand::Transfer {
+            cause,
+            from,
+            to,
+            part,
+            document,
+            document_sha256,
+            succession: Succession::default(),
+        }));
+        assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(1));
+        world.ledger.check_invariants().unwrap();
+    }
 }
 
 #[test]
@@ -666,51 +684,62 @@ fn a_cancellation_is_for_good_and_listed() {
 #[test]
 fn a_transfer_moves_a_part_or_everything_registered() {
     // Since version 8, the province decides on a merger: see `holder::reorganisation`.
-    let _rules = pin_rules(7);
-    let mut world = due();
-    world.ok(transfer(SELLER, BUYER, Some((cea(), 500))));
-    assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(500));
-    let trading = holding(&world, SELLER, cea()).trading;
-    let Receipt::Compliance(receipt) = world.ok(transfer(SELLER, BUYER, None)) else { panic!() };
-    let ComplianceReceipt::Transferred { moved, .. } = *receipt else { panic!() };
-    let expected = [(ccer(), 100), (cea(), 1_500), (code("CEA-2025"), 50)];
-    assert_eq!(moved, expected.map(|(instrument, tonnes)| (instrument, Quantity(tonnes))));
-    let rest = Holding { trading, ..Holding::default() };
-    assert_eq!(holding(&world, SELLER, cea()), rest);
-    assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(2_000));
-    world.ledger.check_invariants().unwrap();
+    for rules in [7, RULES_KNOWN] {
+        let _rules = pin_rules(rules);
+        let mut world = due();
+        world.ok(officers_transfer(SELLER, BUYER, Some((cea(), 500))));
+        assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(500));
+        let trading = holding(&world, SELLER, cea()).trading;
+        let Receipt::Compliance(receipt) = world.ok(officers_transfer(SELLER, BUYER, None)) else {
+            panic!()
+        };
+        let ComplianceReceipt::Transferred { moved, .. } = *receipt else { panic!() };
+        let expected = [(ccer(), 100), (cea(), 1_500), (code("CEA-2025"), 50)];
+        assert_eq!(moved, expected.map(|(instrument, tonnes)| (instrument, Quantity(tonnes))));
+        let rest = Holding { trading, ..Holding::default() };
+        assert_eq!(holding(&world, SELLER, cea()), rest);
+        assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(2_000));
+        world.ledger.check_invariants().unwrap();
+    }
 }
 
 #[test]
 fn what_needs_a_checker_has_one() {
     // Since version 8, two officers of the registry cannot decide on a merger.
-    let _rules = pin_rules(7);
-    let two = [
-        allocate(SELLER, 1),
-        recall(OWN, cea(), 1),
-        correct(1, 5),
-        carry(SELLER, "CEA-2020", "CEA-2025", 1),
-        transfer(SELLER, BUYER, None),
-    ];
-    let one = [
-        assign(SELLER, hubei()),
-        record(BUYER, 2020, 1),
-        apply(SELLER, 2020, cea(), 1),
-        approve(hubei(), 1),
-        decline(hubei(), 1),
-        cancel(SELLER, cea(), 1),
-    ];
-    for (commands, accepted) in [(&two[..], true), (&one[..], false)] {
-        for command in commands {
-            let mut world = sold();
-            let Receipt::Proposed { proposal, .. } = world.ok(propose(command)) else { panic!() };
-            let approve = Command::Approve(approval(proposal, command.clone()));
-            let outcome = world.apply_as("registry/officer-2", approve).outcome;
-            match outcome {
-                Ok(_) => assert!(accepted, "{command:?}"),
-                Err(refused) => {
-                    assert!(!accepted, "{command:?}: {refused:?}");
-                    assert_eq!((refused.reason, &*refused.field), (Reason::Malformed, "content"));
+    for rules in [7, RULES_KNOWN] {
+        let _rules = pin_rules(rules);
+        let two = [
+            allocate(SELLER, 1),
+            recall(OWN, cea(), 1),
+            correct(1, 5),
+            carry(SELLER, "CEA-2020", "CEA-2025", 1),
+            officers_transfer(SELLER, BUYER, None),
+        ];
+        let one = [
+            assign(SELLER, hubei()),
+            record(BUYER, 2020, 1),
+            apply(SELLER, 2020, cea(), 1),
+            approve(hubei(), 1),
+            decline(hubei(), 1),
+            cancel(SELLER, cea(), 1),
+        ];
+        for (commands, accepted) in [(&two[..], true), (&one[..], false)] {
+            for command in commands {
+                let mut world = sold();
+                let Receipt::Proposed { proposal, .. } = world.ok(propose(command)) else {
+                    panic!()
+                };
+                let approve = Command::Approve(approval(proposal, command.clone()));
+                let outcome = world.apply_as("registry/officer-2", approve).outcome;
+                match outcome {
+                    Ok(_) => assert!(accepted, "{command:?}"),
+                    Err(refused) => {
+                        assert!(!accepted, "{command:?}: {refused:?}");
+                        assert_eq!(
+                            (refused.reason, &*refused.field),
+                            (Reason::Malformed, "content")
+                        );
+                    }
                 }
             }
         }
@@ -728,31 +757,34 @@ fn lived_through() -> World {
     world.ok(decline(hubei(), 2));
     world.ok(apply(SELLER, 2020, ccer(), 40));
     world.ok(carry(SELLER, "CEA-2020", "CEA-2025", 10_000));
-    world.ok(cancel(SELLER, cea(), 7));
-    world.ok(transfer(SELLER, BUYER, Some((cea(), 500))));
+    // Since version 8, one officer cannot cancel a firm's allowances.
+    let canceller = if starting_rules() < 8 { "registry/officer-1" } else { "firm/1" };
+    crate::holder::ok_as(&mut world, canceller, cancel(SELLER, cea(), 7));
+    world.ok(officers_transfer(SELLER, BUYER, Some((cea(), 500))));
     world
 }
 
 #[test]
 fn postings_give_every_holding_and_control_account() {
-    // Since version 8, one officer can neither cancel allowances nor merge firms.
-    let _rules = pin_rules(7);
-    let mut replay = Replay::default();
-    let mut world = lived_through();
-    replay.follow(&mut world.ledger);
-    let mut loaded = Ledger::load(world.ledger.records()).unwrap();
-    assert_eq!(loaded.seal().state_digest, world.state_digest());
-    loaded.check_invariants().unwrap();
-    assert_eq!(loaded.instruments(), world.ledger.instruments());
-    let report =
-        |ledger: &Ledger| ledger.obligations_after(year(2020), None, false, AccountId(0), 9);
-    assert_eq!(report(&loaded), report(&world.ledger));
-    // So is what was sold and carried over: 10,000 + 150 - 10,000.
-    let mut again = world.clone();
-    again.ledger = loaded;
-    let refused = again.refused(carry(SELLER, "CEA-2020", "CEA-2025", 151));
-    assert_eq!(refused.reason, Reason::CarryOverLimit);
-    again.ok(carry(SELLER, "CEA-2020", "CEA-2025", 150));
+    for rules in [7, RULES_KNOWN] {
+        let _rules = pin_rules(rules);
+        let mut replay = Replay::default();
+        let mut world = lived_through();
+        replay.follow(&mut world.ledger);
+        let mut loaded = Ledger::load(world.ledger.records()).unwrap();
+        assert_eq!(loaded.seal().state_digest, world.state_digest());
+        loaded.check_invariants().unwrap();
+        assert_eq!(loaded.instruments(), world.ledger.instruments());
+        let report =
+            |ledger: &Ledger| ledger.obligations_after(year(2020), None, false, AccountId(0), 9);
+        assert_eq!(report(&loaded), report(&world.ledger));
+        // So is what was sold and carried over: 10,000 + 150 - 10,000.
+        let mut again = world.clone();
+        again.ledger = loaded;
+        let refused = again.refused(carry(SELLER, "CEA-2020", "CEA-2025", 151));
+        assert_eq!(refused.reason, Reason::CarryOverLimit);
+        again.ok(carry(SELLER, "CEA-2020", "CEA-2025", 150));
+    }
 }
 
 /// Bytes before an event's kind: numbers and times are alike in this world.

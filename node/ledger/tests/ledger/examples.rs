@@ -3,8 +3,8 @@
 use registry_ledger::{
     AuctionNotice, Command, ComplianceCommand, ComplianceReceipt, DayState, EntryFilter,
     FreePosition, FreezeTarget, InstrumentCode, Ledger, ObligationStatus, OffsetItem,
-    ParameterName as Name, Price, Quantity, Reason, Scope, SurrenderState, Trade, TradeKind,
-    calendar, history,
+    ParameterName as Name, Price, Quantity, RULES_KNOWN, Reason, Scope, SurrenderState, Trade,
+    TradeKind, calendar, history,
 };
 
 use crate::auctions::{announce, bid, notice};
@@ -22,7 +22,7 @@ use crate::rules_v9::{Checked, Plays, market, traded_on, under_rules_v9};
 use crate::served::{
     FIRM, VINTAGE, entrust, frozen, of_receipt, owing, pre_allocate, shortfall, tonnes,
 };
-use crate::versions::pin_rules;
+use crate::versions::{at_least, pin_rules};
 use crate::world::{BUYER, HOUR_MS, POOR, SELLER, World, cea, date, to_trading, today, trade};
 
 /// An open day on which an instrument has this previous close, and firm 1 much of it to sell.
@@ -146,7 +146,7 @@ fn example_6_2_a_year_takes_its_vintages_until_its_deadline_and_others_as_arrear
         }
         ready.ok(issue(FIRM, instrument, 1));
     }
-    let ready = under_rules_v9(ready);
+    let ready = at_least(RULES_KNOWN, under_rules_v9(ready));
     for (of, day, expected) in rows {
         let mut world = ready.clone().after([record(FIRM, of, 100)]);
         world.now = calendar::beijing_midnight(date(day));

@@ -7,7 +7,6 @@ use registry_ledger::{
 };
 
 use crate::rejections::Row;
-use crate::versions::pin_rules;
 use crate::world::{
     ABC, GOODS, ICBC, MONEY, World, cea, credit_code, issue, open_account, settle, to_trading,
     trade,
@@ -62,8 +61,6 @@ fn accounts_are_numbered_in_the_order_given_without_gaps() {
 
 #[test]
 fn state_is_what_opening_issuing_moving_and_depositing_make() {
-    // Since version 12, an issuance also stores its document, and an import does not.
-    let _rules = pin_rules(11);
     let mut taken_over = World::market();
     let nothing = OpeningBooks { holdings: vec![], cash: vec![], ..books(6) };
     taken_over.ok(load(vec![books(FIRST), books(5), nothing]));
@@ -79,7 +76,12 @@ fn state_is_what_opening_issuing_moving_and_depositing_make() {
             step_by_step.ok(Command::Deposit { account, bank, amount });
         }
     }
-    assert_eq!(taken_over.market_records(), step_by_step.market_records());
+    // An issuance also stores its document, and an import does not.
+    const DOCUMENT_RECORD: u8 = 63;
+    let mut expected = step_by_step.market_records();
+    let before = World::market().market_records();
+    expected.retain(|record| record.0[0] != DOCUMENT_RECORD || before.contains(record));
+    assert_eq!(taken_over.market_records(), expected);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use registry_ledger::{
     AccountId, Command, DayState, EarlierTotals, Fen, ObligationStatus, ParameterName as Name,
-    Price, Quantity, Reason, Trade, TradeKind, Volume, Volumes,
+    Price, Quantity, RULES_KNOWN, Reason, Trade, TradeKind, Volume, Volumes,
 };
 
 use crate::auctions::{announce, bid, notice};
@@ -13,7 +13,7 @@ use crate::default::sale;
 use crate::prices::listed;
 use crate::rejections::Row;
 use crate::rules_v9::{Checked, Plays, market, set, under_rules_v9};
-use crate::versions::pin_rules;
+use crate::versions::{at_least, pin_rules};
 use crate::world::{
     HOUR_MS, SELLER, WINDOW_MS, World, cea, date, fail, open_account, today, trade,
 };
@@ -100,7 +100,8 @@ fn earlier_totals_of_allowances_count_once_and_2019_is_in_one_line_with_2020() {
     let old =
         compliance::world().after([Command::RegisterInstrument { instrument, reference_price }]);
     let trades = [trade(1), of("CEA-2019", trade(2))];
-    let it = Checked::new(under_rules_v9(old).day("2021-12-16", &trades, DayState::Closed));
+    let upgraded = at_least(RULES_KNOWN, under_rules_v9(old));
+    let it = Checked::new(upgraded.day("2021-12-16", &trades, DayState::Closed));
     let it = it.after([earlier(&ccer().to_string(), "2021-12-15", volume(5, 5))]);
     assert_eq!(it.lean.daily_report(None).unwrap().counted_from, Some(today()));
 
@@ -144,26 +145,31 @@ fn the_index_is_the_closes_by_the_weights_of_their_day_rounded_half_up() {
 
 #[test]
 fn late_is_who_applied_late_and_a_provinces_delay_is_not_the_firms() {
-    // Since version 12, a declined application gives the firm a grace period.
-    let _rules = pin_rules(11);
     use ObligationStatus::{InArrears, Met, MetLate, Open};
-    let status = |world: &World| {
-        let line = world.ledger.obligation(SELLER, year(2020), None).unwrap();
-        ["2021-12-31", "2022-01-01"].map(|on| world.ledger.obligation_status(&line, date(on)))
-    };
-    let owing = market().after([issue(SELLER, cea(), 20), record(SELLER, 2020, 10)]);
-    assert_eq!(status(&owing), [Open, InArrears]);
-    let owing =
-        owing.on("2021-12-31").later(8 * HOUR_MS - 1).after([apply(SELLER, 2020, cea(), 9)]);
-    assert_eq!(status(&owing), [Open, InArrears]);
+    // Since version 12, a declined application gives the firm a grace period.
+    for rules in [11, RULES_KNOWN] {
+        let _rules = pin_rules(rules);
+        let status = |world: &World| {
+            let line = world.ledger.obligation(SELLER, year(2020), None).unwrap();
+            ["2021-12-31", "2022-01-01"].map(|on| world.ledger.obligation_status(&line, date(on)))
+        };
+        let owing = market().after([issue(SELLER, cea(), 20), record(SELLER, 2020, 10)]);
+        assert_eq!(status(&owing), [Open, InArrears]);
+        let owing =
+            owing.on("2021-12-31").later(8 * HOUR_MS - 1).after([apply(SELLER, 2020, cea(), 9)]);
+        assert_eq!(status(&owing), [Open, InArrears]);
 
-    let in_time = owing.clone().after([apply(SELLER, 2020, cea(), 1)]).later(1);
-    assert_eq!(status(&in_time)[1], Open);
-    assert_eq!(status(&in_time.clone().after([decline(hubei(), 2)]))[1], InArrears);
-    let approvals = [1, 2].map(|surrender| approve(hubei(), surrender));
-    assert_eq!(status(&in_time.after(approvals.clone()))[1], Met);
-    let late = owing.later(1).after([apply(SELLER, 2020, cea(), 1)]).after(approvals);
-    assert_eq!(status(&late)[1], MetLate);
+        let in_time = owing.clone().after([apply(SELLER, 2020, cea(), 1)]).later(1);
+        assert_eq!(status(&in_time)[1], Open);
+        assert_eq!(
+            status(&in_time.clone().after([decline(hubei(), 2)]))[1],
+            if rules < 12 { InArrears } else { Open }
+        );
+        let approvals = [1, 2].map(|surrender| approve(hubei(), surrender));
+        assert_eq!(status(&in_time.after(approvals.clone()))[1], Met);
+        let late = owing.later(1).after([apply(SELLER, 2020, cea(), 1)]).after(approvals);
+        assert_eq!(status(&late)[1], MetLate);
+    }
 }
 
 #[test]

@@ -3,8 +3,8 @@
 use registry_ledger::Restricted::{All, Cash, Trading, Units};
 use registry_ledger::{
     AccountId, Authority, Command, Fen, FreePosition, FreezeTarget, LedgerTime, PledgeCommand,
-    PledgeId, Quantity, RESTRICTIONS_LIMIT, Reason, RepoCommand, RepoId, RepoState, Restricted,
-    Restriction, Trade, TransferCause,
+    PledgeId, Quantity, RESTRICTIONS_LIMIT, RULES_KNOWN, Reason, RepoCommand, RepoId, RepoState,
+    Restricted, Restriction, Trade, TransferCause,
 };
 
 use super::{
@@ -51,29 +51,33 @@ fn a_scope_forbids_its_deeds_also_as_orders_and_no_others() {
 #[test]
 fn a_scope_forbids_what_the_table_says_beside_deeds() {
     // Since version 12, a cash restriction also blocks the acceptance of the repo.
-    let _rules = pin_rules(11);
-    let given = |cause, province| transfer(cause, [SELLER, BUYER], province, Some(SELLER));
-    let from = "from_account_id";
-    let rows: [(AccountId, Command, &[Restricted], &str); 8] = [
-        (SELLER, to_trading(SELLER, Quantity(1)), &[Trading, Units], "account_id"),
-        (SELLER, given(TransferCause::Merger, Some(hubei())), &[Units], from),
-        (SELLER, given(TransferCause::Division, Some(hubei())), &[Units], from),
-        (SELLER, given(TransferCause::Succession, None), &[Units], from),
-        (SELLER, at_once(trade_at_noon(1)), &[Trading], "trade.seller_account"),
-        (BUYER, at_once(trade_at_noon(1)), &[Trading], "trade.buyer_account"),
-        (BUYER, first_chunk(&[trade_at_noon(1)]), &[Trading], "chunk.trades[0].buyer_account"),
-        // Firm 2 offered it before it was restricted.
-        (BUYER, repo::accept(1, SELLER), &[Trading, Units], "repo_id"),
-    ];
-    for (account, command, forbidden_by, field) in rows {
-        for scope in SCOPES {
-            let mut world = after([restrict(account, scope)]);
-            if forbids(scope, forbidden_by) {
-                let refused = world.refused(command.clone());
-                assert_eq!(why(&refused), (Reason::AccountRestricted, field));
-                assert!(!refused.message.contains("fraud"), "another firm may read {refused}");
-            } else {
-                ok_as(&mut world, OFFICER, command.clone());
+    for rules in [11, RULES_KNOWN] {
+        let _rules = pin_rules(rules);
+        let given = |cause, province| transfer(cause, [SELLER, BUYER], province, Some(SELLER));
+        let repo_scopes: &[_] =
+            if rules < 12 { &[Trading, Units] } else { &[Trading, Units, Cash] };
+        let from = "from_account_id";
+        let rows: [(AccountId, Command, &[Restricted], &str); 8] = [
+            (SELLER, to_trading(SELLER, Quantity(1)), &[Trading, Units], "account_id"),
+            (SELLER, given(TransferCause::Merger, Some(hubei())), &[Units], from),
+            (SELLER, given(TransferCause::Division, Some(hubei())), &[Units], from),
+            (SELLER, given(TransferCause::Succession, None), &[Units], from),
+            (SELLER, at_once(trade_at_noon(1)), &[Trading], "trade.seller_account"),
+            (BUYER, at_once(trade_at_noon(1)), &[Trading], "trade.buyer_account"),
+            (BUYER, first_chunk(&[trade_at_noon(1)]), &[Trading], "chunk.trades[0].buyer_account"),
+            // Firm 2 offered it before it was restricted.
+            (BUYER, repo::accept(1, SELLER), repo_scopes, "repo_id"),
+        ];
+        for (account, command, forbidden_by, field) in rows {
+            for scope in SCOPES {
+                let mut world = after([restrict(account, scope)]);
+                if forbids(scope, forbidden_by) {
+                    let refused = world.refused(command.clone());
+                    assert_eq!(why(&refused), (Reason::AccountRestricted, field));
+                    assert!(!refused.message.contains("fraud"), "another firm may read {refused}");
+                } else {
+                    ok_as(&mut world, OFFICER, command.clone());
+                }
             }
         }
     }
