@@ -216,6 +216,11 @@ impl Run {
     fn check(&mut self) -> Result<(), Difference> {
         self.seal()?;
         compare_state(&self.model, &self.ledger)?;
+        // The remaining checks compare the ledger with itself, so they cannot find a wrong rule in
+        // the model.
+        if self.model.planted.is_some() {
+            return Ok(());
+        }
         let broken = |what: &str, error: String| Difference {
             what: what.to_owned(),
             expected: "no error".to_owned(),

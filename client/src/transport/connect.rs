@@ -223,6 +223,8 @@ impl Connector {
     pub(crate) fn plaintext_meaning(endpoints: &[String], cluster_id: &str) -> Self {
         let mut cluster = Cluster::new(endpoints.iter().cloned(), Identity::none());
         cluster.cluster_id = Some(cluster_id.to_owned());
+        // The tests' unanswered streams are retried until this timeout.
+        cluster.call_timeout = Duration::from_secs(5);
         Self::without_tls(&cluster)
     }
 
