@@ -8,12 +8,16 @@ trap '[ -z "$background" ] || kill -- "-$background" 2>/dev/null || true; rm -rf
 minutes() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
 
 # step NAME COMMAND...
-step() {
-  local start=$SECONDS
+# The step runs in a subshell, so that its CPU time excludes a background lane that ends meanwhile.
+step() (
+  start=$SECONDS
   printf '\n== [%s] %s\n' "$(minutes "$start")" "$1"
   "${@:2}"
-  printf '%6s  %s\n' "$(minutes $((SECONDS - start)))" "$1" >>"$step_files/times"
-}
+  # Fields 16 and 17 are the user and system time of the children that have ended, in clock ticks.
+  read -ra process <"/proc/$BASHPID/stat"
+  cpu=$(((process[15] + process[16]) / $(getconf CLK_TCK)))
+  printf '%7s %7s  %s\n' "$(minutes $((SECONDS - start)))" "$(minutes "$cpu")" "$1" >>"$step_files/times"
+)
 
 # concurrently FUNCTION FUNCTION
 # Runs two lanes of steps at the same time, and fails if either lane fails. Each lane's output is
@@ -53,5 +57,6 @@ finish_background() {
 
 print_step_times() {
   printf '\n== [%s] All steps passed. They took:\n' "$(minutes "$SECONDS")"
+  printf '%7s %7s  %s\n' Elapsed CPU Step
   cat "$step_files/times"
 }
