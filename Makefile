@@ -192,7 +192,7 @@ test-install: setup ## Checks that "cargo install --git" installs the programs w
 	@. $(REGISTRY_CACHE)/build.env && .ci/test-install $(or $(ARGS),registryctl registry-node)
 
 test-installation: SCENARIOS ?= all
-test-installation: BASE ?= c16668c9
+test-installation: BASE ?= bbe6f6ea
 test-installation: setup ## Installs the packages on six hosts and follows the runbooks (as root; SCENARIOS=city-loss BASE=<commit>)
 	@$(if $(filter all upgrade,$(SCENARIOS)),.ci/released "$(BASE)" registryctl >/dev/null && \
 		node=$$(.ci/released "$(BASE)") && set -- --previous "$${node%/*}" --previous-commit "$(BASE)" &&) \
