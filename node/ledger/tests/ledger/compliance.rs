@@ -182,10 +182,12 @@ fn officers_transfer(
     to: AccountId,
     part: Option<(InstrumentCode, i64)>,
 ) -> Command {
+    if starting_rules() < 8 { transfer(from, to, part) } else { court_transfer(from, to, part) }
+}
+
+fn court_transfer(from: AccountId, to: AccountId, part: Option<(InstrumentCode, i64)>) -> Command {
     let mut command = transfer(from, to, part);
-    if starting_rules() >= 8
-        && let Command::Compliance(ComplianceCommand::Transfer { cause, .. }) = &mut command
-    {
+    if let Command::Compliance(ComplianceCommand::Transfer { cause, .. }) = &mut command {
         *cause = TransferCause::Court;
     }
     command
@@ -540,30 +542,10 @@ fn a_freeze_stops_what_the_holder_wants_and_nothing_else() {
         world.ok(approve(hubei(), 1));
         world.ok(recall(SELLER, cea(), 1));
         world.ok(allocate(SELLER, 1));
-        // It may receive.
+        // The frozen account may receive allowances.
         world.ok(issue(POOR, cea(), 2));
         world.ok(officers_transfer(POOR, SELLER, Some((cea(), 1))));
-        let Command::Compliance(ComplianceCommand::Transfer {
-            from,
-            to,
-            part,
-            document,
-            document_sha256,
-            ..
-        }) = transfer(SELLER, BUYER, Some((cea(), 1)))
-        else {
-            unreachable!()
-        };
-        let cause = TransferCause::Court;
-        world.ok(Command::Compliance(ComplianceCommand::Transfer {
-            cause,
-            from,
-            to,
-            part,
-            document,
-            document_sha256,
-            succession: Succession::default(),
-        }));
+        world.ok(court_transfer(SELLER, BUYER, Some((cea(), 1))));
         assert_eq!(holding(&world, BUYER, cea()).registered, Quantity(1));
         world.ledger.check_invariants().unwrap();
     }
@@ -778,7 +760,7 @@ fn postings_give_every_holding_and_control_account() {
         let report =
             |ledger: &Ledger| ledger.obligations_after(year(2020), None, false, AccountId(0), 9);
         assert_eq!(report(&loaded), report(&world.ledger));
-        // So is what was sold and carried over: 10,000 + 150 - 10,000.
+        // The loaded ledger has the same remaining carry-over limit: 10,000 + 150 - 10,000.
         let mut again = world.clone();
         again.ledger = loaded;
         let refused = again.refused(carry(SELLER, "CEA-2020", "CEA-2025", 151));

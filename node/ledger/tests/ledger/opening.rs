@@ -2,11 +2,12 @@
 
 use registry_ledger::{
     AccountId, AccountKind, BankId, Command, DayState, Entry, Fen, InstrumentCode, Ledger,
-    OPENING_ACCOUNTS_LIMIT, OpeningBooks, OpeningHolding, Price, Quantity, Reason, Receipt,
-    Request, Trade, TradeNumber, TradeResult, TradeStatus,
+    OPENING_ACCOUNTS_LIMIT, OpeningBooks, OpeningHolding, Price, Quantity, RULES_KNOWN, Reason,
+    Receipt, Request, Trade, TradeNumber, TradeResult, TradeStatus,
 };
 
 use crate::rejections::Row;
+use crate::versions::pin_rules;
 use crate::world::{
     ABC, GOODS, ICBC, MONEY, World, cea, credit_code, issue, open_account, settle, to_trading,
     trade,
@@ -61,27 +62,32 @@ fn accounts_are_numbered_in_the_order_given_without_gaps() {
 
 #[test]
 fn state_is_what_opening_issuing_moving_and_depositing_make() {
-    let mut taken_over = World::market();
-    let nothing = OpeningBooks { holdings: vec![], cash: vec![], ..books(6) };
-    taken_over.ok(load(vec![books(FIRST), books(5), nothing]));
+    for rules in [11, RULES_KNOWN] {
+        let _rules = pin_rules(rules);
+        let mut taken_over = World::market();
+        let nothing = OpeningBooks { holdings: vec![], cash: vec![], ..books(6) };
+        taken_over.ok(load(vec![books(FIRST), books(5), nothing]));
 
-    let mut step_by_step = World::market();
-    for number in FIRST..=6 {
-        step_by_step.ok(open_account(number));
-    }
-    for account in [FIRST, 5].map(AccountId) {
-        step_by_step.ok(issue(account, Quantity(1_000)));
-        step_by_step.ok(to_trading(account, Quantity(700)));
-        for (bank, amount) in books(FIRST).cash {
-            step_by_step.ok(Command::Deposit { account, bank, amount });
+        let mut step_by_step = World::market();
+        for number in FIRST..=6 {
+            step_by_step.ok(open_account(number));
         }
+        for account in [FIRST, 5].map(AccountId) {
+            step_by_step.ok(issue(account, Quantity(1_000)));
+            step_by_step.ok(to_trading(account, Quantity(700)));
+            for (bank, amount) in books(FIRST).cash {
+                step_by_step.ok(Command::Deposit { account, bank, amount });
+            }
+        }
+        // Since version 12, an issuance also stores its document, and an import does not.
+        const DOCUMENT_RECORD: u8 = 63;
+        let mut expected = step_by_step.market_records();
+        if rules >= 12 {
+            let before = World::market().market_records();
+            expected.retain(|record| record.0[0] != DOCUMENT_RECORD || before.contains(record));
+        }
+        assert_eq!(taken_over.market_records(), expected);
     }
-    // An issuance also stores its document, and an import does not.
-    const DOCUMENT_RECORD: u8 = 63;
-    let mut expected = step_by_step.market_records();
-    let before = World::market().market_records();
-    expected.retain(|record| record.0[0] != DOCUMENT_RECORD || before.contains(record));
-    assert_eq!(taken_over.market_records(), expected);
 }
 
 #[test]
