@@ -4,13 +4,13 @@
 //! it could help elect a leader that is missing committed entries, so peers also identify it by the
 //! storage id.
 
-use std::fs::{self, File};
-use std::io::{ErrorKind, Write as _};
+use std::fs;
+use std::io::ErrorKind;
 use std::path::Path;
 
 use registry_core::ids::random_bytes;
 
-use super::{StorageError, io_error, sync_folder};
+use super::{StorageError, io_error};
 
 pub(super) const FILE: &str = "storage.id";
 
@@ -54,16 +54,8 @@ fn make(folder: &Path) -> Result<[u8; 16], StorageError> {
 
 /// Stores the storage id durably. A running node also calls this to replace a damaged file.
 pub(crate) fn write(folder: &Path, id: [u8; 16]) -> Result<(), StorageError> {
-    let staged = folder.join("storage.id.new");
-    File::create(&staged)
-        .and_then(|mut file| {
-            file.write_all(&id)?;
-            file.sync_all()
-        })
-        .map_err(|e| io_error("write", &staged, e))?;
     let path = folder.join(FILE);
-    fs::rename(&staged, &path).map_err(|e| io_error("rename", &staged, e))?;
-    sync_folder(folder)
+    registry_core::folder::replace_file(&path, &id).map_err(|e| io_error("write", &path, e))
 }
 
 #[cfg(test)]

@@ -3,11 +3,11 @@
 //! The file has an encoded [`StoredClock`], followed by the SHA-256 of that encoding. A missing or
 //! damaged file is ignored, and the node then starts as after a boot.
 
-use std::fs::{self, File};
-use std::io::{self, Write as _};
 use std::path::Path;
+use std::{fs, io};
 
 use prost::Message as _;
+use registry_core::folder::replace_file;
 use registry_proto::storage::StoredClock;
 use sha2::{Digest as _, Sha256};
 
@@ -21,10 +21,6 @@ pub(super) fn read(data_dir: &Path) -> Option<StoredClock> {
 
 /// Replaces the file atomically.
 pub(super) fn write(data_dir: &Path, clock: &StoredClock) -> io::Result<()> {
-    let (path, encoded) = (data_dir.join(FILE), clock.encode_to_vec());
-    let staging = path.with_extension("new");
-    let mut file = File::create(&staging)?;
-    file.write_all(&[&encoded[..], &Sha256::digest(&encoded)[..]].concat())?;
-    file.sync_all()?;
-    fs::rename(&staging, &path)
+    let encoded = clock.encode_to_vec();
+    replace_file(&data_dir.join(FILE), &[&encoded[..], &Sha256::digest(&encoded)[..]].concat())
 }

@@ -168,9 +168,7 @@ impl Copies {
     /// Replaces the file atomically.
     fn write(&self) -> std::io::Result<()> {
         let _one = self.writing.lock();
-        let staging = self.file.with_extension("new");
-        fs::write(&staging, self.made().encode_to_vec())?;
-        fs::rename(&staging, &*self.file)
+        registry_core::folder::replace_file(&self.file, &self.made().encode_to_vec())
     }
 
     /// Returns the time since the last backup, or `None` if there has been no backup.

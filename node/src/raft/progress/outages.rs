@@ -19,7 +19,7 @@ use crate::raft::consensus::Consensus;
 /// The period over which outages are added up. `RegistryWritesInterrupted` uses the same period.
 const WINDOW: Duration = Duration::from_secs(300);
 /// The total of the outages from which they count as an interruption: 10% of `WINDOW`. The loss of
-/// a leader costs about two seconds.
+/// a leader costs about one second.
 const TOTAL_LIMIT: Duration = Duration::from_secs(30);
 /// The part of the total that must lie outside the longest outage. A single long outage has its own
 /// alarm, and must not be reported again after its repair.

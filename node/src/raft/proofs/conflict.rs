@@ -3,8 +3,8 @@
 //! Neither time nor a restart resolves such a conflict. The record is therefore a file in the data
 //! folder, and the alarm stays active until an operator removes that file.
 
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write as _};
+use std::fs;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
@@ -58,12 +58,7 @@ fn write_once(data_dir: &Path, content: &str) -> io::Result<()> {
     if path.exists() {
         return Ok(());
     }
-    let staged = path.with_extension("new");
-    let mut file = File::create(&staged)?;
-    file.write_all(content.as_bytes())?;
-    file.sync_all()?;
-    fs::rename(&staged, &path)?;
-    registry_core::folder::sync(data_dir)
+    registry_core::folder::replace_file(&path, content.as_bytes())
 }
 
 #[cfg(test)]

@@ -107,8 +107,12 @@ impl Consensus {
 
     /// Exchanges proofs with every retired node, and returns the nodes that have a rival ledger.
     async fn contact_retired_nodes(&self) -> Vec<u64> {
+        let retired = self.possible_rivals();
+        if retired.is_empty() {
+            return Vec::new();
+        }
         let Ok(document) = self.encoded_epoch_proof() else { return Vec::new() };
-        let calls = self.possible_rivals().into_iter().map(async |node_id| {
+        let calls = retired.into_iter().map(async |node_id| {
             let request = EpochProofRequest { document: document.clone() };
             let reply = epochs::ask(self, node_id, request).await.ok()?;
             if let Err(error) = epochs::accept(self, reply.document) {

@@ -23,7 +23,7 @@ pub(in crate::raft) struct Stores {
     pub(in crate::raft) lost: Option<LostData>,
 }
 
-/// What a node knows about its damaged data.
+/// The damage that a node has found, and the state that it could still read.
 pub(in crate::raft) struct LostData {
     /// A description of the damage.
     pub(super) cause: String,

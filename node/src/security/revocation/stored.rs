@@ -1,12 +1,12 @@
 //! The node's own copy of its accepted revocation lists: `revoked-client.crl` and
 //! `revoked-peer.crl` in the data folder. docs/formats.md describes the files.
 
-use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use registry_core::folder::replace_file;
 use registry_core::ids::hex;
 use registry_core::revocation::RevocationList;
 use sha2::{Digest as _, Sha256};
@@ -101,7 +101,7 @@ impl ListStore {
             }
             (lists.generation(), lists.to_stored())
         };
-        let fault = match self.replace(&encode(&stored)) {
+        let fault = match replace_file(&self.path, encode(&stored).as_bytes()) {
             Ok(()) => {
                 *written = generation;
                 None
@@ -112,16 +112,6 @@ impl ListStore {
         if fault.is_some() && fault != before {
             tracing::error!(why = fault, "the revocation lists were not stored");
         }
-    }
-
-    /// Replaces the file atomically and durably.
-    fn replace(&self, text: &str) -> io::Result<()> {
-        let staging = self.path.with_extension("new");
-        let mut file = File::create(&staging)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        fs::rename(&staging, &self.path)?;
-        self.path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
     }
 
     /// Returns the error of the last attempt to store the revocation lists, if that attempt failed.

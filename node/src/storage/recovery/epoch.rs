@@ -9,8 +9,8 @@
 //! plan: `0`, or for example `1:` followed by 64 hexadecimal digits.
 
 use std::fmt;
-use std::fs::{self, File};
-use std::io::{ErrorKind, Write as _};
+use std::fs;
+use std::io::ErrorKind;
 use std::path::Path;
 use std::str::FromStr;
 
@@ -18,7 +18,7 @@ use prost::Message as _;
 use registry_proto::registry::{EpochStatement, Evidence, RecoveryPlan, SignedDocument};
 use sha2::{Digest as _, Sha256};
 
-use crate::storage::{StorageError, io_error, sync_folder};
+use crate::storage::{StorageError, io_error};
 
 pub(in crate::storage) const OWN: &str = "recovery.epoch";
 pub(in crate::storage) const LATER: &str = "recovery.later";
@@ -151,17 +151,9 @@ pub(in crate::storage) fn decode_file(
 }
 
 fn write_file(folder: &Path, name: &str, begun: &RecoveryEpochRecord) -> Result<(), StorageError> {
-    let staged = folder.join(format!("{name}.new"));
-    let document = begun.document.encode_to_vec();
-    File::create(&staged)
-        .and_then(|mut file| {
-            file.write_all(&Sha256::digest(&document))?;
-            file.write_all(&document)?;
-            file.sync_all()
-        })
-        .map_err(|e| io_error("write", &staged, e))?;
-    fs::rename(&staged, folder.join(name)).map_err(|e| io_error("rename", &staged, e))?;
-    sync_folder(folder)
+    let (path, document) = (folder.join(name), begun.document.encode_to_vec());
+    let content = [&Sha256::digest(&document)[..], &document[..]].concat();
+    registry_core::folder::replace_file(&path, &content).map_err(|e| io_error("write", &path, e))
 }
 
 #[cfg(test)]
