@@ -7,7 +7,7 @@ use std::time::Instant;
 use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, repository_root};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
-use registry_client::proto::GetStatusReply;
+use registry_client::proto::{GetStatusReply, SeatNodeRequest};
 use serde_json::Value;
 
 use super::disk::{Disk, Trap, unmount_all};
@@ -35,9 +35,15 @@ impl Drop for Bench {
 impl Bench {
     /// None where nobody may mount disks.
     async fn start(name: &str) -> anyhow::Result<Option<Self>> {
+        Self::with_spares(name, &[]).await
+    }
+
+    /// Also plans spare nodes, which are not started.
+    async fn with_spares(name: &str, spares: &[(u64, &str, &str)]) -> anyhow::Result<Option<Self>> {
         let folder = scratch::folder(name)?;
         unmount_all(&folder)?;
         let plan = ClusterPlan::variant(&repository_root(), &folder, Layout::DualCity, |_| {})?;
+        let plan = plan.with_spares(spares)?;
         let (disks, coverage) = mount_disks(&plan)?;
         if let Some(why) = coverage.skipped.values().next() {
             eprintln!("skipped: {why}");
@@ -141,6 +147,37 @@ async fn a_disk_that_hangs_is_told_and_two_of_them_end_the_service() -> anyhow::
     }
     bench.cluster.agreed_state(PATIENCE).await?;
     Ok(())
+}
+
+/// On a quiet day, a node with a hung disk responds and misses only a few entries.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_promotion_does_not_count_on_a_hung_disk() -> anyhow::Result<()> {
+    let spares = [(14, "sh-4", "shanghai"), (24, "wh-4", "wuhan")];
+    let Some(mut bench) = Bench::with_spares("seat-hung", &spares).await? else { return Ok(()) };
+    let [staying, replaced] = bench.followers().await?;
+    let (spare, _, city) = spares[usize::from(staying > 20)];
+    bench.cluster.restart(spare).await?;
+    bench.cluster.admit(spare, city).await?;
+    let newest = bench.cluster.leader().await?.last_log_index;
+    bench.cluster.applied(spare, newest, PATIENCE).await?;
+    let leader = bench.cluster.leader().await?.node_id;
+
+    for node in [spare, staying] {
+        bench.disks[&node].set(Some(Trap::SyncHangs));
+    }
+    bench.alarmed(leader, "MEMBER_LAGS").await?;
+    let operator = bench.cluster.operator()?;
+    let seat = SeatNodeRequest { node_id: spare, replaces_node_id: replaced, ..Default::default() };
+    let refused = operator.seat_node(seat.clone()).await.expect_err("the learner's disk hangs");
+    assert!(refused.to_string().contains("the voters are unchanged"), "{refused}");
+
+    bench.disks[&spare].answer();
+    let cause = format!("because node {staying} does not respond or lags");
+    eventually("the refusal to name the voter", PATIENCE, || async {
+        let refused = operator.seat_node(seat.clone()).await.expect_err("the voter's disk hangs");
+        Ok(refused.to_string().contains(&cause).then_some(()))
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -37,10 +37,10 @@ pub(crate) enum AdmissionError {
         /// The cause of the failure.
         why: String,
     },
-    /// The node is a learner that has not caught up with the log.
+    /// The node is a learner that has not caught up with the log, or is sick.
     #[error(
         "node {node_id} {why}: it was not promoted, and the voters are unchanged. Wait until \
-         `registryctl cluster status` shows that it has caught up, then retry"
+         `registryctl cluster status` shows that it has caught up and is healthy, then retry"
     )]
     Behind {
         node_id: u64,
@@ -49,13 +49,13 @@ pub(crate) enum AdmissionError {
     },
     /// The change of voters could not finish if the new node failed.
     #[error(
-        "node {node_id} was not promoted, because node {failed} does not respond or lags, and \
-         the change would be stuck if the new node failed too. Start or replace node {failed} \
+        "node {node_id} was not promoted, because node {failed} does not respond or lags, or is \
+         sick, and the change would be stuck if the new node failed too. Start or replace node {failed} \
          first, then retry"
     )]
     Fragile {
         node_id: u64,
-        /// A voter that stays, but has not caught up.
+        /// A voter that stays, but is not healthy.
         failed: u64,
     },
     /// The node's configuration or data folder does not allow it to join.
@@ -138,17 +138,19 @@ impl Consensus {
                 return Ok(());
             }
             let metrics = self.raft().metrics().borrow_watched().clone();
-            let has_log =
-                leadership_transfer::caught_up(&metrics).iter().any(|(_, id)| *id == node_id);
+            let is_healthy = self.healthy_members(&metrics).iter().any(|(_, id)| *id == node_id);
             // The metrics may be stale, so check that the node is still alive.
             let client = self.inner.peers.client(node_id);
-            if has_log && hello::ask(client, false, ANSWER_TIMEOUT).await.is_ok() {
+            if is_healthy && hello::ask(client, false, ANSWER_TIMEOUT).await.is_ok() {
                 return Ok(());
             }
             if Instant::now() >= deadline {
                 let matched = metrics.replication.iter().flatten().find(|(id, _)| **id == node_id);
                 let matched = matched.and_then(|(_, log_id)| log_id.as_ref());
                 let why = match matched {
+                    _ if let Some(sickness) = self.fitness(node_id).sickness() => {
+                        format!("raises the alarm {}", sickness.code())
+                    }
                     _ if self.inner.peer_health.forgetful().contains(&node_id) => {
                         "has restarted with a different data folder and cannot receive the log \
                          under this id: retire it (`registryctl cluster retire`) and admit it \
@@ -187,7 +189,11 @@ impl Consensus {
             }
             let metrics = self.raft().metrics().borrow_watched().clone();
             let caught_up = leadership_transfer::caught_up(&metrics).into_iter().map(|(_, id)| id);
-            let healthy = caught_up.chain([metrics.id]).collect();
+            // A sick voter that still acknowledges entries is needed as much as a healthy one until
+            // it has been replaced.
+            let leaving = caught_up.filter(|id| *id == replaces);
+            let healthy = self.healthy_members(&metrics).into_iter().map(|(_, id)| id);
+            let healthy = healthy.chain(leaving).chain([metrics.id]).collect();
             let Some(failed) = voter_to_repair_first(&topology.voters(), replaces, &healthy) else {
                 return Ok(());
             };

@@ -87,22 +87,27 @@ pub(in crate::raft) fn caught_up(metrics: &RaftMetrics<TypeConfig>) -> Vec<(u64,
 }
 
 impl Consensus {
+    /// Returns the match index and id of each member that has caught up and is not sick. Empty
+    /// unless this node is the leader.
+    pub(super) fn healthy_members(&self, metrics: &RaftMetrics<TypeConfig>) -> Vec<(u64, u64)> {
+        // On a quiet day, a member with a hung disk misses only a few entries. If it runs an older
+        // release, the only sign of that disk is that the member has missed them for a long time.
+        let lagging = self.lagging(metrics);
+        let mut members = caught_up(metrics);
+        members.retain(|(_, id)| {
+            self.fitness(*id).sickness().is_none() && lagging.iter().all(|(late, _)| late != id)
+        });
+        members
+    }
+
     /// Returns the healthy voters that satisfy `may_lead` and have caught up, the best successor
     /// first. A voter with a clock alarm comes last. Otherwise the highest match index comes first.
     pub(in crate::raft) fn caught_up(&self, may_lead: impl Fn(u64) -> bool) -> Vec<u64> {
         let own = self.inner.config.node.id;
         let metrics = self.raft().metrics().borrow_watched().clone();
         let voters: BTreeSet<u64> = metrics.membership_config.membership().voter_ids().collect();
-        let mut ready = caught_up(&metrics);
-        // On a quiet day, a member with a hung disk misses only a few entries. If it runs an older
-        // release, the only sign of that disk is that the member has missed them for a long time.
-        let lagging = self.lagging(&metrics);
-        let is_healthy = |id: u64| {
-            self.fitness(id).sickness().is_none() && lagging.iter().all(|(late, _)| *late != id)
-        };
-        ready.retain(|(_, id)| {
-            *id != own && voters.contains(id) && is_healthy(*id) && may_lead(*id)
-        });
+        let mut ready = self.healthy_members(&metrics);
+        ready.retain(|(_, id)| *id != own && voters.contains(id) && may_lead(*id));
         ready.sort_by_cached_key(|(matched, id)| (self.fitness(*id), Reverse(*matched), *id));
         ready.into_iter().map(|(_, id)| id).collect()
     }

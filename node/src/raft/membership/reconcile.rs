@@ -14,7 +14,6 @@ use registry_proto::storage::log_command::Command;
 use tokio::time::Instant;
 
 use crate::raft::consensus::Consensus;
-use crate::raft::membership::leadership_transfer;
 use crate::raft::membership::voters;
 use crate::raft::quorum::is_quorum;
 
@@ -50,7 +49,7 @@ struct MembershipView {
     voters: VoterSets,
     /// All voters and learners.
     nodes: BTreeSet<u64>,
-    /// The nodes that have caught up, including this node.
+    /// The nodes that have caught up and are not sick, and this node.
     caught_up: BTreeSet<u64>,
     /// Whether the leader has given up waiting for replacement nodes to catch up.
     is_patience_over: bool,
@@ -142,7 +141,7 @@ async fn step(
     let metrics = consensus.raft().metrics().borrow_watched().clone();
     let stored = metrics.membership_config.clone();
     let mut caught_up: BTreeSet<u64> =
-        leadership_transfer::caught_up(&metrics).into_iter().map(|(_, id)| id).collect();
+        consensus.healthy_members(&metrics).into_iter().map(|(_, id)| id).collect();
     caught_up.insert(own);
     let seen = MembershipView {
         own,
