@@ -1,7 +1,7 @@
 # Installs the packages, creates the keys where they are used, and collects the signing requests.
 # Running it again keeps all keys and installed packages.
 - name: Check all hosts before anything is changed
-  hosts: registry_hosts
+  hosts: "{{ registry_targets | default('registry_hosts') }}"
   become: true
   gather_facts: false
   any_errors_fatal: true
@@ -17,7 +17,7 @@
       when: "'WARNING' in registry_system.stdout"
 
 - name: Prepare the hosts
-  hosts: registry_hosts
+  hosts: "{{ registry_targets | default('registry_hosts') }}"
   become: true
   gather_facts: false
   tasks:

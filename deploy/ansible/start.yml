@@ -19,7 +19,7 @@
       changed_when: registry_reply.rc == 0 and (registry_reply.stdout | from_json).changed
 
 - name: Configure and start the nodes
-  hosts: registry_hosts
+  hosts: "{{ registry_targets | default('registry_hosts') }}"
   become: true
   gather_facts: false
   any_errors_fatal: true

@@ -39,10 +39,11 @@ class Lab:
 
 
 class Node:
-    def __init__(self, terminal: Terminal) -> None:
+    def __init__(self, terminal: Terminal, name: str | None = None) -> None:
+        """The first node on a machine has the machine's name."""
         self.terminal = terminal
         self.host = terminal.host
-        self.name = self.host.name
+        self.name = name or self.host.name
         self.site, number = self.name.split("-")
         self.city = CITIES[self.site]
         self.id = SITES[self.site] * 10 + int(number)
@@ -76,7 +77,7 @@ class Cluster:
         return [node for node in self.members.values() if city in (None, node.city)]
 
     def endpoints(self) -> str:
-        return ",".join(f"{name}.{DOMAIN}:7100" for name in self.members)
+        return ",".join(f"{node.host.name}.{DOMAIN}:7100" for node in self.nodes())
 
     def approve(self, proposal: Json, show: Command, approve: Command) -> None:
         """The second person's part of every decision that needs two people."""

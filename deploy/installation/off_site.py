@@ -58,7 +58,7 @@ def take_backup(cluster: Cluster, store: Path) -> Path:
 
 
 def probe_bucket(cluster: Cluster) -> None:
-    """Only the findings about the store count, because the cluster has lost a city."""
+    """Only the findings about the store count."""
     command = f"registryctl doctor --store {STORE_FILE}"
     codes = [finding["code"] for finding in cluster.office.query(command, 0, 1)["findings"]]
     found = [code for code in codes if code.startswith("STORE_")]

@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 import certificates
 import city
+import city_return
 import drills
 import install
 import link
@@ -60,14 +61,13 @@ def _lose(cluster: Cluster, books: Books, lost: str) -> None:
         city.recover(cluster, books, lost)
         service.check_never_restarted(cluster)
     with step(f"the old nodes of {lost} start again and are wiped"):
-        city.wipe_old_nodes(cluster, old_nodes)
+        city_return.wipe_old_nodes(cluster, old_nodes)
 
 
 def _bring_back(cluster: Cluster, books: Books, lost: str, *new_nodes: str) -> None:
     with step(f"{lost} returns with new nodes"):
-        city.admit_new_nodes(cluster, *new_nodes)
-        city.request_return(cluster, lost)
-        city.finish_return(cluster, lost)
+        city_return.start_new_nodes(cluster, *new_nodes)
+        city_return.by_hand(cluster, lost)
         books.check()
         service.check_never_restarted(cluster)
 
@@ -82,9 +82,9 @@ def recovery_city_loss(lab: Lab) -> None:
     cluster, books = _first_start(lab)
     _lose(cluster, books, "wuhan")
     with step("the return of wuhan waits for a dead node, which is replaced"):
-        city.admit_new_nodes(cluster, "wh-4", "wh-5", "wh-6")
+        city_return.start_new_nodes(cluster, "wh-4", "wh-5", "wh-6")
         late, dead = cluster.members["wh-5"], cluster.members["wh-6"]
-        city.replace_during_return(cluster, late, dead, "wh-7")
+        city_return.replace_during_return(cluster, late, dead, "wh-7")
     _bring_back(cluster, books, "wuhan")
     # The returned city now depends on nodes that joined later, and on its new override.
     _lose(cluster, books, "shanghai")
@@ -219,10 +219,12 @@ def topology(lab: Lab) -> None:
         drills.run_drill(cluster, "leader-kill")
         books.check()
     with step("shanghai is lost, and wuhan continues alone"):
-        city.lose_city(cluster, "shanghai")
+        old_nodes = city.lose_city(cluster, "shanghai")
         city.recover(cluster, books, "shanghai")
-        # Each command would otherwise first wait for the lost nodes.
-        cluster.office.run(f"export REGISTRY_ENDPOINTS={cluster.endpoints()}")
+    with step("three commands bring shanghai back on its machines, and no request fails"):
+        with upgrade.deposits_meanwhile(books):
+            city_return.with_playbook(cluster, old_nodes)
+        books.check()
     with off_site.object_store(lab) as store:
         with step("an encrypted backup and the log go to object storage"):
             safe = off_site.take_backup(cluster, store)

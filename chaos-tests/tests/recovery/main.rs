@@ -12,6 +12,7 @@ mod interrupted;
 mod more_lost;
 mod offsite;
 mod put_back;
+mod rebuild;
 mod released;
 mod replaced;
 mod restore;

@@ -103,6 +103,8 @@ impl Task {
                 FailoverCommand::Switchover(_)
                 | FailoverCommand::Recover(_)
                 | FailoverCommand::Approve(_)
+                | FailoverCommand::Rebuild(_)
+                | FailoverCommand::ApproveRebuild(_)
                 | FailoverCommand::VerifyReport(_)
                 | FailoverCommand::Compare(_)
                 | FailoverCommand::Wipe(_),
@@ -251,6 +253,8 @@ pub(crate) fn changes_cluster(command: &Command) -> bool {
                 FailoverCommand::Switchover(_)
                     | FailoverCommand::Recover(_)
                     | FailoverCommand::Approve(_)
+                    | FailoverCommand::Rebuild(_)
+                    | FailoverCommand::ApproveRebuild(_)
                     | FailoverCommand::Wipe(_)
             )
     );
@@ -277,6 +281,8 @@ pub(crate) fn only_looks(command: &Command) -> bool {
                 FailoverCommand::Switchover(_)
                     | FailoverCommand::Recover(_)
                     | FailoverCommand::Approve(_)
+                    | FailoverCommand::Rebuild(_)
+                    | FailoverCommand::ApproveRebuild(_)
                     | FailoverCommand::Wipe(_)
             )
             | Command::Backup(

@@ -4,9 +4,12 @@ registry_packages: "{{ registry_home }}/packages"
 registry_requests: "{{ registry_home }}/requests"
 registry_replies: "{{ registry_home }}/replies"
 registry_pki: "{{ registry_home }}/pki"
+registry_topology: "{{ registry_home }}/topology.toml"
 
 # The number of checks, two seconds apart, for which an upgrade waits for a node to catch up.
 registry_catch_up_retries: 900
+# The seconds for which a city's return waits for the CA, for the nodes and for the second operator.
+registry_return_timeout: 3600
 
 registry_unit: "registry-node@{{ inventory_hostname }}"
 # The folder on each host for packages, signing requests and replies.

@@ -43,7 +43,7 @@ async fn dispatch(cli: &Cli) -> Result<Page> {
         return Err(Usage(text.to_owned()).into());
     }
     let page = match &cli.command {
-        Command::Deploy(command) => command.run()?,
+        Command::Deploy(command) => Box::pin(command.run(global)).await?,
         Command::Pki(command) => command.run(global)?,
         Command::Context(command) => command.run(global)?,
         Command::Whoami => local::whoami::run(global)?,

@@ -7,6 +7,7 @@ mod folder;
 mod hosts;
 mod network;
 mod operation;
+mod renumber;
 mod template;
 #[cfg(test)]
 mod tests;
@@ -20,6 +21,7 @@ use clap::{Args, Subcommand};
 
 use self::folder::{Change, Plan};
 use self::topology::Topology;
+use crate::args::Global;
 use crate::language::say;
 use crate::output::{Page, Record};
 
@@ -34,6 +36,11 @@ pub(crate) enum DeployCommand {
     /// targets, the drill target and the operators' contexts. No host is contacted. If the folder
     /// was rendered before, the command prints the differences.
     Render(Render),
+    /// Give a lost city's machines new node ids and names in the topology file (operator).
+    ///
+    /// The command asks the cluster which of the city's nodes a failover has retired, and changes
+    /// only their `id` and `name`. The playbook `return.yml` runs it for you.
+    Renumber(renumber::Renumber),
 }
 
 #[derive(Debug, Args)]
@@ -51,9 +58,11 @@ pub(crate) struct Render {
 }
 
 impl DeployCommand {
-    pub(crate) fn run(&self) -> Result<Page> {
-        let Self::Render(render) = self;
-        render.run()
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::Render(render) => render.run(),
+            Self::Renumber(renumber) => renumber.run(global).await,
+        }
     }
 }
 

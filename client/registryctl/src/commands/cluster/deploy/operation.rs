@@ -21,6 +21,7 @@ const PLAYBOOKS: &[(&str, &str)] = playbooks![
     "prepare.yml",
     "start.yml",
     "upgrade.yml",
+    "return.yml",
     "group_vars/all.yml",
     "tasks/await-catch-up.yml",
     "tasks/configure.yml",

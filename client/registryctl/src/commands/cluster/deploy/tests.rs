@@ -205,3 +205,40 @@ fn a_rendered_node_has_the_downtime_guard_unless_the_settings_turn_it_off() {
         assert_eq!(limit.map(|ms| ms.as_integer().expect("a number")), expected);
     }
 }
+
+/// Returns a cluster whose nodes 11 to `last_retired` are retired, with one city out of the quorum.
+fn cluster_after_failover(last_retired: u64, city_out: &str) -> registry_client::proto::Topology {
+    use registry_client::proto::{NodeRecord, OneCity, Topology};
+    let node = |node_id| NodeRecord { node_id, standing: "retired".into(), ..Default::default() };
+    let one_city = Some(OneCity { city_out: city_out.into(), ..Default::default() });
+    let one_city = one_city.filter(|_| !city_out.is_empty());
+    Topology { nodes: (11..=last_retired).map(node).collect(), one_city, ..Default::default() }
+}
+
+#[test]
+fn renumbering_changes_only_the_ids_and_names_of_retired_members() {
+    let renumber = |file: &str, last_retired| {
+        let cluster = cluster_after_failover(last_retired, "shanghai");
+        renumber::renumbered(file, "t.toml".as_ref(), "shanghai", &cluster).expect("renumbered")
+    };
+    let with = |nodes: [(u64, u64); 3]| {
+        (1..).zip(nodes).fold(EXAMPLE.to_owned(), |text, (old, (id, number))| {
+            let before = format!(r#"id = 1{old}, name = "sh-{old}""#);
+            text.replace(&before, &format!(r#"id = {id}, name = "sh-{number}""#))
+        })
+    };
+    let first = renumber(EXAMPLE, 13);
+    assert_eq!(first, with([(14, 4), (15, 5), (16, 6)]));
+    assert_eq!(renumber(&first, 13), first, "a repetition changes nothing");
+    // The ids 21 to 23 belong to wuhan.
+    assert_eq!(renumber(&first, 19), with([(20, 7), (24, 8), (25, 9)]));
+}
+
+#[test]
+fn renumbering_refuses_a_city_that_is_not_out_of_the_quorum() {
+    for (city_out, cause) in [("wuhan", "wuhan is out"), ("", "shanghai is in the quorum")] {
+        let cluster = cluster_after_failover(13, city_out);
+        let refused = renumber::renumbered(EXAMPLE, "t.toml".as_ref(), "shanghai", &cluster);
+        assert!(refused.expect_err("refused").to_string().contains(cause), "{cause}");
+    }
+}

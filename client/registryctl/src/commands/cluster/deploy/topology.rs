@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
+use std::ops::Range;
 use std::path::Path;
 
 use anyhow::{Error, Result};
@@ -178,7 +179,7 @@ impl Topology {
         Self::parse(&text::read(path)?, path)
     }
 
-    fn parse(source: &str, path: &Path) -> Result<Self> {
+    pub(super) fn parse(source: &str, path: &Path) -> Result<Self> {
         let refusal = |offset: usize, text: String| {
             let before = source.get(..offset).unwrap_or_default();
             let line = before.matches('\n').count() + 1;
@@ -195,7 +196,9 @@ impl Topology {
             let text = error.message().trim().replace('\n', ", ");
             refusal(error.span().map_or(0, |span| span.start), text)
         })?;
-        topology.check().map_err(|mistake| refusal(offset(source, &mistake.key), mistake.text))?;
+        topology
+            .check()
+            .map_err(|mistake| refusal(span(source, &mistake.key).start, mistake.text))?;
         Ok(topology)
     }
 
@@ -209,15 +212,15 @@ impl Topology {
     }
 }
 
-/// Returns the byte offset of a key's value, or of the nearest enclosing value if it is missing.
-fn offset(source: &str, key: &str) -> usize {
-    let Ok(document) = ImDocument::parse(source) else { return 0 };
-    let (mut item, mut offset) = (document.as_item(), 0);
+/// Returns the byte range of a key's value, or of the nearest enclosing value if it is missing.
+pub(super) fn span(source: &str, key: &str) -> Range<usize> {
+    let Ok(document) = ImDocument::parse(source) else { return 0..0 };
+    let (mut item, mut span) = (document.as_item(), 0..0);
     for step in key.split('.') {
         let element = step.parse::<usize>().ok().and_then(|index| item.get(index));
         let Some(inner) = element.or_else(|| item.get(step)) else { break };
         item = inner;
-        offset = item.span().map_or(offset, |span| span.start);
+        span = item.span().unwrap_or(span);
     }
-    offset
+    span
 }

@@ -8,7 +8,11 @@ use anyhow::{Result, ensure};
 use super::alerts::Situation;
 use super::course::Fault;
 use super::rehearsal::{PATIENCE, Rehearsal, names};
+use super::session::now_ms;
 use super::target::Node;
+
+/// How long the operators' commands wait for the new nodes to receive the ledger.
+const REBUILD_TIMEOUT_SECONDS: &str = "400";
 
 /// Runs the drill in the witnessed layout: kills the leader's city, and the other sites continue.
 pub(super) async fn survived(rehearsal: &mut Rehearsal) -> Result<()> {
@@ -55,12 +59,6 @@ pub(super) async fn recovered(rehearsal: &mut Rehearsal) -> Result<()> {
         rehearsal.note(format!(
             "the recovery clears the preferred city {lost_city}, and the drill restores it later"
         ));
-    }
-    if !before.overrides.is_empty() {
-        rehearsal.note(
-            "the recovery invalidates every sealed override, so create a new one after the drill: \
-             `registryctl runbook sealed-override`",
-        );
     }
     let second = rehearsal.target.operator_path(1).display().to_string();
     let from = Instant::now();
@@ -116,17 +114,26 @@ async fn returned(
     rehearsal.down(lost).await?;
 
     rehearsal.start(spares).await?;
-    for node in spares {
-        rehearsal.admit(node).await?;
-    }
-    let back = ["failover", "return", "--city", city, "--document", "drill: the city is rebuilt"];
-    rehearsal.run_with_approval(&back).await?;
-    let whole = |record: &registry_client::proto::Topology| {
-        record.one_city.is_none() && record.in_force.len() == 2
-    };
-    rehearsal.wait_for_topology("both cities to be in the quorum", whole).await?;
-    rehearsal.note("writes are durable in both cities again");
+    rebuild(rehearsal, city, spares).await?;
     rehearsal.target.course.replaced(lost, spares);
     rehearsal.switch_over(city).await?;
     rehearsal.measured("failback", from).await
+}
+
+/// Brings the city back with the commands of the runbook, which end with a new sealed override.
+async fn rebuild(rehearsal: &mut Rehearsal, city: &str, spares: &[Node]) -> Result<()> {
+    let nodes = spares.iter().map(|node| node.endpoint.as_str()).collect::<Vec<_>>().join(",");
+    let path = rehearsal.target.folder.join(format!("override-{}.json", now_ms()));
+    let file = path.display().to_string();
+    let decision = ["--city", city, "--document", "drill", "--timeout", REBUILD_TIMEOUT_SECONDS];
+    let first = [&["failover", "rebuild"], &decision[..], &["--nodes", &nodes, "--out", &file]];
+    let second = [&["failover", "approve-rebuild"], &decision[..]];
+    rehearsal.run_together([&first.concat(), &second.concat()]).await?;
+    let is_whole = |record: &registry_client::proto::Topology| {
+        record.one_city.is_none() && record.in_force.len() == 2 && !record.overrides.is_empty()
+    };
+    rehearsal.wait_for_topology("both cities to be in the quorum", is_whole).await?;
+    rehearsal.note("writes are durable in both cities again");
+    rehearsal.note(format!("the new sealed override is {file}: store it offline in {city}"));
+    Ok(())
 }

@@ -320,17 +320,6 @@ impl Rehearsal {
         self.run_command_at(0, &endpoints, arguments).await
     }
 
-    /// Runs a maker-checker command: the first operator proposes it, and the second approves it.
-    pub(super) async fn run_with_approval(&mut self, arguments: &[&str]) -> Result<()> {
-        let proposed = self.typed(arguments).await?;
-        let id = proposed["proposal_id"].to_string();
-        let sha256 = proposed["content_sha256"].as_str().unwrap_or_default().to_owned();
-        let endpoints: Vec<String> = self.target.members().map(|node| node.endpoint).collect();
-        let approve = ["control", "approve", "--proposal", &id, "--sha256", &sha256];
-        self.run_command_at(1, &endpoints, &approve).await?;
-        Ok(())
-    }
-
     /// Runs a `registryctl` command as the given operator against the given endpoints.
     pub(super) async fn run_command_at(
         &mut self,
@@ -350,30 +339,54 @@ impl Rehearsal {
         endpoints: &[String],
         arguments: &[&str],
     ) -> Result<Value> {
-        self.note(format!("operator {}: registryctl {}", operator + 1, arguments.join(" ")));
-        let program = std::env::current_exe().context("finding the path of registryctl")?;
-        let mut child = Command::new(program);
-        child.arg("--endpoints").arg(endpoints.join(","));
-        child.arg("--identity").arg(target.operator_path(operator));
-        child.args(["--output", "json"]).args(arguments);
-        // The user's own context may point to a different cluster.
-        child.env("REGISTRYCTL_CONFIG", "/dev/null");
-        child.stdin(Stdio::null()).kill_on_drop(true);
-        let ended = tokio::time::timeout(OPERATOR_COMMAND_TIMEOUT, child.output()).await;
-        let command = arguments.join(" ");
-        let ended = ended.with_context(|| format!("`{command}` timed out"))??;
-        if !ended.status.success() {
-            let told = String::from_utf8_lossy(&ended.stderr);
-            bail!("`registryctl {command}` failed with {}: {}", ended.status, told.trim());
+        self.note_command(operator, arguments);
+        run_registryctl(target, operator, endpoints, arguments).await
+    }
+
+    /// Runs one command as each of the two operators, at the same time.
+    pub(super) async fn run_together(&mut self, commands: [&[&str]; 2]) -> Result<()> {
+        for (operator, arguments) in commands.iter().enumerate() {
+            self.note_command(operator, arguments);
         }
-        serde_json::from_slice(&ended.stdout)
-            .with_context(|| format!("parsing the output of `{command}`"))
+        let endpoints: Vec<String> = self.target.members().map(|node| node.endpoint).collect();
+        let run =
+            |operator| run_registryctl(&self.target, operator, &endpoints, commands[operator]);
+        tokio::try_join!(run(0), run(1)).map(drop)
+    }
+
+    fn note_command(&mut self, operator: usize, arguments: &[&str]) {
+        self.note(format!("operator {}: registryctl {}", operator + 1, arguments.join(" ")));
     }
 
     /// Returns a client that calls only the nodes of one city.
     pub(super) fn bound_to(&self, city: &str) -> Result<RegistryClient> {
         bound(&self.target, city)
     }
+}
+
+async fn run_registryctl(
+    target: &Target,
+    operator: usize,
+    endpoints: &[String],
+    arguments: &[&str],
+) -> Result<Value> {
+    let program = std::env::current_exe().context("finding the path of registryctl")?;
+    let mut child = Command::new(program);
+    child.arg("--endpoints").arg(endpoints.join(","));
+    child.arg("--identity").arg(target.operator_path(operator));
+    child.args(["--output", "json"]).args(arguments);
+    // The user's own context may point to a different cluster.
+    child.env("REGISTRYCTL_CONFIG", "/dev/null");
+    child.stdin(Stdio::null()).kill_on_drop(true);
+    let ended = tokio::time::timeout(OPERATOR_COMMAND_TIMEOUT, child.output()).await;
+    let command = arguments.join(" ");
+    let ended = ended.with_context(|| format!("`{command}` timed out"))??;
+    if !ended.status.success() {
+        let told = String::from_utf8_lossy(&ended.stderr);
+        bail!("`registryctl {command}` failed with {}: {}", ended.status, told.trim());
+    }
+    serde_json::from_slice(&ended.stdout)
+        .with_context(|| format!("parsing the output of `{command}`"))
 }
 
 fn bound(target: &Target, city: &str) -> Result<RegistryClient> {

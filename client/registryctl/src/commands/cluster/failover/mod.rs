@@ -3,6 +3,7 @@
 
 mod compare;
 mod proof;
+mod rebuild;
 mod recover;
 pub(in crate::commands) mod report;
 mod resumption;
@@ -47,6 +48,17 @@ pub(crate) enum FailoverCommand {
     /// This only creates a proposal. Another operator reviews it with `control show` and executes
     /// it with `control approve`.
     Return(CityAndDocument),
+    /// Bring a lost city back with new nodes, and seal a new override (two operators).
+    ///
+    /// The command admits the new nodes, waits until they have caught up, and proposes the city's
+    /// return and the override. It then waits up to --timeout for the second operator's `failover
+    /// approve-rebuild`. After an interruption, run the same command again.
+    Rebuild(rebuild::Rebuild),
+    /// Approve both proposals of `failover rebuild`, as the second operator.
+    ///
+    /// Take the city and the document from the written decision. The command waits up to --timeout
+    /// for the proposals, and approves them only if they have this city and this document.
+    ApproveRebuild(CityAndDocument),
     /// Propose which city may continue alone if the other is lost (operator).
     ///
     /// This only creates a proposal. Another operator reviews it with `control show` and executes
@@ -125,6 +137,8 @@ impl FailoverCommand {
                 control::propose(global, Command::CityReturn(CityReturn { city, document })).await
             }
             Self::Override(sealed) => sealed.run(global).await,
+            Self::Rebuild(rebuild) => Box::pin(rebuild.run(global)).await,
+            Self::ApproveRebuild(of) => Box::pin(rebuild::approve(global, of)).await,
             Self::Seal(seal) => seal.run(global).await,
             Self::VerifyOverride(sealed) => sealed.run(),
             Self::Recover(recover) => recover.run(global).await,

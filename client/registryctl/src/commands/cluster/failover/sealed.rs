@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use prost::Message as _;
 use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{RecoveryOverride, SignedDocument};
+use registry_client::proto::{GetStatusReply, RecoveryOverride, SignedDocument};
 use registry_client::recovery::SealedOverride;
 use registry_client::sealed_override::{OverrideError, VerifiedOverride, verify_override};
 use registry_client::signed::PeerAuthority;
@@ -28,22 +28,22 @@ const SECRET_BYTES: usize = 32;
 pub(crate) struct Override {
     /// City that may use the override, named as in `cluster record`, such as shanghai.
     #[arg(long)]
-    city: String,
+    pub(super) city: String,
     /// Reference number of the decision, stored for auditors.
     ///
     /// At most 200 letters or 66 Chinese characters.
     #[arg(long)]
-    document: String,
+    pub(super) document: String,
     /// File to create for the override's secret. Store it offline, in the city that may use the
     /// override.
     #[arg(long, value_name = "FILE", value_parser = crate::commands::common::files::plain_name)]
-    out: PathBuf,
+    pub(super) out: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Seal {
     /// File that `failover override` made.
-    file: PathBuf,
+    pub(super) file: PathBuf,
 }
 
 #[derive(Debug, Args)]
@@ -60,6 +60,18 @@ impl Override {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let nodes = global.operator()?.statuses_of_all(0).await;
         let newest = Health::new(&nodes).newest().context("no node responds")?;
+        let (order, open) = (self.order(newest)?, OpenProposals::read(global).await?);
+        let page = control::propose_unless_open(global, order, &open).await?;
+        let file = output::word(&self.out.display().to_string());
+        let headline = format!(
+            "{file} is not usable yet: another operator must approve the proposal, then \
+             `failover seal {file}` has nodes of both cities sign it"
+        );
+        Ok(page.with_headline(headline))
+    }
+
+    /// Returns the command to propose. It creates the secret, unless an interrupted run left one.
+    pub(super) fn order(&self, newest: &GetStatusReply) -> Result<Command> {
         let description = json!({
             "what": "sealed override: lets the city's survivors recover once in this recovery epoch",
             "cluster_id": newest.cluster_id,
@@ -67,23 +79,15 @@ impl Override {
             "city": self.city,
             "document": self.document,
         });
-        let (secret, open) = match self.secret_of_earlier_run(&description) {
-            Some(secret) => (secret, OpenProposals::read(global).await?),
-            None => (self.create_secret(description)?, OpenProposals::default()),
+        let secret = match self.secret_of_earlier_run(&description) {
+            Some(secret) => secret,
+            None => self.create_secret(description)?,
         };
-        let order = RecoveryOverride {
+        Ok(Command::RecoveryOverride(RecoveryOverride {
             city: self.city.clone(),
             secret_sha256: Sha256::digest(secret).to_vec().into(),
             document: self.document.clone(),
-        };
-        let page =
-            control::propose_unless_open(global, Command::RecoveryOverride(order), &open).await?;
-        let file = output::word(&self.out.display().to_string());
-        let headline = format!(
-            "{file} is not usable yet: another operator must approve the proposal, then \
-             `failover seal {file}` has nodes of both cities sign it"
-        );
-        Ok(page.with_headline(headline))
+        }))
     }
 
     /// Writes a new secret to a new file.
@@ -132,7 +136,7 @@ impl Seal {
     /// each main city must sign.
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let mut sealed = SealedFile::read(&self.file)?;
-        let secret_sha256: [u8; 32] = Sha256::digest(sealed.secret()?).into();
+        let secret_sha256 = sealed.secret_sha256()?;
         let operator = global.operator()?;
         let nodes = operator.statuses_of_all(0).await;
         let topology = Health::new(&nodes).newest().and_then(|status| status.topology.as_ref());
@@ -250,6 +254,10 @@ impl SealedFile {
     fn write(&self) -> Result<()> {
         let text = serde_json::to_string_pretty(&self.content)?;
         output_file::replace(&self.path, text.as_bytes(), Audience::Owner)
+    }
+
+    pub(super) fn secret_sha256(&self) -> Result<[u8; 32]> {
+        Ok(Sha256::digest(self.secret()?).into())
     }
 
     fn secret(&self) -> Result<Vec<u8>> {

@@ -1,14 +1,8 @@
 //! The time of an event by three clocks, so that no decision depends on a single clock.
 
-use time::OffsetDateTime;
+pub(super) use crate::commands::cluster::drill::now_ms;
 
 pub(super) const DAY_MS: i64 = 86_400_000;
-
-/// Returns the time by this machine's clock, in Unix milliseconds.
-pub(super) fn now_ms() -> i64 {
-    let now = OffsetDateTime::now_utc();
-    now.unix_timestamp() * 1_000 + i64::from(now.millisecond())
-}
 
 /// Returns the middle value, or the lower of the two middle values.
 pub(super) fn median(values: impl IntoIterator<Item = i64>) -> Option<i64> {
