@@ -370,7 +370,7 @@ groups:
           severity: page
         annotations:
           summary: "Ledger time is ahead of the clocks"
-          runbook: docs/runbooks/clock-stepped.md
+          runbook: docs/runbooks/ledger-time-ahead.md
 
       - alert: RegistryHeartbeatTooShort
         expr: max by (job) (registry_alarm{code="HEARTBEAT_TOO_SHORT"}) == 1

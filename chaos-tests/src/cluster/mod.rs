@@ -16,6 +16,7 @@ mod served_copy;
 mod small_disk;
 mod spare;
 mod states;
+mod time_source;
 
 pub use command_line::registryctl_command;
 pub use config::{
@@ -31,3 +32,4 @@ pub use running::Cluster;
 pub use served_copy::ServedCopy;
 pub use small_disk::prepare_small_disks;
 pub use states::HeldState;
+pub use time_source::TimeSource;

@@ -31,6 +31,14 @@ pub(super) struct CarryOverBook {
     delivered_on: BTreeMap<(Date, TradeNumber), i64>,
 }
 
+impl CarryOverBook {
+    /// Forgets the ends of this day and of later days.
+    pub(super) fn forget_from(&mut self, today: i64) {
+        self.held.retain(|day, _| *day < today);
+        self.delivered_on.retain(|_, day| *day < today);
+    }
+}
+
 /// The scope of the parameters of a carry-over into an instrument.
 pub(super) fn into(to: InstrumentCode) -> Scope {
     of_year(vintage(to).unwrap_or_default())

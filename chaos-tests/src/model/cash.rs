@@ -382,7 +382,8 @@ impl Model {
         if day_number(as_of) > beijing_day(self.now) {
             return refuse(Reason::FutureDay, "as_of_date");
         }
-        if self.reported(bank).is_some_and(|last| last.as_of > as_of) {
+        let last = self.reported(bank).filter(|it| day_number(it.as_of) <= beijing_day(self.now));
+        if last.is_some_and(|last| last.as_of > as_of) {
             return refuse(Reason::ReportOlder, "as_of_date");
         }
         let reported = ReportedBalance { as_of, balance, reported_at: LedgerTime(self.now.0) };

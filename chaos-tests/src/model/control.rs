@@ -123,7 +123,9 @@ impl Model {
                         | PledgeCommand::Enforce { .. }
                 )
                 | Command::Inclusive(InclusiveCommand::GrantQuota { .. })
-                | Command::Cluster(ClusterCommand::ActivateRules { .. })
+                | Command::Cluster(
+                    ClusterCommand::ActivateRules { .. } | ClusterCommand::IssueOverride { .. }
+                )
         );
         if !needs_two {
             return refuse(Reason::Malformed, "content");

@@ -121,6 +121,8 @@ pub struct Model {
     /// A rule broken on purpose, to show that a difference is noticed.
     planted: Option<Planted>,
     now: LedgerTime,
+    /// The leader's time in the entry that is being applied.
+    leaders_time: LedgerTime,
     bootstrapped: bool,
     /// Versions of the rules that came after the first.
     later_rules: u32,
@@ -217,6 +219,7 @@ impl Model {
             self.note_balances(calendar::beijing_day(self.now));
         }
         self.now = self.now.max(entry.proposed_at);
+        self.leaders_time = entry.proposed_at;
         self.log_index = entry.log_index;
         let Some(request) = &entry.request else {
             let outcome = self.decide_entry(entry);

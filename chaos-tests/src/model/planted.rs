@@ -201,6 +201,8 @@ pub enum Planted {
     ReturnedExcessStillCounts,
     /// A shortened top-up window leaves the parties no notice period.
     ShortenedWithoutNotice,
+    /// A setback of ledger time leaves the running periods as they are.
+    SetbackKeepsDeadlines,
     /// Recorded sectors change no limit.
     SectorsIgnored,
     /// A bank's report for an earlier date is compared with today's books.
@@ -375,6 +377,7 @@ impl Planted {
         Self::ReferenceStaysUsed,
         Self::ReturnedExcessStillCounts,
         Self::ShortenedWithoutNotice,
+        Self::SetbackKeepsDeadlines,
         Self::SectorsIgnored,
         Self::ReportComparedWithToday,
         Self::RepoLegNotInstructed,

@@ -19,7 +19,7 @@ pub(super) struct Undertaking {
     pub(super) account: AccountId,
     terms: UndertakingTerms,
     /// The time of the next attempt to make the offer.
-    attempt_at: Option<LedgerTime>,
+    pub(super) attempt_at: Option<LedgerTime>,
     /// The failed attempts since the last allocation.
     failures: u32,
 }

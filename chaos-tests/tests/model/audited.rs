@@ -361,6 +361,7 @@ fn random_markets_leave_a_journal_that_adds_up() {
         "MarginPricesSet",
         "SectorsSet",
         "PersonRegistered",
+        "TimeSetBack",
         "FreezeExpirySet",
         "FreezeQueued",
         "FreezeAdvanced",

@@ -147,6 +147,7 @@ const CASES: &[&str] = &[
     "controls SetPledgeCeiling: done",
     "controls SetSectors: done",
     "controls RegisterPerson: done",
+    "controls SetTimeBack: done",
     "controls Order: MALFORMED",
     "controls TakeSecurity: CURE_PERIOD_OPEN",
     "controls RegisterPerson: SELF_APPROVAL",

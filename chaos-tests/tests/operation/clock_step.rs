@@ -1,13 +1,8 @@
 //! An error that all clocks share stays out of the ledger, unless two operators accept it.
 
-use std::fs::{self, File};
-use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
-use std::path::PathBuf;
-use std::process::Command;
-
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use registry_chaos_tests::beijing;
-use registry_chaos_tests::cluster::{Cluster, Layout, find_binary};
+use registry_chaos_tests::cluster::{Cluster, Layout, TimeSource};
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
 use registry_client::proto::OpenBankRequest;
@@ -19,37 +14,6 @@ use super::{DEADLINE, RTT};
 const HOUR_MS: i64 = 3_600_000;
 /// Longer than any certificate is valid.
 const DECADES_MS: i64 = 20 * 365 * 24 * HOUR_MS;
-
-/// A time source that all nodes share.
-struct TimeSource {
-    step_file: File,
-    /// A script that runs a node with this time source.
-    node: PathBuf,
-}
-
-impl TimeSource {
-    fn new(name: &str) -> Result<Self> {
-        let folder = scratch::folder(name)?;
-        fs::create_dir_all(&folder)?;
-        let [step, source, library, node] =
-            ["step", "clock.c", "clock.so", "node"].map(|name| folder.join(name));
-        fs::write(&source, include_str!("stepped_clock.c"))?;
-        let mut compile = Command::new("cc");
-        compile.args(["-shared", "-fPIC", &format!("-DSTEP_FILE=\"{}\"", step.display()), "-o"]);
-        ensure!(compile.arg(&library).arg(source).arg("-ldl").status()?.success(), "{compile:?}");
-        let program = find_binary("registry-node", "REGISTRY_NODE_BIN")?;
-        let (library, program) = (library.display(), program.display());
-        let script =
-            format!("#!/bin/sh\nLD_PRELOAD=\"{library} $LD_PRELOAD\" exec '{program}' \"$@\"\n");
-        fs::write(&node, script)?;
-        fs::set_permissions(&node, fs::Permissions::from_mode(0o755))?;
-        Ok(Self { step_file: File::create(step)?, node })
-    }
-
-    fn step_to(&self, error_ms: i64) -> Result<()> {
-        Ok(self.step_file.write_all_at(&(error_ms / 1_000).to_ne_bytes(), 0)?)
-    }
-}
 
 /// Waits until the alarm is raised on every node, or on no node.
 async fn alarm_becomes(cluster: &Cluster, code: &str, is_raised: bool) -> Result<()> {
@@ -87,7 +51,7 @@ async fn time_is_stored(cluster: &Cluster) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_step_of_all_clocks_enters_the_ledger_only_if_two_operators_accept_it() -> Result<()> {
-    let source = TimeSource::new("clock-step-source")?;
+    let source = TimeSource::new(&scratch::folder("clock-step-source")?)?;
     let plan = scratch::plan("clock-step", Layout::SingleCity, |_| {})?.run_by(&source.node);
     let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
     time_is_stored(&cluster).await?;
@@ -112,6 +76,38 @@ async fn a_step_of_all_clocks_enters_the_ledger_only_if_two_operators_accept_it(
     accept(&cluster, "operator-1", 0).await?;
     accept(&cluster, "operator-2", 0).await?;
     alarm_becomes(&cluster, "LEDGER_TIME_AHEAD", true).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn two_officers_set_ledger_time_back_and_no_write_is_lost() -> Result<()> {
+    const OFFICERS: [&str; 2] = ["registry-officer-1", "registry-officer-2"];
+    const ERROR_MS: i64 = 300 * 24 * HOUR_MS;
+    let source = TimeSource::new(&scratch::folder("time-setback-source")?)?;
+    let plan = scratch::plan("time-setback", Layout::SingleCity, |_| {})?.run_by(&source.node);
+    let mut cluster = Cluster::start_bootstrapped(plan, RTT).await?;
+    time_is_stored(&cluster).await?;
+    let write = ["--request-id", "once", "bank", "open", "--bank", "101", "--name", "Bank"];
+    for error_ms in [ERROR_MS, 0] {
+        source.step_to(error_ms)?;
+        accept(&cluster, "operator-1", error_ms).await?;
+        accept(&cluster, "operator-2", error_ms).await?;
+        cluster.registryctl(OFFICERS[0], write).await?;
+    }
+    alarm_becomes(&cluster, "LEDGER_TIME_AHEAD", true).await?;
+
+    let now = OffsetDateTime::now_utc().format(&Rfc3339)?;
+    let set_back = ["cluster", "set-time-back", "--now", &now, "--document", "incident"];
+    assert!(cluster.registryctl("operator-1", set_back).await.is_err(), "only officers may");
+    cluster.by_two(OFFICERS, &set_back).await?;
+    alarm_becomes(&cluster, "LEDGER_TIME_AHEAD", false).await?;
+    cluster.restart_at(None).await?;
+    assert_eq!(hours_ahead(&cluster, 102).await?, 0);
+    cluster.registryctl(OFFICERS[0], write).await.context("a retry is still recognized")?;
+    cluster.agreed_state(DEADLINE).await?;
+    cluster.registryctl("auditor-1", ["audit"]).await?;
+    let report = cluster.registryctl("auditor-1", ["exceptions", "--output", "json"]).await?;
+    ensure!(report.contains("ledger time was set back"), "{report}");
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -253,7 +253,8 @@ impl Auditor {
             let expected = format!("{} or later", self.log_index);
             return Err(Violation::new("log index", expected, event.log_index));
         }
-        if event.ledger_time_ms < self.ledger_time_ms {
+        let is_setback = matches!(event.what, EventKind::TimeSetBack { .. });
+        if event.ledger_time_ms < self.ledger_time_ms && !is_setback {
             let expected = format!("{} or later", self.ledger_time_ms);
             return Err(Violation::new(
                 "ledger time of the event, in ms",
@@ -744,6 +745,7 @@ impl Auditor {
                 self.pledges.take_insurance(event, awaited.as_ref(), &self.books)?
             }
             EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
+            EventKind::TimeSetBack { from_ms, .. } => self.set_time_back(event, *from_ms)?,
             EventKind::RepoProposed { .. }
             | EventKind::RepoOpened { .. }
             | EventKind::RepoDeclined { .. }
@@ -804,6 +806,7 @@ impl Auditor {
     fn check_in_force(&self, what: &EventKind) -> CheckResult {
         let since = match what {
             EventKind::AccountChanged { .. } => ACCOUNT_IDENTITY_CAN_CHANGE,
+            EventKind::TimeSetBack { .. } => crate::cluster::TIME_SETBACKS,
             EventKind::Frozen { target: FreezeTarget::Money { .. }, .. }
             | EventKind::FreezeExpirySet { .. }
             | EventKind::FreezeQueued { .. }

@@ -25,7 +25,7 @@ pub(crate) fn needs_approval(change: ClusterChange) -> bool {
 }
 
 /// Newest rules version that this auditor supports.
-pub(crate) const RULES_KNOWN: u32 = 15;
+pub(crate) const RULES_KNOWN: u32 = 16;
 
 /// First rules version with dated parameters, per-year eligible vintages, a limit on
 /// pre-allocation, and surrender by others on a firm's behalf.
@@ -76,6 +76,9 @@ pub(crate) const RESERVATIONS: u32 = 14;
 /// First rules version with compliance files, deductions, declarations of emissions, certificates
 /// of intensity, undertakings to pledge, and insurers of pledges.
 pub(crate) const COMPLIANCE_FILES: u32 = 15;
+
+/// First rules version in which ledger time can be set back.
+pub(crate) const TIME_SETBACKS: u32 = 16;
 
 /// First rules version in which a city that is rejoining the quorum can leave it again.
 const REJOINING_CITY_CAN_LEAVE: u32 = 3;

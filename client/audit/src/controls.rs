@@ -15,6 +15,7 @@ mod procedure;
 pub(crate) mod proposals;
 mod reversals;
 mod security;
+mod time_setback;
 mod trade_reversals;
 
 use std::collections::BTreeMap;

@@ -167,6 +167,7 @@ fn fits(event: &Event) -> bool {
         | EventKind::MarginPricesSet { .. }
         | EventKind::SectorsSet { .. }
         | EventKind::PersonRegistered { .. }
+        | EventKind::TimeSetBack { .. }
         | EventKind::FreezeExpirySet { .. }
         | EventKind::FreezeQueued { .. }
         | EventKind::WithdrawalHeld { .. }

@@ -276,9 +276,9 @@ pub(crate) enum Command {
     /// The audit reads every event in order, and recomputes all books from the events and the
     /// trades that they name. It stops at the first impossible event. It checks the following.
     ///
-    /// Events: the numbers have no gaps. The log index and ledger time never decrease. Every kind
-    /// is known and canonically encoded. The Merkle tree has the size and root that the node
-    /// reports.
+    /// Events: the numbers have no gaps. The log index never decreases, and ledger time decreases
+    /// only when two officers set it back. Every kind is known and canonically encoded. The Merkle
+    /// tree has the size and root that the node reports.
     ///
     /// Postings: they match the kind of event. They sum to zero per instrument and per bank, and
     /// interbank postings sum to zero over all banks.

@@ -41,6 +41,9 @@ const LINES: &[&str] = &[
     "runbook",
     "template trades --out trades.xlsx",
     "deploy render topology.toml --out rendered --dry-run",
+    "deploy renumber topology.toml --city shanghai",
+    "failover rebuild --city shanghai --document D --nodes 127.0.0.1:1 --out sealed.json",
+    "failover approve-rebuild --city shanghai --document D",
     "runbook node-replaced",
     "completion bash",
     "man",
@@ -59,6 +62,7 @@ const LINES: &[&str] = &[
     "cluster status --at-index 7 --output json",
     "cluster can-stop sh-2 21",
     "cluster accept-time --now 2026-12-16T15:00:00+08:00",
+    "cluster set-time-back --now 2026-12-16T15:00:00+08:00 --document D",
     "doctor --override shanghai.json --reports reports --max-fsync 5ms --strict",
     "doctor --store s.toml",
     "support-bundle --out bundle.zip",
@@ -479,7 +483,8 @@ fn lines_that_cannot_be_meant_are_usage_errors() {
 }
 
 /// Each list with two values, and how the program must hold them.
-const LISTS: [(&str, &str, &str); 9] = [
+const LISTS: [(&str, &str, &str); 10] = [
+    ("nodes", "failover rebuild --city C --document D --out o.json --nodes", "a:1,b:2"),
     ("renew", "pki signing-keys --dir pki --renew", "sh-1,log"),
     ("endpoints", "bank list --endpoints", "127.0.0.1:1,127.0.0.1:2"),
     ("dates", "day holidays --dates", "2022-01-03,2022-01-31"),

@@ -59,7 +59,7 @@ pub struct Ledger {
     pub(crate) topology: Recorded<Option<Arc<Topology>>>,
     /// The origin of this registry, if it was restored from a backup.
     pub(crate) restoration: Recorded<Option<Restoration>>,
-    /// Ledger time: the greatest timestamp of any applied entry.
+    /// Ledger time: the greatest timestamp of any entry that was applied since the last setback.
     pub(crate) now: Recorded<LedgerTime>,
     /// The accounts. An account's index is its number minus one.
     pub(crate) accounts: Recorded<Segmented<Account>>,
@@ -147,6 +147,7 @@ pub struct Ledger {
     pub(crate) due_undertakings: Recorded<BTreeMap<(u64, u64), AccountId>>,
     pub(crate) insurers: Recorded<BTreeMap<PledgeId, AccountId>>,
     pub(crate) insurances: Recorded<BTreeMap<(AccountId, PledgeId), Insurance>>,
+    pub(crate) time_setbacks: Recorded<BTreeMap<u64, LedgerTime>>,
 
     /// Index from a legal entity's credit code to its account.
     pub(crate) by_uscc: CodeIndex,
@@ -219,7 +220,7 @@ impl Ledger {
         }
     }
 
-    /// Returns ledger time: the greatest timestamp of any applied entry.
+    /// Returns ledger time. It decreases only when two officers set it back.
     #[must_use]
     pub fn ledger_time(&self) -> LedgerTime {
         *self.now
@@ -232,7 +233,7 @@ impl Ledger {
     }
 
     pub(crate) fn advance_time(&mut self, proposed_at: LedgerTime) {
-        // Ledger time never decreases, even if a new leader's clock lags.
+        // A new leader whose clock lags does not decrease ledger time.
         if proposed_at > self.now() {
             let marked = self.mark(record::Clock());
             *self.now.open(&marked) = proposed_at;

@@ -170,7 +170,8 @@ pub use repo::{
 pub use requests::{ANSWER_RETENTION_MS, is_request_id};
 pub use rules::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, DATED_PARAMETERS, FINANCIAL_CONTROLS, FIRST_RULES,
-    FREEZES_HAVE_TERMS, ORDERS_CAN_RESERVE, PROOFS, RULES_KNOWN, RULES_V9, YEAR_FROM_FILES,
+    FREEZES_HAVE_TERMS, ORDERS_CAN_RESERVE, PROOFS, RULES_KNOWN, RULES_V9, TIME_CAN_BE_SET_BACK,
+    YEAR_FROM_FILES,
 };
 pub use settlement::auction::{AUCTIONS_PER_DAY_LIMIT, AuctionNotice, AuctionSide};
 pub use settlement::day_store::{DayStore, DayVersion, EvictedDay, FetchedDay, StoredRecords};

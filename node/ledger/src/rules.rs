@@ -46,7 +46,7 @@ use crate::types::InstrumentCode;
 
 /// The newest version of the rules that this release can apply. A node stops when it encounters a
 /// later version, because its results would differ from those of the other nodes.
-pub const RULES_KNOWN: u32 = 15;
+pub const RULES_KNOWN: u32 = 16;
 
 /// The version of the rules with which every new registry starts.
 pub const FIRST_RULES: u32 = 1;
@@ -246,6 +246,10 @@ pub const ORDERS_CAN_RESERVE: u32 = 14;
 /// Version 15 introduced compliance files, deductions, installations with their declarations and
 /// factors, certificates of intensity, undertakings to pledge, and insurers of pledges.
 pub const YEAR_FROM_FILES: u32 = 15;
+
+/// Since version 16, two officers can set ledger time back after a wrong clock has advanced it.
+/// Version 16 is not released yet, so its rules may still change.
+pub const TIME_CAN_BE_SET_BACK: u32 = 16;
 
 impl Ledger {
     /// Returns the version of the rules in force. A restored registry keeps the version that was in

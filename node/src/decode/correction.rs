@@ -159,3 +159,13 @@ pub(crate) fn person(message: &proto::PersonRegistration) -> Decoded {
         document: fields::line(&message.document, "document")?,
     }))
 }
+
+pub(crate) fn time_setback(message: &proto::TimeSetback) -> Decoded {
+    if message.now_ms == 0 {
+        return fields::missing("now_ms");
+    }
+    Ok(Command::Controls(ControlsCommand::SetTimeBack {
+        stated: LedgerTime(message.now_ms),
+        document: fields::line(&message.document, "document")?,
+    }))
+}

@@ -293,4 +293,5 @@ controlled! {
     82 FileApproval: compliance_file::approval,
         of province |order| compliance_file::province_of(order.header.as_ref()), since 15;
     83 Factor: emissions::factor, since 15;
+    84 TimeSetback: correction::time_setback, since 16;
 }

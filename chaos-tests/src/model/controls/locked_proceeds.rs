@@ -19,7 +19,7 @@ pub(in crate::model) struct ProceedsLock {
     pub(in crate::model) bank: BankId,
     pub(in crate::model) fen: i128,
     /// The number of the last day to repay, as of this trade's delivery.
-    repay_by: i64,
+    pub(super) repay_by: i64,
 }
 
 impl Model {

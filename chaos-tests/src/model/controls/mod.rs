@@ -14,6 +14,7 @@ mod punctuality;
 mod reversals;
 mod sectors;
 mod security;
+mod time_setback;
 mod topups;
 mod trade_reversals;
 
@@ -111,6 +112,9 @@ impl Model {
             }
             ControlsCommand::RegisterPerson { person, identities, document } => {
                 self.register_person(person, identities, document)
+            }
+            ControlsCommand::SetTimeBack { stated, document } => {
+                self.set_time_back(*stated, document)
             }
         }
     }

@@ -15,7 +15,7 @@ use crate::model::{Model, Outcome, Planted, Refused, check_text, refuse, written
 pub(in crate::model) struct Collateral {
     pub(in crate::model) trade: Trade,
     /// The number of the last day to repay, as of this trade's cover.
-    repay_by: i64,
+    pub(super) repay_by: i64,
 }
 
 impl Model {

@@ -45,6 +45,7 @@ mod repo;
 mod restrictions;
 mod rules_v9;
 mod strict;
+mod time_setback;
 mod trade_faults;
 mod trades;
 
@@ -206,6 +207,9 @@ impl Workload {
         if let Some(asked) = self.fifteenth_rules_call(model) {
             return asked;
         }
+        if let Some(asked) = self.sixteenth_rules_call(model) {
+            return asked;
+        }
         if self.rng.below(1_000) < if model.has_eleventh_rules() { 30 } else { 1 }
             && let Some(asked) = self.proof_call(model)
         {
@@ -364,7 +368,8 @@ impl Workload {
     /// Moves the clock on to at least this moment.
     fn advance_to(&mut self, moment_ms: i64) {
         if self.clock_ms < moment_ms {
-            self.forgetting_until = self.requests + self.sent.len() as u64 / 2;
+            let until = self.requests + self.sent.len() as u64 / 2;
+            self.forgetting_until = self.forgetting_until.max(until);
             self.clock_ms = moment_ms;
         }
         self.jumped = true;

@@ -62,6 +62,16 @@ impl CutOffs {
         self.delivered_later.insert(days.start, BTreeMap::new());
     }
 
+    /// Forgets the holdings at the ends of `today` and of later days, because those days are not
+    /// over any more.
+    pub(crate) fn reopen_days_from(&mut self, today: i64) {
+        self.passed.retain_mut(|(first, end, _)| {
+            *end = today.min(*end);
+            *first < today
+        });
+        self.delivered_later.retain(|first, _| *first < today);
+    }
+
     /// Takes the trades from `books.just_delivered`, and records those that were made on or before
     /// a carry-over cut-off day but delivered after that day.
     pub(crate) fn note_deliveries(&mut self, books: &mut Books) {

@@ -312,6 +312,7 @@ fn needs_checker(what: &EventKind) -> bool {
         | EventKind::LockedProceedsTaken { .. }
         | EventKind::PendingRecallSet { .. }
         | EventKind::FactorSet { .. }
+        | EventKind::TimeSetBack { .. }
         | EventKind::InclusiveQuotaGranted { .. } => true,
         EventKind::ClusterChanged { change, .. } => needs_approval(*change),
         // A release ordered by a court has a document and needs a checker. A release by the pledgee

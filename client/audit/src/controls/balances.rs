@@ -39,6 +39,11 @@ impl DatedBalances {
         }
     }
 
+    /// Forgets the ends of `today` and of later days, because those days are not over any more.
+    pub(super) fn reopen_days_from(&mut self, today: i64) {
+        self.ends_of_days.retain(|day, _| *day < today);
+    }
+
     pub(super) fn note_reporter(&mut self, event: &Event, rules_version: u32) {
         if let EventKind::BalanceReported { bank, .. } = event.what
             && rules_version >= FINANCIAL_CONTROLS

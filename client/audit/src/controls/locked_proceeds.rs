@@ -13,7 +13,7 @@ use crate::state::stored_books::kept;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LockedProceeds {
-    repay_by: Date,
+    pub(super) repay_by: Date,
     fen: i64,
 }
 

@@ -194,6 +194,7 @@ fn document(what: &EventKind) -> &str {
         | E::PledgeCeilingSet { document, .. }
         | E::SectorsSet { document, .. }
         | E::PersonRegistered { document, .. }
+        | E::TimeSetBack { document, .. }
         | E::FreezeExpirySet { document, .. }
         | E::FrozenMoneyPaid { document, .. }
         | E::TradeReversed { document, .. }

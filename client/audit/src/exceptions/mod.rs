@@ -17,6 +17,7 @@ mod read;
 mod report;
 mod reporter;
 mod rules;
+mod setbacks;
 mod state;
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use registry_proto::registry::{Consistency, GetJournalRequest, ListEventsRequest
 
 use super::report::Report;
 use super::reporter::Reporter;
+use super::setbacks::Setbacks;
 use super::state::ReportState;
 use crate::finding::{AuditError, Violation, same_hash};
 use crate::journal::code::Date;
@@ -44,11 +45,40 @@ pub async fn read_report(
 ) -> Result<(Report, ReportState, Stamp), AuditError> {
     let source = Source { reads: Arc::new(reads.clone()), consistency: consistency.into() };
     let journal = reads.get_journal(GetJournalRequest { consistency: source.consistency }).await?;
-    let mut reporter = Reporter::new(date, state);
-    let start = reporter.state.checkpoint();
-    let (skipped, last) = (start.event_count, journal.event_count);
+    let state = Reporter::new(date, state).state;
+    let (start, last) = (state.checkpoint(), journal.event_count);
+    let mut setbacks = Setbacks::default();
+    let reporter = loop {
+        let mut reporter = Reporter::new(date, state.clone());
+        if read_through(last, &source, &mut reporter, &mut setbacks, &mut on_progress).await? {
+            break reporter;
+        }
+    };
+    match same_hash("Merkle root of the events", &reporter.state.tree.root(), &journal.root_sha256)
+    {
+        Ok(()) => {}
+        Err(wrong) if start.event_count == 0 => return Err(wrong.at(last, "").into()),
+        Err(_) => {
+            let found = "the saved state of the report belongs to another journal".to_owned();
+            return Err(AuditError::OtherRoot { given: start, found });
+        }
+    }
+    let (report, state) = reporter.finish();
+    Ok((report, state, journal.stamp.unwrap_or_default()))
+}
+
+/// Passes the events up to `last` to the reporter. Returns `false` at a setback of ledger time that
+/// `setbacks` did not know. The events must then be read again by a new reporter.
+async fn read_through(
+    last: u64,
+    source: &Source,
+    reporter: &mut Reporter,
+    setbacks: &mut Setbacks,
+    on_progress: &mut impl FnMut(u64, u64),
+) -> Result<bool, AuditError> {
+    let skipped = reporter.state.event_count();
     let mut pages = stream::iter((skipped..last).step_by(PAGE_SIZE as usize))
-        .map(|after| read_events(&source, after, last.min(after + u64::from(PAGE_SIZE))))
+        .map(|after| read_events(source, after, last.min(after + u64::from(PAGE_SIZE))))
         .buffered(PAGES_IN_FLIGHT);
     let mut window = TradeWindow::default();
     while let Some(page) = pages.try_next().await? {
@@ -57,10 +87,14 @@ pub async fn read_report(
             let event = Event::from_bytes(&bytes).map_err(|error| {
                 Violation::new("encoding of the event", "a valid event", error).at(number, "")
             })?;
+            if setbacks.learn(&event) {
+                return Ok(false);
+            }
+            let event = setbacks.correct(event);
             let ranges = reporter.take(&bytes, &event);
             for mut range in ranges.map_err(|wrong| wrong.at(number, event.what.name()))? {
                 while range.count > 0 {
-                    let trades = window.read(&source, range).await?;
+                    let trades = window.read(source, range).await?;
                     reporter.take_trades(&event, range.first, trades);
                     range.first += trades.len() as u64;
                     range.count -= trades.len() as u64;
@@ -69,17 +103,7 @@ pub async fn read_report(
         }
         on_progress(reporter.state.event_count() - skipped, last - skipped);
     }
-    match same_hash("Merkle root of the events", &reporter.state.tree.root(), &journal.root_sha256)
-    {
-        Ok(()) => {}
-        Err(wrong) if skipped == 0 => return Err(wrong.at(last, "").into()),
-        Err(_) => {
-            let found = "the saved state of the report belongs to another journal".to_owned();
-            return Err(AuditError::OtherRoot { given: start, found });
-        }
-    }
-    let (report, state) = reporter.finish();
-    Ok((report, state, journal.stamp.unwrap_or_default()))
+    Ok(true)
 }
 
 /// Reads the canonical bytes of the events after `after`, up to and including `last`.

@@ -33,6 +33,13 @@ pub(super) struct Restriction {
 kept!(Restriction: number, by, scope, reason, document, imposed_at_ms);
 
 impl Holders {
+    /// Lets every restriction begin at `now_ms` at the latest.
+    pub(crate) fn begin_restrictions_by(&mut self, now_ms: i64) {
+        for restriction in self.restrictions.values_mut().flatten() {
+            restriction.imposed_at_ms = restriction.imposed_at_ms.min(now_ms);
+        }
+    }
+
     /// Imposes or lifts a restriction, and returns the approval that must follow.
     pub(crate) fn restrict(&mut self, event: &Event) -> CheckResult<Option<Awaited>> {
         let by = match &event.what {

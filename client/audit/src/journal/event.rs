@@ -602,4 +602,6 @@ kinds! {
     225 ClaimTakenOver { parties: PledgeParties, insurer: u64, fen: i64, }
     /// The payment in the previous event was passed on to the insurer that holds the claim.
     226 ProceedsForwarded { parties: PledgeParties, insurer: u64, fen: i64, }
+    /// Ledger time was set back from `from_ms` to the time of this event.
+    227 TimeSetBack { from_ms: i64, document: String, }
 }

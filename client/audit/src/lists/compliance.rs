@@ -86,6 +86,14 @@ impl Lists {
         }
     }
 
+    /// Dates every surrender's application and decision to `now_ms` at the latest.
+    pub(crate) fn date_surrenders_by(&mut self, now_ms: i64) {
+        for row in self.surrenders.0.values_mut() {
+            row.applied_at_ms = row.applied_at_ms.min(now_ms);
+            row.decided_at_ms = row.decided_at_ms.min(now_ms);
+        }
+    }
+
     /// Marks a surrender as approved, or as declined if `declined_for` gives a reason.
     pub(super) fn decide(&mut self, surrender: u64, declined_for: Option<&str>, now_ms: i64) {
         self.surrenders.change(surrender, |row| {

@@ -227,6 +227,12 @@ impl Day {
         self.topup_deadline_ms = Some(ledger_time_ms.saturating_add(self.topup_window_ms));
     }
 
+    /// Ends a running top-up window no later than a window that begins at `now_ms`.
+    pub(crate) fn limit_topups(&mut self, now_ms: i64) {
+        let latest_ms = now_ms.saturating_add(self.topup_window_ms);
+        self.topup_deadline_ms = self.topup_deadline_ms.min(Some(latest_ms));
+    }
+
     pub(crate) fn shorten_topups(
         &mut self,
         now_ms: i64,

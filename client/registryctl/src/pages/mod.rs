@@ -54,6 +54,7 @@ pub(crate) const RUNBOOKS: &[Page] = runbooks! {
     "node-replaced"
     "disk"
     "clock-stepped"
+    "ledger-time-ahead"
     "data-damaged"
     "clock-wrong"
     "requests-fail"

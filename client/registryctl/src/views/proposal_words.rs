@@ -86,6 +86,7 @@ pub(crate) fn does(command: &Command) -> String {
         Command::MaxSecuredAmount(of) => correction::max_secured_amount(of),
         Command::AccountSectors(of) => correction::sectors(of),
         Command::PersonRegistration(of) => correction::person(of),
+        Command::TimeSetback(of) => correction::time_setback(of),
         Command::NonTradeTransfer(order) => transfer(order),
         Command::EntrustedSurrender(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);

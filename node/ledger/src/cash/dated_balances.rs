@@ -19,6 +19,20 @@ impl Ledger {
         }
     }
 
+    /// Counts the changes of days that are now in the future as today's changes, after ledger time
+    /// was set back.
+    pub(crate) fn redate_opening_balances(&mut self) {
+        let today = u32::try_from(beijing_day_number(self.now())).unwrap_or(u32::MAX);
+        let days: Vec<u32> = self.opening_balances.range(today..).map(|(day, _)| *day).collect();
+        let first = days.first().and_then(|day| self.opening_balances.get(day)).cloned();
+        for day in days {
+            self.remove(record::OpeningBalances(day));
+        }
+        if let Some(balances) = first {
+            self.put(record::OpeningBalances(today), balances);
+        }
+    }
+
     /// Returns the amount that a bank had to hold at the end of a date in Beijing.
     ///
     /// Daily balances are stored only since version 12 of the rules. For an earlier date, this

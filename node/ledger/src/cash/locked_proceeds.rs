@@ -42,6 +42,16 @@ impl Ledger {
         self.locked_proceeds.range(banks).map(|((.., bank), locked)| (*bank, *locked))
     }
 
+    /// Limits each time to repay to a full period from today, after ledger time was set back.
+    pub(crate) fn redate_locked_proceeds(&mut self) {
+        let latest = days_after(self.today(), self.repayment_days());
+        let late = self.locked_proceeds.iter().filter(|(_, locked)| locked.repay_by > latest);
+        for (account, instrument, bank) in late.map(|(key, _)| *key).collect::<Vec<_>>() {
+            let key = record::LockedProceeds(account, instrument, bank);
+            self.change(key, |locked| locked.repay_by = latest);
+        }
+    }
+
     /// Returns whether a seller's proceeds must be locked when the seller borrows allowances from
     /// the reserve.
     pub(crate) fn locks_proceeds(&self) -> bool {

@@ -31,7 +31,10 @@ impl Ledger {
             let message = format!("{as_of} has not begun in Beijing; report a day that has");
             return Err(Rejection::new(Reason::FutureDay, "as_of_date", message));
         }
-        if let Some(last) = bank.own.reported.filter(|last| last.as_of > as_of) {
+        // After ledger time was set back, the last report can be for a day in the future. Such a
+        // report must not block the reports until that day.
+        let is_newer = |last: &ReportedBalance| last.as_of > as_of && last.as_of <= self.today();
+        if let Some(last) = bank.own.reported.filter(is_newer) {
             let message = format!(
                 "bank {} reported its balance of {} already, {as_of} is earlier",
                 id.0, last.as_of

@@ -211,6 +211,15 @@ impl Ledger {
         let what = EventKind::SecurityTaken { account, bank, claim, document: document.to_owned() };
         Ok(self.record_decision(what, postings))
     }
+
+    /// Limits each time to repay to a full period from today, after ledger time was set back.
+    pub(crate) fn redate_securities(&mut self) {
+        let latest = days_after(self.today(), self.repayment_days());
+        let late = self.securities.iter().filter(|(_, security)| security.repay_by > latest);
+        for (account, bank) in late.map(|(key, _)| *key).collect::<Vec<_>>() {
+            self.change(record::Security(account, bank), |security| security.repay_by = latest);
+        }
+    }
 }
 
 /// Returns the postings that unlock allowances which secured a debt. The allowances move to

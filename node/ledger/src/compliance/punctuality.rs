@@ -13,6 +13,7 @@
 use super::{EntryFilter, Giver, Obligation, Surrender, SurrenderState};
 use crate::calendar::{beijing_date, beijing_day_end, days_after};
 use crate::ledger::Ledger;
+use crate::records::record;
 use crate::types::{Date, LedgerTime};
 
 /// The facts about a surrender application that decide whether the firm was on time.
@@ -116,6 +117,19 @@ impl Ledger {
 
     pub(super) fn end_of_grace(&self, from: Date) -> Date {
         days_after(from, self.grace_days(from))
+    }
+
+    /// Dates applications and decisions from the future to now, after ledger time was set back.
+    /// Otherwise a firm that applied in time would count as late.
+    pub(crate) fn redate_surrenders(&mut self) {
+        let now = self.now();
+        let all = self.compliance.surrenders.iter();
+        let late = all.filter(|it| it.applied_at > now || it.decided_at > Some(now));
+        for mut surrender in late.cloned().collect::<Vec<_>>() {
+            surrender.applied_at = surrender.applied_at.min(now);
+            surrender.decided_at = surrender.decided_at.min(Some(now));
+            self.put(record::Surrender(surrender.number), surrender);
+        }
     }
 }
 

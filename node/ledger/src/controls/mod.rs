@@ -7,6 +7,7 @@ mod procedure;
 pub(crate) mod proposals;
 mod references;
 mod reversal;
+mod time_setback;
 mod trade_reversal;
 
 use crate::command::Command;
@@ -75,6 +76,12 @@ pub enum ControlsCommand {
     SetSectors { account: AccountId, sectors: Vec<Sector>, document: String },
     /// Replaces the list of identities that belong to one person.
     RegisterPerson { person: String, identities: Vec<String>, document: String },
+    /// Sets ledger time back to the timestamp of the log entry that approves this command.
+    SetTimeBack {
+        /// The true time when the command was proposed, according to an independent clock.
+        stated: LedgerTime,
+        document: String,
+    },
 }
 
 impl Ledger {
@@ -115,6 +122,9 @@ impl Ledger {
             }
             ControlsCommand::RegisterPerson { person, identities, document } => {
                 self.register_person(person, identities, document)
+            }
+            ControlsCommand::SetTimeBack { stated, document } => {
+                self.set_time_back(entry.proposed_at, *stated, document)
             }
         }
     }

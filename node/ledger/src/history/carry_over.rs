@@ -54,7 +54,7 @@ pub fn held_for_carry_over<S: Source>(
     let over_at = beijing_day_end(cut_off);
     let event = if end.now < over_at {
         end.event
-    } else if source.event(1)?.ledger_time < over_at {
+    } else if super::moment::time_of(source, &source.event(1)?) < over_at {
         through(source, end, Moment::Date(cut_off), Edge::Closing, "cut_off_date")?
     } else {
         return Ok(Quantity(0));

@@ -73,7 +73,7 @@ pub fn through<S: Source>(
                 return refuse(Reason::PositionAhead, message);
             }
             if end.event > 0 {
-                let first = source.event(1)?.ledger_time;
+                let first = time_of(source, &source.event(1)?);
                 if day_number(date) < beijing_day_number(first) {
                     let message =
                         format!("{date} lies before the registry's first event, at {} ms", first.0);
@@ -84,9 +84,14 @@ pub fn through<S: Source>(
                 Edge::Opening => beijing_midnight(date),
                 Edge::Closing => beijing_day_end(date),
             };
-            last_where(source, end.event, |event| event.ledger_time < until)
+            last_where(source, end.event, |event| time_of(source, event) < until)
         }
     }
+}
+
+/// Returns the time at which an event counts in queries by date.
+pub(super) fn time_of<S: Source>(source: &S, event: &Event) -> LedgerTime {
+    source.ledger(|ledger| ledger.corrected_time(event))
 }
 
 fn settlement_day<S: Source>(

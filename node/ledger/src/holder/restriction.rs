@@ -91,4 +91,20 @@ impl Ledger {
         let covers = |it: &&Restriction| scopes.iter().any(|scope| it.scope.covers(*scope));
         self.restrictions(account).iter().find(covers).map(|restriction| restriction.number)
     }
+
+    /// Lets restrictions from the future begin now, after ledger time was set back. A restriction
+    /// of trading blocks only trades that were made after it began.
+    pub(crate) fn redate_restrictions(&mut self) {
+        let now = self.now();
+        let late = self.holders.iter().filter_map(|(account, holder)| {
+            holder.restrictions.iter().any(|it| it.imposed_at > now).then_some(account)
+        });
+        for account in late.collect::<Vec<_>>() {
+            self.change_holder(account, |holder| {
+                for restriction in &mut holder.restrictions {
+                    restriction.imposed_at = restriction.imposed_at.min(now);
+                }
+            });
+        }
+    }
 }

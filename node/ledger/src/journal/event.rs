@@ -1436,6 +1436,12 @@ stored_enum! {
             insurer: AccountId,
             amount: Fen,
         }
+        /// Ledger time was set back to the time of this event.
+        TimeSetBack = 227 {
+            /// Ledger time before this event.
+            from: LedgerTime,
+            document: String,
+        }
     }
 }
 

@@ -279,7 +279,9 @@ impl EventKind {
             Self::ConsentSet { account, bank, .. } => {
                 vec![Subject::Account(account), Subject::Bank(bank)]
             }
-            Self::Reversed { .. } | Self::PersonRegistered { .. } => Vec::new(),
+            Self::Reversed { .. } | Self::PersonRegistered { .. } | Self::TimeSetBack { .. } => {
+                Vec::new()
+            }
             Self::ExcessReturned { account, .. } | Self::SectorsSet { account, .. } => {
                 vec![Subject::Account(account)]
             }

@@ -184,7 +184,8 @@ impl Ledger {
                 | ControlsCommand::SetPledgeCeiling { .. }
                 | ControlsCommand::SetSectors { .. }
                 | ControlsCommand::SetPendingRecall { .. }
-                | ControlsCommand::RegisterPerson { .. },
+                | ControlsCommand::RegisterPerson { .. }
+                | ControlsCommand::SetTimeBack { .. },
             )
             | Command::Proof(_) => Ok(()),
         }

@@ -196,6 +196,15 @@ impl Ledger {
         }
     }
 
+    /// Limits the wait for each pending attempt to one day, after ledger time was set back.
+    pub(crate) fn redate_undertakings(&mut self) {
+        let tomorrow = self.now().0.saturating_add(DAY_MS).cast_unsigned();
+        let late = self.undertakings.iter().filter(|(_, it)| it.due.1 > 0 && it.due.0 > tomorrow);
+        for ((account, id), left) in late.map(|(key, it)| (*key, it.due.1)).collect::<Vec<_>>() {
+            self.schedule_undertaking(account, id, Some((tomorrow, left)));
+        }
+    }
+
     pub(crate) fn next_undertaking_due(&self) -> Option<LedgerTime> {
         self.due_undertakings.keys().next().map(|(at, _)| LedgerTime(at.cast_signed()))
     }

@@ -5,6 +5,7 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::pledge::cover::is_below_warning_line;
 use crate::pledge::state::PledgeState;
+use crate::records::record;
 use crate::types::{Date, InstrumentCode, LedgerTime, PledgeId, Price};
 
 impl Ledger {
@@ -67,6 +68,19 @@ impl Ledger {
                 self.record(EventKind::MarginCured { pledge, price, date }, Vec::new());
             }
             _ => {}
+        }
+    }
+
+    /// Limits each margin call to a full cure period from now, after ledger time was set back. The
+    /// pledge keeps its version, so a command that a party has prepared stays valid.
+    pub(crate) fn redate_margin_calls(&mut self) {
+        let now = self.now();
+        let late = self.pledges.open_pledges(None).filter_map(|pledge| {
+            let latest = LedgerTime(now.0.saturating_add(pledge.terms.cure_period_ms));
+            (pledge.cure_deadline > Some(latest)).then_some((pledge.id, latest))
+        });
+        for (id, latest) in late.collect::<Vec<_>>() {
+            self.change(record::Pledge(id), |pledge| pledge.cure_deadline = Some(latest));
         }
     }
 }

@@ -139,7 +139,7 @@ impl Ledger {
         let (key, at) = (about.key(), self.now());
         if let Some(last) = self.certificates.get(&key)
             && last.content_sha256 == content_sha256
-            && at.0.saturating_sub(last.at.0) < CERTIFICATE_REUSE_INTERVAL_MS
+            && (0..CERTIFICATE_REUSE_INTERVAL_MS).contains(&at.0.saturating_sub(last.at.0))
         {
             return Ok(MarketReceipt::Recorded { event: last.event }.into());
         }

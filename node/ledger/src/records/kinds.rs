@@ -240,6 +240,8 @@ records! {
     92 Insurer(pledge: PledgeId) in insurers: BTreeMap<PledgeId, AccountId>;
     93 Insurance(insurer: AccountId, pledge: PledgeId)
         in insurances: BTreeMap<(AccountId, PledgeId), pledge::Insurance>;
+    /// The time to which ledger time was set back, keyed by the event that set it back.
+    94 TimeSetback(event: u64) in time_setbacks: BTreeMap<u64, LedgerTime>;
 }
 
 macro_rules! changed_by_hand {

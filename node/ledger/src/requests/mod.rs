@@ -202,7 +202,8 @@ impl Ledger {
                 true => retention / 1_000,
                 false => retention,
             };
-            if self.now().0 <= decided_at.0.saturating_add(retention) {
+            if self.now().0 <= self.corrected_response_time(decided_at).0.saturating_add(retention)
+            {
                 return;
             }
             let ordinal = self.answers.first_ordinal();

@@ -39,4 +39,14 @@ impl Ledger {
         self.record(EventKind::TopupsShortened { date, deadline, parties, document }, Vec::new());
         self.day_receipt(date)
     }
+
+    /// Limits the last day's top-up window to a full window from now, after ledger time was set
+    /// back.
+    pub(crate) fn redate_topups(&mut self) {
+        let Some((&date, day)) = self.days.last_key_value() else { return };
+        let latest = LedgerTime(self.now().0.saturating_add(day.topup_window_ms));
+        if day.state != DayState::Final && day.topup_deadline > Some(latest) {
+            self.change(record::Day(date), |day| day.topup_deadline = Some(latest));
+        }
+    }
 }

@@ -108,7 +108,7 @@ codes! {
     /// until the clock is corrected or confirmed.
     ClockUnconfirmed "CLOCK_UNCONFIRMED" "clock-stepped";
     /// Ledger time is more than a minute ahead of the clocks of a majority of the voters.
-    LedgerTimeAhead "LEDGER_TIME_AHEAD" "clock-stepped";
+    LedgerTimeAhead "LEDGER_TIME_AHEAD" "ledger-time-ahead";
     /// A member's round-trip time exceeds the heartbeat interval.
     HeartbeatTooShort "HEARTBEAT_TOO_SHORT" "heartbeat-too-short";
     /// A TLS certificate in use, or a CA certificate, expires soon.

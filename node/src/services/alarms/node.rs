@@ -54,7 +54,8 @@ fn not_copyable(data_dir: &Path) -> Option<String> {
     ))
 }
 
-pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus) -> Vec<Alarm> {
+/// Returns the alarms about a clock that differs from the other nodes' clocks, and a hung disk.
+pub(super) fn of_clock_and_log(raft: &RaftStatus) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     if let Some(by_ms) = raft.clock_ahead_ms {
         let text = format!(
@@ -78,6 +79,11 @@ pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus
         );
         alarms.push(Alarm::new(Code::DiskStalls, text));
     }
+    alarms
+}
+
+pub(super) fn of(config: &Config, certificates: &Certificates, raft: &RaftStatus) -> Vec<Alarm> {
+    let mut alarms = of_clock_and_log(raft);
     alarms.extend(certificates.alarms(now_ms() / 1_000).into_iter().map(|(concern, text)| {
         let code = match concern {
             Concern::Ends => Code::CertificateEnds,

@@ -96,6 +96,7 @@ events! {
     MarginPricesSet { date: date, closes: prices };
     SectorsSet { account_id: account, sectors: sectors, document: document };
     PersonRegistered { person: person, identities: identities, document: document };
+    TimeSetBack { from_time_ms: from, document: document };
     FreezeExpirySet {
         freeze_id: freeze, account_id: account, expires_on_date: expires_on, document: document
     };

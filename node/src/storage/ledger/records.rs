@@ -18,7 +18,7 @@ use registry_ledger::journal::SealedEvent;
 use registry_ledger::{
     ACCOUNT_LIFECYCLE, COMPACT_RECORD_UPDATES, Changes, CorruptRecord, DATED_PARAMETERS, Date,
     FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS, Ledger, Loader, ORDERS_CAN_RESERVE, PROOFS, RULES_V9,
-    YEAR_FROM_FILES, is_dense, record_hash,
+    TIME_CAN_BE_SET_BACK, YEAR_FROM_FILES, is_dense, record_hash,
 };
 use registry_proto::storage::AppliedMark;
 use rocksdb::{
@@ -34,9 +34,11 @@ use crate::storage::{StorageError, direct_io, io_error};
 
 const RECORD_PREFIX: u8 = b'r';
 const MARK_KEY: &[u8] = b"mark";
-/// The newest storage format that this release writes and reads. It is used from version 15 of the
+/// The newest storage format that this release writes and reads. It is used from version 16 of the
 /// rules on, because an older release would report that version's new records as corruption.
-pub(crate) const MARK_FORMAT: u32 = 13;
+pub(crate) const MARK_FORMAT: u32 = 14;
+/// The storage format of a ledger under version 15 of the rules.
+const MARK_FORMAT_OF_FILES: u32 = 13;
 /// The storage format of a ledger under version 14 of the rules.
 const MARK_FORMAT_OF_RESERVATIONS: u32 = 12;
 /// The storage format of a ledger under version 13 of the rules.
@@ -362,7 +364,8 @@ fn stored_key(key: &mut Vec<u8>, record: &[u8]) {
 /// format can load it.
 pub(crate) fn mark_format(ledger: &Ledger) -> u32 {
     match (ledger.rules_version(), ledger.has_payments()) {
-        (YEAR_FROM_FILES.., _) => MARK_FORMAT,
+        (TIME_CAN_BE_SET_BACK.., _) => MARK_FORMAT,
+        (YEAR_FROM_FILES, _) => MARK_FORMAT_OF_FILES,
         (ORDERS_CAN_RESERVE, _) => MARK_FORMAT_OF_RESERVATIONS,
         (FREEZES_HAVE_TERMS, _) => MARK_FORMAT_OF_FREEZE_TERMS,
         (FINANCIAL_CONTROLS, _) => MARK_FORMAT_OF_CONTROLS,

@@ -147,12 +147,12 @@ fn records_of_payments_have_a_format_that_earlier_programs_refuse() {
 fn later_rules_have_formats_that_earlier_programs_refuse() {
     let folder = tempfile::tempdir().expect("temporary folder");
     let mut written = Written::new(folder.path());
-    let formats = (2..=15).map(|rules_version| {
+    let formats = (2..=16).map(|rules_version| {
         let document = "decision".to_owned();
         written.apply(Command::Cluster(ClusterCommand::ActivateRules { rules_version, document }));
         mark_format(&written.ledger)
     });
-    assert_eq!(formats.collect::<Vec<_>>(), [3, 3, 3, 3, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
+    assert_eq!(formats.collect::<Vec<_>>(), [3, 3, 3, 3, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14]);
 }
 
 #[test]

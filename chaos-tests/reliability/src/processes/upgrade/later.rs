@@ -195,6 +195,7 @@ fn controlled() -> Vec<(u32, &'static str, Command)> {
         13 PendingRecall { account_id: NOBODY, instrument: INSTRUMENT, quantity_tco2e: 1, document: why };
         15 FileApproval { file_id: NOBODY, header: empty_file(), rows_sha256: vec![7_u8; 32] };
         15 Factor { name: "benchmark/gas", first_year: 2025_u32, last_year: 2024_u32, value: "1", source: why };
+        16 TimeSetback { now_ms: 1, document: why };
     }
 }
 

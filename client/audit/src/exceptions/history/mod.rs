@@ -55,6 +55,11 @@ impl History {
             E::ReserveUsed { trade, .. } => {
                 self.end_held_trade(event, *trade, TradeStatus::Covered)?;
             }
+            E::TimeSetBack { .. } => {
+                let today = beijing_days(event.ledger_time_ms);
+                self.reserve
+                    .limit_repayment(today + self.calendar.parameters.repayment_days(today));
+            }
             E::DayFinal { date } => {
                 let fee_bp = self.calendar.parameters.trading_fee_bp(*date);
                 for (account, fen) in self.settlement.take_turnover() {

@@ -29,6 +29,14 @@ impl Reserve {
         locks.map(|(_, date)| date).min()
     }
 
+    /// Makes every debt due on `last_day` at the latest.
+    pub(super) fn limit_repayment(&mut self, last_day: i64) {
+        let Some(latest) = Date::from_days(last_day) else { return };
+        for repay_by in self.secured_until.values_mut().chain(self.locked_until.values_mut()) {
+            *repay_by = latest.min(*repay_by);
+        }
+    }
+
     pub(super) fn record(&mut self, event: &Event) {
         match event.what {
             E::ReserveUsed { claim_fen, .. } | E::ReserveRepaid { claim_fen } => {

@@ -211,6 +211,7 @@ fn override_description(what: &E) -> Option<&'static str> {
         E::DayResumed { .. } => "the suspended settlement day was resumed",
         E::PreviousCloseSet { .. } => "the previous close was set by hand",
         E::TopupsShortened { .. } => "the top-up window was shortened",
+        E::TimeSetBack { .. } => "ledger time was set back",
         E::PledgeCeilingSet { document, .. } if !document.is_empty() => {
             "the maximum secured amount of a pledge was set by an official order"
         }

@@ -71,3 +71,13 @@ fn a_document_stays_in_use_until_all_its_issuances_are_reversed() {
     journal.on(WEDNESDAY + 1).by_two(issued(), vec![goods(1, 7)]);
     assert_eq!(journal.listed(), ["duplicate_issuance 7 t"]);
 }
+
+#[test]
+fn events_from_the_future_are_reported_on_the_day_of_the_setback() {
+    let (mut journal, future) = (traded(), WEDNESDAY + 10);
+    reverse(journal.on(future));
+    let setback = E::TimeSetBack { from_ms: date(future).midnight_ms(), document: "d".into() };
+    journal.on(WEDNESDAY + 1).by_two(setback, Vec::new());
+    assert_eq!(journal.listed(), ["reversal 800000 fen 100 t", "override"]);
+    assert_eq!(journal.listed_on(future), NOTHING);
+}

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::exceptions::reporter::Reporter;
+use crate::exceptions::setbacks::Setbacks;
 use crate::exceptions::{Exception, Kind, Level, Report, ReportState};
 use crate::*;
 
@@ -196,9 +197,11 @@ impl Journal {
     }
 
     pub(super) fn run(&self, day: u32, state: ReportState) -> (Report, ReportState) {
-        let mut reporter = Reporter::new(date(day), state);
+        let (mut reporter, mut setbacks) = (Reporter::new(date(day), state), Setbacks::default());
+        self.events.iter().for_each(|event| _ = setbacks.learn(event));
         for event in &self.events[reporter.state.event_count() as usize..] {
-            for range in reporter.take(&event.to_bytes(), event).expect("a valid event") {
+            let (bytes, event) = (event.to_bytes(), &setbacks.correct(event.clone()));
+            for range in reporter.take(&bytes, event).expect("a valid event") {
                 let trades = &self.trades[&range.date][range.first as usize - 1..];
                 reporter.take_trades(event, range.first, &trades[..range.count as usize]);
             }

@@ -1,5 +1,5 @@
-//! Presents the health of nodes, and compares their state digests. The client library defines what
-//! a healthy node is.
+//! Presents the health of nodes, and compares their state digests. `registry_client::health` has the
+//! definition of a healthy node.
 
 use std::collections::BTreeSet;
 

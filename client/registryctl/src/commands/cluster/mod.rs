@@ -12,6 +12,7 @@ pub(crate) mod node;
 mod offsite;
 pub(crate) mod pki;
 pub(crate) mod rules;
+mod set_time_back;
 
 use std::collections::BTreeSet;
 
@@ -95,8 +96,14 @@ pub(crate) enum ClusterCommand {
     /// Use this command after the alarm `CLOCK_STEPPED` or `CLOCK_UNCONFIRMED`, and only if the
     /// nodes' clocks show the correct time. Two different operators must run it within 15 minutes.
     ///
-    /// Ledger time never goes back, so accepting a clock that is ahead cannot be undone.
+    /// A clock that is ahead ends offers and other deadlines early, and that cannot be undone.
     AcceptTime(accept_time::AcceptTime),
+    /// Propose to set ledger time back after a wrong clock has advanced it (officer).
+    ///
+    /// Use this command after the alarm `LEDGER_TIME_AHEAD`, once the nodes' clocks are correct. A
+    /// second officer must approve within one hour. Ledger time then becomes the leader's time, and
+    /// every booking stays. See `registryctl runbook ledger-time-ahead`.
+    SetTimeBack(set_time_back::SetTimeBack),
     #[command(subcommand)]
     Rules(rules::RulesCommand),
 }
@@ -152,6 +159,7 @@ impl ClusterCommand {
             Self::Retire(retire) => retire.run(global).await,
             Self::Move(moved) => moved.run(global).await,
             Self::AcceptTime(accept) => accept.run(global).await,
+            Self::SetTimeBack(setback) => setback.propose(global).await,
             Self::Rules(rules) => rules.run(global).await,
         }
     }

@@ -11,7 +11,7 @@ use prost::Message as _;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     ApproveRequest, ControlledCommand, DeclineRequest, FirmOrder, ListProposalsRequest, Proposal,
-    ProposeReply, ProposeRequest, WithdrawRequest,
+    ProposeReply, ProposeRequest, Stamp, WithdrawRequest,
 };
 use registry_client::{
     ClientError, RegistryClient, RejectedError, TwoOfficers, hex, new_request_id, unhex,
@@ -171,23 +171,29 @@ impl OpenProposals {
 
     /// Reads one maker's open proposals, or all that the caller may see.
     async fn of_maker(global: &Global, maker: Option<&str>) -> Result<Self> {
-        let (reads, mut open) = (global.reads()?, HashMap::new());
-        let mut request = ListProposalsRequest { page_size: PAGE_SIZE, ..Default::default() };
-        loop {
-            let page = reads.list_proposals(request).await?;
-            for proposal in page.proposals {
-                if !proposal.expired && maker.is_none_or(|maker| proposal.maker == maker) {
-                    let Proposal { proposal_id, content_sha256, expires_at_ms, .. } = proposal;
-                    let (key, stamp) = (content_sha256.to_vec(), page.stamp);
-                    let reply = ProposeReply { stamp, proposal_id, content_sha256, expires_at_ms };
-                    open.insert(key, reply);
-                }
-            }
-            if page.next_after_proposal_id == 0 {
-                return Ok(Self(open));
-            }
-            request.after_proposal_id = page.next_after_proposal_id;
+        let (mut proposals, stamp) = unexpired_proposals(global).await?;
+        proposals.retain(|proposal| maker.is_none_or(|maker| proposal.maker == maker));
+        let entry = |Proposal { proposal_id, content_sha256, expires_at_ms, .. }: Proposal| {
+            let key = content_sha256.to_vec();
+            (key, ProposeReply { stamp, proposal_id, content_sha256, expires_at_ms })
+        };
+        Ok(Self(proposals.into_iter().map(entry).collect()))
+    }
+}
+
+/// Reads all proposals that the caller may see and that can still be approved.
+pub(in crate::commands) async fn unexpired_proposals(
+    global: &Global,
+) -> Result<(Vec<Proposal>, Option<Stamp>)> {
+    let (reads, mut open) = (global.reads()?, Vec::new());
+    let mut request = ListProposalsRequest { page_size: PAGE_SIZE, ..Default::default() };
+    loop {
+        let page = reads.list_proposals(request).await?;
+        open.extend(page.proposals.into_iter().filter(|proposal| !proposal.expired));
+        if page.next_after_proposal_id == 0 {
+            return Ok((open, page.stamp));
         }
+        request.after_proposal_id = page.next_after_proposal_id;
     }
 }
 

@@ -31,6 +31,7 @@ mod punctuality;
 mod repos;
 mod reversals;
 mod sectors;
+mod time_setback;
 mod trade_reversals;
 
 use registry_ledger::{

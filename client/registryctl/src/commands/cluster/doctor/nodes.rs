@@ -1,5 +1,6 @@
 //! Checks whether the cluster serves, and reports each node's own findings and alarms.
 
+use registry_client::health::{Sickness, fitness};
 use registry_client::proto::{Alarm, GetStatusReply};
 use serde_json::Value;
 
@@ -30,7 +31,7 @@ pub(super) fn check(survey: &Survey, max_fsync_ms: u64, findings: &mut Findings)
         for finding in own_findings(node) {
             findings.add_for(&name, finding);
         }
-        let is_repairing = status.alarm_list.iter().any(|alarm| alarm.code == "NODE_REPAIRING");
+        let is_repairing = fitness(status).sickness() == Some(Sickness::Repairing);
         if survey.is_bootstrapped() && !status.bootstrapped && !is_repairing {
             let cause = "the node is running, but has none of the cluster's data";
             findings.add_for(&name, Code::NodeEmpty.because(cause));

@@ -127,6 +127,12 @@ impl EffectLookup<'_> {
             Command::AuthorityAuction(order) => self.authority_auction(order).await,
             Command::RulesActivation(order) => Ok(changes_for_callers(order.rules_version)),
             Command::FileApproval(of) => checker::effects(&self.reads, of, self.global).await,
+            Command::TimeSetback(_) => Ok(vec![
+                "Compare the stated time with an independent clock before you approve.".to_owned(),
+                "Every booking stays. Offers that have expired and defaults that were declared \
+                 are not undone."
+                    .to_owned(),
+            ]),
             Command::OfficerOrder(order) => self.officer_order(order).await,
             Command::Reversal(Reversal { account_id, .. })
             | Command::SecurityTaking(SecurityTaking { account_id, .. })

@@ -1,7 +1,7 @@
 //! Describes how activating a rules version affects callers.
 
 /// The changes of each version that can be activated, beginning with version 2.
-const CHANGES: [&[&str]; 14] = [
+const CHANGES: [&[&str]; 15] = [
     // Version 2.
     &["Surrenders and carry-overs of an instrument are refused after its last usable day \
          (VINTAGE_EXPIRING)."],
@@ -124,6 +124,9 @@ const CHANGES: [&[&str]; 14] = [
          monthly emissions, and get forecasts and certificates of their emission intensity.",
         "A firm can undertake to pledge a future allocation, and can name the insurer of a pledge.",
     ],
+    // Version 16.
+    &["Two officers can set ledger time back after a wrong clock has advanced it. The event that \
+       records this has an earlier time than the event before it."],
 ];
 
 /// Returns the changes of a rules version, as sentences for the maker and the checker of its

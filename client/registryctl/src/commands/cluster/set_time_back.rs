@@ -1,0 +1,32 @@
+//! `cluster set-time-back`: an officer proposes to set ledger time back to the true time.
+
+use anyhow::Result;
+use clap::Args;
+use registry_client::proto::TimeSetback;
+use registry_client::proto::controlled_command::Command;
+
+use super::offsite::restore::parse_time;
+use crate::args::Global;
+use crate::commands::controls::control;
+use crate::output::Page;
+
+#[derive(Debug, Args)]
+pub(crate) struct SetTimeBack {
+    /// The current time with its UTC offset, such as 2026-12-16T15:00:00+08:00.
+    ///
+    /// Read it from a clock that does not depend on the nodes' time source, such as a mobile phone.
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    now: i64,
+    /// Reference of the decision, kept for auditors.
+    ///
+    /// At most 200 letters or 66 Chinese characters.
+    #[arg(long)]
+    document: String,
+}
+
+impl SetTimeBack {
+    pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
+        let order = TimeSetback { now_ms: self.now, document: self.document.clone() };
+        control::propose(global, Command::TimeSetback(order)).await
+    }
+}

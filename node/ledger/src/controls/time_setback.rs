@@ -1,0 +1,97 @@
+//! Two officers set ledger time back, after a wrong clock has advanced it.
+//!
+//! The new time is the leader's time, and the officers only confirm it. Operators control the
+//! clocks but cannot approve, and officers approve but do not control the clocks. Neither group can
+//! therefore backdate the ledger alone.
+//!
+//! Every booking stays, and events keep their recorded times. Afterwards, no running period ends
+//! later than it would if it had begun at the new time.
+
+use crate::calendar::beijing_midnight;
+use crate::journal::{Event, EventKind};
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::records::record;
+use crate::rejection::{Reason, Rejection};
+use crate::rules::TIME_CAN_BE_SET_BACK;
+use crate::types::LedgerTime;
+use crate::validation::text;
+
+/// Ledger time is set back only if it is ahead by more than this. A smaller lead passes by itself.
+const SMALLEST_SETBACK_MS: i64 = 60_000;
+/// The leader's time may be this much earlier than the stated time.
+const STATED_ERROR_MS: i64 = 5 * 60_000;
+/// The leader's time may be this much later than the stated time, which leaves time to approve.
+const APPROVAL_TIMEOUT_MS: i64 = 60 * 60_000;
+
+impl Ledger {
+    pub(super) fn set_time_back(
+        &mut self,
+        to: LedgerTime,
+        stated: LedgerTime,
+        document: &str,
+    ) -> Result<Receipt, Rejection> {
+        self.require_rules(TIME_CAN_BE_SET_BACK)?;
+        text::check_line(document, "document")?;
+        self.check_setback(to, stated)?;
+
+        let from = self.now();
+        let marked = self.mark(record::Clock());
+        *self.now.open(&marked) = to;
+        self.put(record::TimeSetback(self.next_event()), to);
+        self.redate_topups();
+        self.redate_opening_balances();
+        self.redate_securities();
+        self.redate_locked_proceeds();
+        self.redate_margin_calls();
+        self.redate_undertakings();
+        self.redate_restrictions();
+        self.redate_surrenders();
+        let what = EventKind::TimeSetBack { from, document: document.to_owned() };
+        Ok(self.record_decision(what, Vec::new()))
+    }
+
+    fn check_setback(&self, to: LedgerTime, stated: LedgerTime) -> Result<(), Rejection> {
+        let refuse = |reason, message: String| Err(Rejection::new(reason, "now_ms", message));
+        if !(-STATED_ERROR_MS..=APPROVAL_TIMEOUT_MS).contains(&to.0.saturating_sub(stated.0)) {
+            let message = "the leader's clock does not show the stated time, or the proposal is \
+                           more than an hour old; check the clocks, and propose again";
+            return refuse(Reason::OutOfRange, message.to_owned());
+        }
+        if self.now().0.saturating_sub(to.0) <= SMALLEST_SETBACK_MS {
+            let message = "ledger time is not more than a minute ahead of the leader's clock, so \
+                           it need not be set back";
+            return refuse(Reason::OutOfRange, message.to_owned());
+        }
+        match self.days.last_key_value().filter(|(date, _)| beijing_midnight(**date) > to) {
+            None => Ok(()),
+            Some((date, _)) => refuse(
+                Reason::FutureDay,
+                format!(
+                    "the settlement day {date} has been opened, so ledger time cannot go back \
+                     before that day; propose again on that day"
+                ),
+            ),
+        }
+    }
+
+    /// Returns the time at which an event counts in queries by date.
+    ///
+    /// An event cannot have happened after a later setback, so it counts at the latest at that
+    /// setback's time. These times never decrease along the journal, unlike the recorded times.
+    pub(crate) fn corrected_time(&self, event: &Event) -> LedgerTime {
+        let later_setbacks = self.time_setbacks.range(event.ordinal..);
+        later_setbacks.fold(event.ledger_time, |time, (_, to)| time.min(*to))
+    }
+
+    /// Returns the time from which a stored response's age is counted.
+    ///
+    /// A response from the future was stored before the last setback. Without this correction, it
+    /// would keep all later responses from expiring.
+    pub(crate) fn corrected_response_time(&self, decided_at: LedgerTime) -> LedgerTime {
+        if decided_at <= self.now() {
+            return decided_at;
+        }
+        self.time_setbacks.last_key_value().map_or(decided_at, |(_, to)| *to)
+    }
+}
