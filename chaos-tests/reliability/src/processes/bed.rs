@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
-use registry_chaos_tests::cluster::{Cluster, machine_of};
+use registry_chaos_tests::cluster::{Cluster, TimeSource, machine_of};
 use registry_chaos_tests::link::LinkEmulator;
 use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::wait::eventually;
@@ -34,6 +34,8 @@ pub(super) struct Bed {
     pub(super) rng: Rng,
     /// Of each machine; none where nobody may mount any.
     pub(super) disks: BTreeMap<u64, Disk>,
+    /// The wall clock of all nodes. An upgrade runs without it.
+    pub(super) time_source: Option<TimeSource>,
 }
 
 /// The links, and the right to break them: who needs them whole, or broken in a certain
@@ -49,6 +51,11 @@ impl Bed {
     /// As [`Links::manned`].
     pub(super) fn manned(&self) -> Vec<u64> {
         self.links.manned.borrow().clone()
+    }
+
+    /// Returns the machines of a city that have a node.
+    pub(super) fn manned_in(&self, city: &str) -> Vec<u64> {
+        self.manned().into_iter().filter(|it| self.machines_in(city).contains(it)).collect()
     }
 
     /// All machines of a city.

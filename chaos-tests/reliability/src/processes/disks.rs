@@ -90,33 +90,56 @@ pub(super) async fn slow_down(bed: &mut Bed) -> anyhow::Result<u64> {
     Ok(bed.disk(machine)?.set(None))
 }
 
-/// A bit of a stopped node's file changes. The node notices and is refilled from its peers, or is
-/// right all the same. In both cases another node takes its place afterwards.
-pub(super) async fn flip_bit(bed: &mut Bed, is_log: bool) -> anyhow::Result<u64> {
+/// Flips a bit in a follower's log or in one of its tables.
+pub(super) async fn damage_one(bed: &mut Bed, is_log: bool) -> anyhow::Result<u64> {
     let machine = bed.follower().await?;
-    bed.kill(machine, "and a bit of its disk flips")?;
-    let folder = bed.data(machine)?;
-    let file = if is_log {
-        newest(&folder.join("log"), "log")?
-    } else {
-        newest(&folder.join("ledger"), "sst")?
-    };
-    let Some(file) = file else {
-        bed.note(machine, "has no such file yet");
-        bed.start(machine).await?;
-        return Ok(0);
-    };
-    let at = flip(&file, is_log, bed.rng.bits())?;
-    bed.note(machine, &format!("byte {at} of {} changed", file.display()));
-    bed.cluster.launch_with(machine, &[])?;
-    bed.cluster.answering(machine, DEADLINE).await?;
+    damage(bed, &[(machine, is_log)]).await
+}
+
+/// Flips a bit on one node of each city. It counts only if both nodes needed a refill.
+pub(super) async fn damage_both_cities(bed: &mut Bed) -> anyhow::Result<u64> {
+    let mut victims = Vec::new();
+    for city in ["shanghai", "wuhan"] {
+        let machines = bed.manned_in(city);
+        victims.push((bed.rng.pick(&machines).copied().context("a machine")?, true));
+    }
+    Ok(damage(bed, &victims).await? / 2)
+}
+
+/// Flips a bit in the log or in a table of each of these stopped nodes. A node notices the damage
+/// and is refilled from its peers, or does not need that byte. In both cases another node takes its
+/// place afterwards. Returns the number of refilled nodes.
+async fn damage(bed: &mut Bed, victims: &[(u64, bool)]) -> anyhow::Result<u64> {
+    let mut damaged = Vec::new();
+    for &(machine, is_log) in victims {
+        bed.kill(machine, "and a bit of its disk flips")?;
+        let (folder, ending) = if is_log { ("log", "log") } else { ("ledger", "sst") };
+        let Some(file) = newest(&bed.data(machine)?.join(folder), ending)? else {
+            bed.note(machine, "has no such file yet");
+            bed.start(machine).await?;
+            continue;
+        };
+        let at = flip(&file, is_log, bed.rng.bits())?;
+        bed.note(machine, &format!("byte {at} of {} changed", file.display()));
+        damaged.push(machine);
+    }
+    for machine in &damaged {
+        bed.cluster.launch_with(*machine, &[])?;
+    }
+    for machine in &damaged {
+        bed.cluster.answering(*machine, DEADLINE).await?;
+    }
     let states = bed.cluster.held_states(DEADLINE).await?;
     let same = states.windows(2).all(|pair| pair[0].digest == pair[1].digest);
     Broken::Divergent.unless(same, || format!("digests differ: {states:?}"))?;
-    let was_refilled = folder.join("damaged").exists();
-    bed.note(machine, if was_refilled { "noticed it" } else { "does without that byte" });
-    replace(bed, machine, Meanwhile::Nothing).await?;
-    Ok(u64::from(was_refilled))
+    let mut refilled = 0;
+    for machine in damaged {
+        let was_refilled = bed.data(machine)?.join("damaged").exists();
+        bed.note(machine, if was_refilled { "noticed it" } else { "does without that byte" });
+        replace(bed, machine, Meanwhile::Nothing).await?;
+        refilled += u64::from(was_refilled);
+    }
+    Ok(refilled)
 }
 
 /// The last file with such an ending that has something in it, if there is one.

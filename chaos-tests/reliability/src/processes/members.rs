@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use registry_chaos_tests::link::Command;
 use registry_chaos_tests::scratch;
 use registry_chaos_tests::wait::eventually;
@@ -20,6 +20,8 @@ pub(super) enum Meanwhile {
     SnapshotBreaks,
     /// Who leads dies once the change is decided.
     LeaderDies,
+    /// Two of the city's voters die while the new node is a learner.
+    VotersDie,
 }
 
 /// While a snapshot is to be interrupted.
@@ -129,6 +131,9 @@ pub(super) async fn replace(bed: &mut Bed, old: u64, meanwhile: Meanwhile) -> an
         felt = interrupt(bed, new).await?;
         drop(quiet);
     }
+    if meanwhile == Meanwhile::VotersDie {
+        kill_voters_beside(bed, new).await?;
+    }
     seat(bed, id, old_id).await?;
     if meanwhile == Meanwhile::LeaderDies {
         let (leader, before) = bed.leader().await?;
@@ -149,6 +154,23 @@ pub(super) async fn replace(bed: &mut Bed, old: u64, meanwhile: Meanwhile) -> an
     }
     bed.moved(old, new);
     Ok(felt)
+}
+
+/// Kills two voters of a learner's city. The third voter and the learner are not a majority.
+async fn kill_voters_beside(bed: &mut Bed, learner: u64) -> anyhow::Result<()> {
+    let (_, leader) = bed.leader().await?;
+    bed.cluster.applied(learner, leader.applied_log_index, DEADLINE).await?;
+    let voters = bed.manned_in(&bed.city_of(learner)?).split_off(1);
+    for voter in &voters {
+        bed.kill(*voter, "beside a learner")?;
+    }
+    let operator = bed.operator()?.with_timeout(Duration::from_millis(1_500));
+    let write = operator.prefer_city(Default::default()).await;
+    ensure!(write.is_err(), "a write was acknowledged with the help of a learner");
+    for voter in voters {
+        bed.start(voter).await?;
+    }
+    Ok(())
 }
 
 async fn admit(bed: &Bed, machine: u64) -> anyhow::Result<()> {

@@ -16,6 +16,7 @@ mod links;
 mod members;
 mod nemesis;
 mod nodes;
+mod split;
 #[cfg(test)]
 mod unit;
 mod upgrade;
@@ -29,7 +30,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use registry_chaos_tests::beijing;
-use registry_chaos_tests::cluster::{Cluster, ClusterPlan, Layout, NodeConfig, repository_root};
+use registry_chaos_tests::cluster::{
+    Cluster, ClusterPlan, Layout, NodeConfig, TimeSource, repository_root,
+};
 use registry_chaos_tests::link::{LinkEmulator, routes_between};
 use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::pledging::recent_trading_days;
@@ -216,9 +219,12 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
             }
         })?;
     let plan = plan.with_spares(&SPARES)?.linked_within_cities()?.renewable(GENERATIONS)?;
-    let plan = match &settings.upgrades {
-        Some(released) => plan.run_by(released),
-        None => plan,
+    let (plan, time_source) = match &settings.upgrades {
+        Some(released) => (plan.run_by(released), None),
+        None => {
+            let source = TimeSource::new(&settings.folder.join("time-source"))?;
+            (plan.run_by(&source.node), Some(source))
+        }
     };
     let configs: Vec<NodeConfig> = plan.configs().cloned().collect();
     let emulator = LinkEmulator::start(routes_between(&configs)?, RTT).await?;
@@ -252,6 +258,8 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         singles: 24,
         lasts: settings.lasts,
         loses: None,
+        splits: false,
+        learner: None,
         has_newest_rules: settings.upgrades.is_none(),
     };
     let stage = Rc::new(Stage::default());
@@ -268,6 +276,7 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
         history: history.clone(),
         rng: Rng::new(rng.bits()),
         disks,
+        time_source,
     };
     let least = usize::try_from(settings.lasts.as_secs() * LEAST_ANSWERED)?;
     let nemesis = Nemesis::new(history.clone(), stage.clone(), coverage, least);
@@ -302,11 +311,17 @@ async fn play(settings: &Settings, history: &Rc<History>) -> anyhow::Result<Repo
     bed.nobody_panicked()?;
     let (agreed_index, _) = history.agreed_state();
     let log = archive.end(agreed_index).await?;
-    drop(bed);
     history.note(&format!("{} commands are compared", log.len()));
     let compared = check::check(history, &log)?;
+    let mut coverage = nemesis.coverage.into_inner();
+    if settings.upgrades.is_none() {
+        let began_at = history.now();
+        split::run(&mut bed).await.context("failing over in both cities")?;
+        bed.nobody_panicked()?;
+        let ended_at = history.now();
+        coverage.faults.push(Fault { kind: Kind::BothFailOver, began_at, ended_at, bites: 1 });
+    }
     history.note("everything is right");
-    let coverage = nemesis.coverage.into_inner();
     Ok(Report { lasted, compared, operations: history.operations(), coverage })
 }
 

@@ -65,7 +65,9 @@ impl Nemesis {
     }
 
     async fn on_machines(&self, bed: &mut Bed, mut rng: Rng) -> anyhow::Result<()> {
-        let mut plan = Plan::of(|kind| !kind.is_of_links(), self, &mut rng);
+        // A failover ends the cluster's two-city quorum, so it comes after everything else.
+        let is_wanted = |kind: Kind| !kind.is_of_links() && kind != Kind::BothFailOver;
+        let mut plan = Plan::of(is_wanted, self, &mut rng);
         while let Some(kind) = self.next(&mut plan, &mut rng).await {
             let began_at = self.history.now();
             let done = match kind {
@@ -77,13 +79,16 @@ impl Nemesis {
                 Kind::FollowerPaused => nodes::pause_follower(bed).await,
                 Kind::ClockAhead => nodes::jump_clock(bed, true).await,
                 Kind::ClockBehind => nodes::jump_clock(bed, false).await,
+                Kind::AllClocksStep => nodes::step_all_clocks(bed).await,
                 Kind::PowerCut => disks::cut_power(bed, false).await,
                 Kind::TornWrite => disks::cut_power(bed, true).await,
                 Kind::SyncFails => disks::fail(bed, Trap::SyncFails).await,
                 Kind::DiskFull => disks::fail(bed, Trap::Full).await,
                 Kind::SlowSync => disks::slow_down(bed).await,
-                Kind::LogRots => disks::flip_bit(bed, true).await,
-                Kind::TableRots => disks::flip_bit(bed, false).await,
+                Kind::LogRots => disks::damage_one(bed, true).await,
+                Kind::TableRots => disks::damage_one(bed, false).await,
+                Kind::SeveralRot => disks::damage_both_cities(bed).await,
+                Kind::VotersDie => members::change(bed, Meanwhile::VotersDie).await,
                 Kind::NodeWiped => members::wipe(bed).await,
                 Kind::DiskPutBack => members::put_back(bed).await,
                 Kind::SnapshotBreaks => members::change(bed, Meanwhile::SnapshotBreaks).await,

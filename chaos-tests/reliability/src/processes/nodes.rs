@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
+use anyhow::Context as _;
 use registry_chaos_tests::wait::eventually;
 
 use super::bed::{Bed, DEADLINE};
 
 /// An hour.
 const JUMP_MS: i64 = 3_600_000;
+/// 40 days, which would let every stored response expire.
+const SHARED_STEP_MS: i64 = 40 * 24 * JUMP_MS;
 
 /// Another one takes over.
 pub(super) async fn kill_leader(bed: &mut Bed) -> anyhow::Result<u64> {
@@ -32,8 +35,7 @@ pub(super) async fn kill_follower(bed: &mut Bed) -> anyhow::Result<u64> {
 /// Nothing commits without a city.
 pub(super) async fn kill_city(bed: &mut Bed) -> anyhow::Result<u64> {
     let city = if bed.rng.chance(50) { "shanghai" } else { "wuhan" };
-    let machines: Vec<u64> =
-        bed.manned().into_iter().filter(|it| bed.machines_in(city).contains(it)).collect();
+    let machines = bed.manned_in(city);
     for machine in &machines {
         bed.kill(*machine, "with its city")?;
     }
@@ -104,6 +106,28 @@ pub(super) async fn jump_clock(bed: &mut Bed, is_ahead: bool) -> anyhow::Result<
     bed.for_a_while(300, 1_500).await;
     bed.kill(machine, "to come back with the right clock")?;
     bed.start(machine).await?;
+    Ok(1)
+}
+
+/// All clocks step forwards or backwards, and the leader is killed meanwhile. The checks of the
+/// history show whether the step has entered the ledger.
+pub(super) async fn step_all_clocks(bed: &mut Bed) -> anyhow::Result<u64> {
+    let step_ms = if bed.rng.chance(70) { SHARED_STEP_MS } else { -SHARED_STEP_MS };
+    let (leader, _) = bed.leader().await?;
+    let stored_time = bed.data(leader)?.join("clock");
+    eventually("the stored time", DEADLINE, || async { Ok(stored_time.exists().then_some(())) })
+        .await?;
+    bed.history.note(&format!("all clocks step by {step_ms} ms"));
+    bed.time_source.as_ref().context("a time source")?.step_to(step_ms)?;
+    eventually("the step to raise an alarm", DEADLINE, || async {
+        let statuses = bed.cluster.statuses(0).await?;
+        let mut alarms = statuses.iter().flat_map(|status| &status.alarm_list);
+        Ok(alarms.any(|alarm| alarm.code == "CLOCK_STEPPED").then_some(()))
+    })
+    .await?;
+    kill_leader(bed).await?;
+    bed.for_a_while(300, 1_500).await;
+    bed.time_source.as_ref().context("a time source")?.step_to(0)?;
     Ok(1)
 }
 

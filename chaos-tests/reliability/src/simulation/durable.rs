@@ -11,7 +11,7 @@ use registry_node::SimulatedDisk;
 use super::plan::Node;
 use crate::check::Broken;
 use crate::history::{Answered, History, Question};
-use crate::workload::Stage;
+use crate::workload::{Load, Stage};
 
 /// Looks at every answer as it is given.
 pub(super) struct Durable {
@@ -19,6 +19,8 @@ pub(super) struct Durable {
     stage: Rc<Stage>,
     /// A majority of each is needed, but for a city that was given up.
     groups: BTreeMap<String, Vec<SimulatedDisk>>,
+    /// The groups after the learner has replaced a voter. Without a replacement, they are `groups`.
+    later_groups: BTreeMap<String, Vec<SimulatedDisk>>,
     looked_at: Cell<usize>,
 }
 
@@ -27,16 +29,24 @@ impl Durable {
         layout: Layout,
         nodes: &[Node],
         disks: &[SimulatedDisk],
+        load: &Load,
         history: Rc<History>,
         stage: Rc<Stage>,
     ) -> Self {
-        let mut groups: BTreeMap<String, Vec<SimulatedDisk>> = BTreeMap::new();
-        for (node, disk) in nodes.iter().zip(disks) {
-            let city = node.config.node.city.as_str();
-            let group = if matches!(layout, Layout::DualCity) { city } else { "all" };
-            groups.entry(group.to_owned()).or_default().push(disk.clone());
-        }
-        Self { history, stage, groups, looked_at: Cell::new(0) }
+        let groups_without = |left_out: Option<u64>| {
+            let mut groups: BTreeMap<String, Vec<SimulatedDisk>> = BTreeMap::new();
+            let all = nodes.iter().map(|node| &node.config.node).zip(disks);
+            for (node, disk) in all.filter(|(node, _)| Some(node.id) != left_out) {
+                let group = if matches!(layout, Layout::DualCity) { &node.city } else { "all" };
+                groups.entry(group.to_owned()).or_default().push(disk.clone());
+            }
+            groups
+        };
+        let learner = load.learner.as_ref().map(|learner| learner.node_id);
+        let replaced = load.learner.as_ref().and_then(|learner| Some(learner.replaces.as_ref()?.0));
+        let (groups, later_groups) =
+            (groups_without(learner), groups_without(replaced.or(learner)));
+        Self { history, stage, groups, later_groups, looked_at: Cell::new(0) }
     }
 
     /// Looks at the answers that came since it was last called.
@@ -56,7 +66,10 @@ impl Durable {
                 Some(name.as_str()) == given_up
                     || group.iter().filter(has_it).count() * 2 > group.len()
             };
-            Broken::Lost.unless(self.groups.iter().all(is_safe), || {
+            // A learner's copy counts only once an operator has asked to make it a voter.
+            let is_durable = self.groups.iter().all(is_safe)
+                || (self.stage.is_seating() && self.later_groups.iter().all(is_safe));
+            Broken::Lost.unless(is_durable, || {
                 format!("answered before a majority of each city had it on disk: {operation:?}")
             })
         })

@@ -10,7 +10,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use registry_chaos_tests::model::Rng;
-use registry_node::SimulatedDisk;
+use registry_node::{DiskCopy, SimulatedDisk};
 use turmoil::Sim;
 
 use super::machine::Machine;
@@ -23,12 +23,15 @@ const PUT_BACK: &str = "disk put back from an older copy";
 const LARGE_LOST: &str = "large packets lost";
 const HELD_IN_TURN: &str = "links held one by one";
 const COPIED: &str = "machine copied while it runs";
+const BOTH_FAIL_OVER: &str = "both cities fail over";
+const WITH_LEARNER: &str = "fault in a cluster with a learner";
+const WHILE_SEATING: &str = "fault while a learner replaces a voter";
 
 /// Kinds that can be left out, to see what the others show.
 pub const SEPARABLE: [&str; 4] = [PUT_BACK, LARGE_LOST, HELD_IN_TURN, COPIED];
 
 /// Every kind that happens sooner or later.
-pub(super) const FAULTS: [&str; 29] = [
+pub(super) const FAULTS: [&str; 32] = [
     "node killed",
     "node killed as its log is replaced",
     "city killed",
@@ -58,6 +61,9 @@ pub(super) const FAULTS: [&str; 29] = [
     PUT_BACK,
     COPIED,
     "city lost for good",
+    BOTH_FAIL_OVER,
+    WITH_LEARNER,
+    WHILE_SEATING,
 ];
 
 /// Between two faults, at most.
@@ -118,6 +124,8 @@ pub(super) struct Nemesis {
     lost: Option<Lost>,
     /// Who is down before a city is lost.
     lags: Option<usize>,
+    /// The logs of the lost city's nodes, as they were before that city failed over too.
+    before_split: Vec<(usize, DiskCopy)>,
 }
 
 impl Nemesis {
@@ -150,6 +158,7 @@ impl Nemesis {
             lost_at: None,
             lost: None,
             lags: None,
+            before_split: Vec::new(),
         }
     }
 
@@ -157,8 +166,11 @@ impl Nemesis {
         self.faults.clone()
     }
 
-    /// Every node's log.
-    pub(super) fn disks(&self) -> &[SimulatedDisk] {
+    /// Returns every node's log, after discarding the entries of a split ledger that has stopped.
+    pub(super) fn disks_without_split(&mut self) -> &[SimulatedDisk] {
+        for (node, copy) in std::mem::take(&mut self.before_split) {
+            self.disks[node].put_back(copy);
+        }
         &self.disks
     }
 
@@ -202,9 +214,19 @@ impl Nemesis {
         let next_at = *self.next_at.get_or_insert(now);
         if next_at <= now {
             self.next_at = Some(now + Duration::from_millis(self.rng.below(PAUSE_MS)));
+            let before = self.under_way.len();
             self.begin(sim, now);
+            if self.has_learner() && self.under_way.len() > before {
+                self.count(if self.stage.is_seating() { WHILE_SEATING } else { WITH_LEARNER });
+            }
         }
         Ok(())
+    }
+
+    /// Returns whether the cluster has a seventh node. Faults that lose data are then left out,
+    /// because the nemesis does not know which nodes vote at that moment.
+    fn has_learner(&self) -> bool {
+        self.machines.len() > 6
     }
 
     /// Everything is made whole, once.
@@ -263,6 +285,7 @@ impl Nemesis {
     /// without two of them.
     fn all_are_sound(&self) -> bool {
         !self.disks.iter().any(SimulatedDisk::is_damaged)
+            && !self.has_learner()
             && self.older.is_none()
             && self.put_back.is_none()
             && self.twin.as_ref().is_none_or(|twin| twin.is_over)
@@ -306,6 +329,18 @@ impl Nemesis {
                 self.count("city lost for good");
             }
             Loss::TurnsUp => nodes.into_iter().for_each(|node| self.start(sim, node)),
+            Loss::TurnsUpCutOff => {
+                self.connect_city(sim, city, false);
+                if self.before_split.is_empty() {
+                    self.count(BOTH_FAIL_OVER);
+                    self.before_split =
+                        nodes.iter().map(|it| (*it, self.disks[*it].copied())).collect();
+                } else {
+                    nodes.iter().for_each(|node| self.crash(sim, *node, "killed after the split"));
+                }
+                nodes.into_iter().for_each(|node| self.start(sim, node));
+            }
+            Loss::Reconnects => self.connect_city(sim, city, true),
         }
     }
 

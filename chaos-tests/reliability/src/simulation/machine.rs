@@ -46,7 +46,7 @@ impl Machine {
         let disk = self.disk();
         let Self { name, node, clock, world, history } = self;
         world.goes_by(clock);
-        let Node { config, address } = node;
+        let Node { config, address, .. } = node;
         history.started(&name);
         let runs = async {
             world.before_run(address)?;

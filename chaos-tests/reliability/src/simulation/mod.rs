@@ -39,7 +39,7 @@ use faults::{FAULTS, Nemesis};
 use machine::Machine;
 pub use many::{Totals, run_many};
 pub use plan::Ground;
-use plan::{Node, Tuning};
+use plan::{Node, Tuning, address_of};
 pub use verdicts::{Verdict, check_verdict};
 use world::World;
 
@@ -130,7 +130,9 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         request_timeout_ms: 200 << rng.below(6),
         heartbeat_interval_ms: 50 << rng.below(3),
     };
-    let nodes = ground.nodes(layout, &tuning)?;
+    let mut nodes = ground.nodes(layout, &tuning)?;
+    let founders = nodes.len();
+    let learner = (seed % 8 == 1).then(|| ground.add_learner(&mut nodes, &mut rng)).transpose()?;
     // The simulation tells its time only to who is in it.
     let between_steps = Rc::new(Cell::new(Duration::ZERO));
     let elapsed = between_steps.clone();
@@ -147,6 +149,8 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         singles: 4,
         lasts: Duration::from_millis(shortest + rng.below(longest - shortest)),
         loses: (seed % 8 == 5).then_some("shanghai"),
+        splits: seed % 16 == 13,
+        learner,
         has_newest_rules: true,
     };
     let mut sim = turmoil::Builder::new()
@@ -163,11 +167,11 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         nodes.iter().map(|node| Machine::new(node, &world, &history)).collect();
     machines.iter().cloned().for_each(|machine| machine.join(&mut sim));
     let stage = Rc::new(Stage::default());
-    people(&mut sim, ground, &nodes, &load, rng.bits(), &history, &stage)?;
+    people(&mut sim, ground, &nodes[..founders], &load, rng.bits(), &history, &stage)?;
 
     let chance = Rng::new(rng.bits());
     let disks: Vec<_> = machines.iter().map(Machine::disk).collect();
-    let durable = Durable::new(layout, &nodes, &disks, history.clone(), stage.clone());
+    let durable = Durable::new(layout, &nodes, &disks, &load, history.clone(), stage.clone());
     let left_out = ground.left_out.clone();
     let mut nemesis = Nemesis::new(chance, machines, disks, history.clone(), stage, left_out);
     let outcome = loop {
@@ -190,7 +194,7 @@ pub fn run(ground: &Ground, seed: u64) -> anyhow::Result<Report> {
         committed::check_ended(&history, &nemesis.twins())?;
         nemesis.check_refills()?;
         committed::check_fenced(&history, nemesis.put_back())?;
-        let log = committed::log(nemesis.disks())?;
+        let log = committed::log(nemesis.disks_without_split())?;
         // What is wrong with the nodes is not to be wrong with what they are compared with.
         #[cfg(feature = "planted")]
         registry_ledger::planted::plant(None);
@@ -234,6 +238,7 @@ fn people(
     let site = Site { pki: ground.pki(), nodes: seats.collect(), dialler };
     let mut addresses: Vec<_> =
         nodes.iter().map(|node| (node.address, node.config.node.city.clone())).collect();
+    addresses.extend(load.learner.iter().map(|it| (address_of(it.node_id), it.seat.city.clone())));
     let mut works: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     for worker in workers(&site, load, seed, history, stage, LIVENESS)? {
         works.entry(worker.city).or_default().push(worker.work);

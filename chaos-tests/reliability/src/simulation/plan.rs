@@ -5,17 +5,22 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use registry_chaos_tests::cluster::{Layout, deployed_configs, repository_root};
+use registry_chaos_tests::cluster::{
+    Layout, Member, NodeConfig, deployed_configs, repository_root,
+};
+use registry_chaos_tests::model::Rng;
 use registry_chaos_tests::scratch;
 use registry_client::pki;
 use registry_node::Config;
 
-use crate::workload;
+use crate::workload::{self, Learner, Seat};
 
 const CLIENT_PORT: u16 = 7_100;
 pub(super) const PEER_PORT: u16 = 7_200;
 /// The guard allows 30 days, because a simulation may leave all nodes down for 29 days.
 const DOWNTIME_LIMIT_MS: u64 = 30 * 24 * 3_600_000;
+/// The id and the name of the node that some seeds add to shanghai.
+const LEARNER: (u64, &str) = (14, "sh-4");
 /// How folders begin; then comes the process.
 const FOLDER: &str = "registry-simulation-";
 
@@ -47,6 +52,8 @@ pub(super) struct Tuning {
 pub(super) struct Node {
     pub(super) config: Config,
     pub(super) address: IpAddr,
+    /// The content of the file from which `config` was loaded.
+    source: NodeConfig,
 }
 
 impl Node {
@@ -92,7 +99,7 @@ impl Ground {
         let dual = deployed_configs(&repository_root(), Layout::DualCity)?;
         let witnessed = deployed_configs(&repository_root(), Layout::Witnessed)?;
         let named = dual.iter().chain(&witnessed).map(|it| (it.node.id, it.node.name.clone()));
-        certified.nodes = named.collect();
+        certified.nodes = named.chain([(LEARNER.0, LEARNER.1.to_owned())]).collect();
         certified.nodes.sort();
         certified.nodes.dedup();
         certified.users.extend(workload::users());
@@ -147,13 +154,47 @@ impl Ground {
             raft.election_timeout_min_ms = Some(tuning.heartbeat_interval_ms * 9 / 4);
             raft.election_timeout_max_ms = Some(tuning.heartbeat_interval_ms * 9 / 2);
             config.limits.request_timeout_ms = Some(tuning.request_timeout_ms);
-            let path = self.folder.join(format!("{}.toml", config.node.name));
-            fs::write(&path, config.to_toml())?;
-            let config = Config::load_in(&path, &self.folder)?;
-            fs::create_dir_all(&config.node.data_dir)?;
-            nodes.push(Node { address: address_of(config.node.id), config });
+            nodes.push(self.node(config)?);
         }
         Ok(nodes)
+    }
+
+    /// Appends an empty node in shanghai. In most seeds, it replaces one of that city's voters.
+    pub(super) fn add_learner(
+        &self,
+        nodes: &mut Vec<Node>,
+        rng: &mut Rng,
+    ) -> anyhow::Result<Learner> {
+        let (node_id, name) = (LEARNER.0, LEARNER.1.to_owned());
+        let voters: Vec<&Node> =
+            nodes.iter().filter(|it| it.config.node.city == "shanghai").collect();
+        let mut config = rng.pick(&voters).context("a node in shanghai")?.source.clone();
+        let old = (config.node.id, std::mem::replace(&mut config.node.name, name.clone()));
+        let [client_address, peer_address] =
+            [CLIENT_PORT, PEER_PORT].map(|port| SocketAddr::new(address_of(node_id), port));
+        let (node, tls) = (&mut config.node, &mut config.tls);
+        (node.id, node.client_listen, node.peer_listen) = (node_id, client_address, peer_address);
+        let keys =
+            [&mut tls.client_cert, &mut tls.client_key, &mut tls.peer_cert, &mut tls.peer_key];
+        for path in keys.into_iter().chain([&mut node.data_dir]) {
+            *path = path.replace(&old.1, &name);
+        }
+        let city = node.city.clone();
+        let seat =
+            Seat { name: name.clone(), city: city.clone(), endpoint: client_address.to_string() };
+        config.members.push(Member { id: node_id, name, city, peer_address, client_address });
+        nodes.push(self.node(config)?);
+        let replaces = rng.chance(75).then_some(old);
+        Ok(Learner { node_id, seat, peer_address: peer_address.to_string(), replaces })
+    }
+
+    /// Writes a node's configuration file, and creates its empty data folder.
+    fn node(&self, source: NodeConfig) -> anyhow::Result<Node> {
+        let path = self.folder.join(format!("{}.toml", source.node.name));
+        fs::write(&path, source.to_toml())?;
+        let config = Config::load_in(&path, &self.folder)?;
+        fs::create_dir_all(&config.node.data_dir)?;
+        Ok(Node { address: address_of(config.node.id), config, source })
     }
 }
 
@@ -176,6 +217,6 @@ fn remove_left(base: &Path) {
     }
 }
 
-fn address_of(node_id: u64) -> IpAddr {
+pub(super) fn address_of(node_id: u64) -> IpAddr {
     IpAddr::V4(Ipv4Addr::new(10, 0, 0, u8::try_from(node_id).unwrap_or(u8::MAX)))
 }

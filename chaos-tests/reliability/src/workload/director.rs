@@ -10,7 +10,8 @@ use tokio::time::sleep;
 
 use super::officers::YEAR;
 use super::{
-    Desk, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, locks, lost_city, offsets, proofs, reads,
+    Desk, INTERVAL, Load, PLEDGORS, PROVINCE, TRADERS, learner, locks, lost_city, offsets, proofs,
+    reads,
 };
 use crate::check::Broken;
 
@@ -24,7 +25,7 @@ pub(crate) const CASH_FEN: i64 = 100_000_000_000;
 const EMITTED: i64 = 15;
 
 pub(super) async fn run(
-    desk: Desk,
+    mut desk: Desk,
     load: Load,
     workers: usize,
     patience: Duration,
@@ -50,20 +51,24 @@ pub(super) async fn run(
     }
     desk.history.note("the market stands");
     desk.stage.working_until.set(Some(desk.history.now() + load.lasts));
+    if let Some(learner) = &load.learner {
+        learner::run(&mut desk, &operator, learner).await;
+    }
     while desk.stage.finished.get() < workers {
         sleep(INTERVAL).await;
     }
     all_agree(&desk, &operator).await?;
     let is_whole = || desk.history.why_ended().is_empty() && desk.history.fenced().is_empty();
     if load.has_newest_rules {
-        // Real nodes are replaced by others, which the policy does not name.
-        proofs::in_the_end(&desk, &operator, is_whole() && desk.site.dialler.is_some()).await?;
+        // The policy does not name the nodes that joined later, as real nodes always do.
+        let has_first_nodes = desk.site.dialler.is_some() && load.learner.is_none();
+        proofs::in_the_end(&desk, &operator, is_whole() && has_first_nodes).await?;
         all_agree(&desk, &operator).await?;
     }
     // Two intact nodes of a city hold everything; where one is fenced, it may take the third.
     let is_whole = is_whole();
     if let Some(city) = load.loses.filter(|_| is_whole) {
-        lost_city::run(&desk, &operator, city).await?;
+        lost_city::run(&desk, city, load.splits).await?;
         let mut others = desk;
         others.site.nodes.retain(|node| node.city != city);
         all_agree(&others, &operator).await?;

@@ -5,39 +5,98 @@
 use std::cell::Cell;
 
 use anyhow::ensure;
+use registry_client::recovery::SealedOverride;
 use registry_client::{OperatorClient, RegistryClient};
 use tokio::time::sleep;
 
+use super::failover::Operators;
 use super::officers::credit;
 use super::{Desk, INTERVAL, Loss, Lost};
 
 /// Numbers of credits that nobody used before a city was lost.
 pub(crate) const FIRST_CREDIT: u64 = 1_000_000;
 
-pub(super) async fn run(
-    desk: &Desk,
-    operator: &OperatorClient,
-    city: &'static str,
-) -> anyhow::Result<()> {
+/// Loses the city. If the ledger `splits`, that city then fails over too.
+pub(super) async fn run(desk: &Desk, city: &'static str, splits: bool) -> anyhow::Result<()> {
+    let (lost, others) = (endpoints(desk, |of| of == city), endpoints(desk, |of| of != city));
+    let everywhere = [&lost[..], &others[..]].concat();
+    let operators = operators(desk, &everywhere)?;
+    let mut sealed = None;
+    while splits && sealed.is_none() {
+        sealed = operators.seal_override(city, &everywhere).await.ok();
+        sleep(INTERVAL).await;
+    }
     let is_over = Cell::new(false);
     let recovered = async {
-        one_lags(desk, operator, city).await?;
+        one_lags(desk, &operators.first, city).await?;
         desk.stage.lost.set(Some(Lost { city, phase: Loss::Gone }));
-        let second = OperatorClient::new(desk.cluster("operator-2")?.connector()?);
-        while !go_on(desk, operator, city).await {
-            if let Err(error) = recover(desk, operator, &second, city).await {
-                desk.history.note(&format!("no recovery yet: {error:#}"));
-            }
-            sleep(INTERVAL).await;
-        }
+        fail_over(desk, &operators, city, &others, None).await;
         desk.history.note("the others go on");
-        desk.stage.lost.set(Some(Lost { city, phase: Loss::TurnsUp }));
-        superseded(desk, operator, city).await;
+        if !splits {
+            desk.stage.lost.set(Some(Lost { city, phase: Loss::TurnsUp }));
+            await_superseded(&operators, &lost).await;
+        }
         is_over.set(true);
         anyhow::Ok(())
     };
     futures::try_join!(recovered, credits(desk, 1, &is_over), credits(desk, 2, &is_over))?;
+    match sealed {
+        Some(sealed) => split(desk, city, &sealed).await,
+        None => Ok(()),
+    }
+}
+
+/// The lost city fails over with its override while it is cut off. It must stop on contact, and
+/// stay stopped when it restarts without contact.
+async fn split(desk: &Desk, city: &'static str, sealed: &SealedOverride) -> anyhow::Result<()> {
+    let own = endpoints(desk, |of| of == city);
+    let rivals = operators(desk, &own)?;
+    let enter = |phase| desk.stage.lost.set(Some(Lost { city, phase }));
+    enter(Loss::TurnsUpCutOff);
+    fail_over(desk, &rivals, "wuhan", &own, Some(sealed)).await;
+    while !rivals.can_write().await {
+        sleep(INTERVAL).await;
+    }
+    desk.history.note("both cities serve");
+    enter(Loss::Reconnects);
+    await_superseded(&rivals, &own).await;
+    enter(Loss::TurnsUpCutOff);
+    sleep(INTERVAL).await;
+    await_superseded(&rivals, &own).await;
+    ensure!(!rivals.can_write().await, "{city} serves its split ledger again after a restart");
+    enter(Loss::Reconnects);
     Ok(())
+}
+
+fn endpoints(desk: &Desk, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
+    let nodes = desk.site.nodes.iter().filter(|node| is_wanted(&node.city));
+    nodes.map(|node| node.endpoint.clone()).collect()
+}
+
+fn operators(desk: &Desk, endpoints: &[String]) -> anyhow::Result<Operators> {
+    let connect = |user| anyhow::Ok(desk.cluster_of(user, endpoints.to_vec())?.connector()?);
+    Ok(Operators::new(connect("operator-1")?, connect("operator-2")?))
+}
+
+async fn fail_over(
+    desk: &Desk,
+    operators: &Operators,
+    lost_city: &str,
+    survivors: &[String],
+    sealed: Option<&SealedOverride>,
+) {
+    while !operators.have_failed_over(survivors).await {
+        if let Err(error) = operators.fail_over(lost_city, survivors.len(), sealed).await {
+            desk.history.note(&format!("no recovery yet: {error:#}"));
+        }
+        sleep(INTERVAL).await;
+    }
+}
+
+async fn await_superseded(operators: &Operators, endpoints: &[String]) {
+    while !operators.are_superseded(endpoints).await {
+        sleep(INTERVAL).await;
+    }
 }
 
 /// Has something acknowledged that a node outside of the city misses.
@@ -55,53 +114,6 @@ async fn one_lags(
     let registry = RegistryClient::new(desk.cluster("registry-officer-1")?.connector()?);
     credit(&registry, &desk.caller("registry/officer-1"), FIRST_CREDIT).await;
     Ok(())
-}
-
-/// As `registryctl failover recover` does it, once all survivors answer.
-async fn recover(
-    desk: &Desk,
-    one: &OperatorClient,
-    second: &OperatorClient,
-    city: &str,
-) -> anyhow::Result<()> {
-    let survey = one.survey(city).await?;
-    let elsewhere = desk.site.nodes.iter().filter(|node| node.city != city).count();
-    ensure!(survey.survivors.len() == elsewhere, "one does not answer yet");
-    let plan = match survey.unfinished()? {
-        Some(unfinished) => unfinished,
-        None => survey.plan(city, false, false)?,
-    };
-    let endpoints = survey.waiting(&plan).filter_map(|of| survey.endpoint_of(of.node_id));
-    let waiting: Vec<&str> = endpoints.collect();
-    for operator in [one, second] {
-        for endpoint in &waiting {
-            operator.approve_recovery(endpoint, &plan).await?;
-        }
-    }
-    for endpoint in waiting {
-        one.recover(endpoint, &plan, None).await?;
-    }
-    Ok(())
-}
-
-/// Whether all nodes elsewhere are in the next epoch.
-async fn go_on(desk: &Desk, operator: &OperatorClient, city: &str) -> bool {
-    for node in desk.site.nodes.iter().filter(|node| node.city != city) {
-        if !operator.status(&node.endpoint, 0).await.is_ok_and(|of| of.recovery_epoch == 1) {
-            return false;
-        }
-    }
-    true
-}
-
-/// Waits until all nodes of the lost city know that the others went on.
-async fn superseded(desk: &Desk, operator: &OperatorClient, city: &str) {
-    for node in desk.site.nodes.iter().filter(|node| node.city == city) {
-        while !operator.status(&node.endpoint, 0).await.is_ok_and(|of| of.superseded_by_epoch == 1)
-        {
-            sleep(INTERVAL).await;
-        }
-    }
 }
 
 async fn credits(desk: &Desk, officer: u32, is_over: &Cell<bool>) -> anyhow::Result<()> {

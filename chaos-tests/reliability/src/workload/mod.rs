@@ -6,6 +6,8 @@
 
 mod days;
 mod director;
+pub(crate) mod failover;
+mod learner;
 mod locks;
 mod lost_city;
 mod officers;
@@ -48,6 +50,7 @@ const INTERVAL: Duration = Duration::from_millis(10);
 const PROVINCE: u32 = 42;
 
 pub(crate) use director::CASH_FEN as FIRST_CASH_FEN;
+pub use learner::Learner;
 pub(crate) use lost_city::FIRST_CREDIT as FIRST_LATE_CREDIT;
 pub(crate) use officers::{credit_of, credited};
 
@@ -108,6 +111,10 @@ pub struct Load {
     pub lasts: Duration,
     /// A city that is lost for good at the end, and the others go on without it.
     pub loses: Option<&'static str>,
+    /// Whether the lost city then fails over too, so that the ledger splits.
+    pub splits: bool,
+    /// A node that joins the cluster while the faults happen.
+    pub learner: Option<Learner>,
     /// Whether every node knows offsets, locks, the cover of a default and proofs from the beginning.
     pub has_newest_rules: bool,
 }
@@ -129,6 +136,10 @@ pub enum Loss {
     Gone,
     /// The city's nodes are started again, for the others went on.
     TurnsUp,
+    /// The city's nodes are started again, but they and their operators cannot reach the others.
+    TurnsUpCutOff,
+    /// The link to the city is repaired.
+    Reconnects,
 }
 
 /// How far the work is.
@@ -140,6 +151,8 @@ pub struct Stage {
     lost: Cell<Option<Lost>>,
     /// The keys of those who sign are registered.
     signs: Cell<bool>,
+    /// Whether an operator has asked to make the learner a voter.
+    is_seating: Cell<bool>,
 }
 
 impl Stage {
@@ -153,6 +166,11 @@ impl Stage {
     #[must_use]
     pub fn lost(&self) -> Option<Lost> {
         self.lost.get()
+    }
+
+    /// Returns whether the learner may already count towards a quorum.
+    pub(crate) fn is_seating(&self) -> bool {
+        self.is_seating.get()
     }
 
     /// Whether two processes go by the identity of one node.

@@ -24,6 +24,7 @@ impl Nemesis {
             _ => is_minority(&[of_city, others].concat()),
         };
         can_be_repaired
+            && !self.has_learner()
             && !self.is_down(node)
             && !self.disks[node].is_damaged()
             && self.older.is_none()

@@ -65,6 +65,16 @@ impl Nemesis {
         }
     }
 
+    /// Cuts or repairs the links from a city's nodes and people to the nodes elsewhere.
+    pub(super) fn connect_city(&self, sim: &Sim<'_>, city: &str, is_whole: bool) {
+        let (own, others) = self.city(city);
+        let people = sim.lookup(format!("people-{city}"));
+        for other in others.iter().map(|node| self.address(*node)) {
+            if is_whole { sim.repair(people, other) } else { sim.partition(people, other) }
+        }
+        self.link(sim, &Fault::Parted(own, others), is_whole);
+    }
+
     /// The links between two nodes and all others are held one after the other, and let go
     /// in another order. The two stand in different cities, where there are two, and hear
     /// each other all the time: the one that leads does not know that it is cut off.
