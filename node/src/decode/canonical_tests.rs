@@ -48,7 +48,8 @@ const TEXTS: &[&str] = &[
     "uscc",
 ];
 /// Spans and moments that have no default.
-const MILLISECONDS: &[&str] = &["cure_period_ms", "deadline_ms", "issued_at_ms", "traded_at_ms"];
+const MILLISECONDS: &[&str] =
+    &["cure_period_ms", "deadline_ms", "issued_at_ms", "now_ms", "traded_at_ms"];
 
 /// How an example is written.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -69,7 +69,7 @@ pub(super) fn is_figure(key: &str) -> bool {
 /// Returns whether the key holds a timestamp. JSON gives it in milliseconds, and tables show it in
 /// Beijing time.
 pub(super) fn is_moment(key: &str) -> bool {
-    has_end(key, &["_at_ms", "deadline_ms", "_time_ms", "complete_until_ms"])
+    has_end(key, &["_at_ms", "deadline_ms", "_time_ms", "complete_until_ms", "now_ms"])
 }
 
 fn is_code(key: &str, value: &Value) -> bool {

@@ -133,14 +133,11 @@ fn records_of_payments_have_a_format_that_earlier_programs_refuse() {
     records.push((key, vec![1, 1, 0, 3]));
     let with_payment = Ledger::load(records).expect("a payment into the reserve");
     assert_eq!(mark_format(&with_payment), 4);
-    let checked = [2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14].map(|format| {
-        let mark = AppliedMark { format, ..Default::default() };
+    let is_known = |format: &_| {
+        let mark = AppliedMark { format: *format, ..Default::default() };
         check_format(&mark, "the ledger").is_ok()
-    });
-    assert_eq!(
-        checked,
-        [false, true, true, true, true, true, true, true, true, true, true, true, false]
-    );
+    };
+    assert_eq!((0..=20).filter(is_known).collect::<Vec<_>>(), (3..=14).collect::<Vec<_>>());
 }
 
 #[test]
