@@ -98,6 +98,9 @@ async fn two_officers_set_ledger_time_back_and_no_write_is_lost() -> Result<()> 
     let now = OffsetDateTime::now_utc().format(&Rfc3339)?;
     let set_back = ["cluster", "set-time-back", "--now", &now, "--document", "incident"];
     assert!(cluster.registryctl("operator-1", set_back).await.is_err(), "only officers may");
+    let stale = ["cluster", "set-time-back", "--now", "2021-07-16T09:30:00Z", "--document", "old"];
+    let effects = cluster.registryctl(OFFICERS[0], stale).await?;
+    ensure!(effects.contains("state the current time"), "{effects}");
     cluster.by_two(OFFICERS, &set_back).await?;
     alarm_becomes(&cluster, "LEDGER_TIME_AHEAD", false).await?;
     cluster.restart_at(None).await?;

@@ -60,6 +60,7 @@ async fn a_city_returns_on_its_machines_and_can_fail_over_with_the_new_override(
     start_new_nodes(&mut cluster, &machines).await?;
     assert_refused(rebuild(&cluster, &nodes[..2], "5").await, "needs 3 nodes, but would have 2");
     assert_refused(approve(&cluster, "operator-2", "d", "1").await, "has not made its proposals");
+    assert!(!std::fs::exists(&file)?, "a refused command leaves no secret");
 
     // The first operator's command ends twice before the approval, and proposes only once.
     let working = probe(&cluster, "wuhan")?;
@@ -69,6 +70,11 @@ async fn a_city_returns_on_its_machines_and_can_fail_over_with_the_new_override(
         assert!(unfinished.contains("the return is not complete"), "{unfinished}");
         waits += usize::from(unfinished.contains("approve-rebuild"));
     }
+    let other_file = format!("{file}.other");
+    for (document, out) in [("e", &file), ("d", &other_file)] {
+        let more = ["--document", document, "--out", out];
+        assert_refused(run(&cluster, "operator-1", "rebuild", &more).await, "is open for another");
+    }
     assert_refused(approve(&cluster, "operator-2", "e", "30").await, "names the document");
     assert_refused(approve(&cluster, "operator-1", "d", "30").await, "SELF_APPROVAL");
     approve(&cluster, "operator-2", "d", "30").await.expect("approved");
@@ -76,6 +82,9 @@ async fn a_city_returns_on_its_machines_and_can_fail_over_with_the_new_override(
         let done = rebuild(&cluster, &nodes, "60").await.expect("complete");
         assert!(done.contains("the override for shanghai is sealed"), "{done}");
     }
+    // A repeated approval does not replace the override, which the final failover needs.
+    let replace = ["failover", "override", "--city", "shanghai", "--document", "d", "--out"];
+    cluster.registryctl("operator-1", [&replace[..], &[&other_file]].concat()).await?;
     approve(&cluster, "operator-2", "d", "30").await.expect("a repetition is harmless");
     let log = working.stop().await.expect("the probe's task ends");
     assert!(log.failures().is_empty(), "{:?}", log.failures());

@@ -123,7 +123,7 @@ impl PreparedRecovery {
         for (name, _) in survey.omitted_as_sick(plan) {
             parts.push(format!("{name} was left out: stop that node and replace it"));
         }
-        parts.push("until `failover return`, writes are stored in one city only".to_owned());
+        parts.push("until `failover rebuild`, writes are stored in one city only".to_owned());
         parts.join("; ")
     }
 }

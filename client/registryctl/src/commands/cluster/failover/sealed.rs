@@ -72,13 +72,7 @@ impl Override {
 
     /// Returns the command to propose. It creates the secret, unless an interrupted run left one.
     pub(super) fn order(&self, newest: &GetStatusReply) -> Result<Command> {
-        let description = json!({
-            "what": "sealed override: lets the city's survivors recover once in this recovery epoch",
-            "cluster_id": newest.cluster_id,
-            "recovery_epoch": newest.recovery_epoch,
-            "city": self.city,
-            "document": self.document,
-        });
+        let description = self.description(newest);
         let secret = match self.secret_of_earlier_run(&description) {
             Some(secret) => secret,
             None => self.create_secret(description)?,
@@ -88,6 +82,21 @@ impl Override {
             secret_sha256: Sha256::digest(secret).to_vec().into(),
             document: self.document.clone(),
         }))
+    }
+
+    /// Returns whether [`Self::order`] would find another file in its way.
+    pub(super) fn is_obstructed(&self, newest: &GetStatusReply) -> bool {
+        self.out.exists() && self.secret_of_earlier_run(&self.description(newest)).is_none()
+    }
+
+    fn description(&self, newest: &GetStatusReply) -> Value {
+        json!({
+            "what": "sealed override: lets the city's survivors recover once in this recovery epoch",
+            "cluster_id": newest.cluster_id,
+            "recovery_epoch": newest.recovery_epoch,
+            "city": self.city,
+            "document": self.document,
+        })
     }
 
     /// Writes a new secret to a new file.

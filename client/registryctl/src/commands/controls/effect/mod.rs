@@ -18,6 +18,7 @@ mod parameter;
 mod pledge;
 mod rules;
 mod surrender;
+mod time_setback;
 
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
@@ -127,12 +128,7 @@ impl EffectLookup<'_> {
             Command::AuthorityAuction(order) => self.authority_auction(order).await,
             Command::RulesActivation(order) => Ok(changes_for_callers(order.rules_version)),
             Command::FileApproval(of) => checker::effects(&self.reads, of, self.global).await,
-            Command::TimeSetback(_) => Ok(vec![
-                "Compare the stated time with an independent clock before you approve.".to_owned(),
-                "Every booking stays. Offers that have expired and defaults that were declared \
-                 are not undone."
-                    .to_owned(),
-            ]),
+            Command::TimeSetback(order) => self.time_setback(order).await,
             Command::OfficerOrder(order) => self.officer_order(order).await,
             Command::Reversal(Reversal { account_id, .. })
             | Command::SecurityTaking(SecurityTaking { account_id, .. })

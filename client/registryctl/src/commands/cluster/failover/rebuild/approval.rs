@@ -1,28 +1,20 @@
 //! `failover approve-rebuild`: the second operator approves a city's return and the new override.
 
 use anyhow::{Result, bail};
-use registry_client::proto::controlled_command::Command;
-use registry_client::proto::{ApproveRequest, Proposal};
+use registry_client::proto::ApproveRequest;
 use registry_client::{OperatorClient, new_request_id};
 
+use super::proposals::{self, Candidate};
 use super::state::ClusterState;
 use super::{RESUME, unfinished};
 use crate::args::Global;
 use crate::commands::cluster::failover::CityAndDocument;
 use crate::commands::common::awaited::awaited;
 use crate::commands::common::confirmation;
-use crate::commands::controls::control;
 use crate::exit::Usage;
 use crate::interrupt;
 use crate::output::Page;
 use crate::views::proposal;
-
-/// An open proposal of `failover rebuild`, with the document that it names.
-struct Candidate {
-    proposal: Proposal,
-    document: String,
-    is_override: bool,
-}
 
 pub(in crate::commands::cluster::failover) async fn approve(
     global: &Global,
@@ -32,9 +24,10 @@ pub(in crate::commands::cluster::failover) async fn approve(
     let (operator, city) = (global.operator()?, &decision.city);
     // A wrong city or identity fails here, instead of after the wait.
     ClusterState::read(&operator, city).await?;
-    let found = awaited(global, "the proposals of `failover rebuild`", async || {
-        find_candidates(global, &operator, city).await
-    });
+    let found =
+        awaited(global, "the proposals of `failover rebuild` and healthy new nodes", async || {
+            find_candidates(global, &operator, city).await
+        });
     let (state, candidates) = match found.await {
         Ok(found) => found,
         Err(missing) => return Ok(unfinished(missing)),
@@ -66,19 +59,8 @@ async fn find_candidates(
     city: &str,
 ) -> Result<(ClusterState, Vec<Candidate>), String> {
     let state = ClusterState::poll(operator, city).await?;
-    let (open, _) = control::unexpired_proposals(global).await.map_err(|it| it.to_string())?;
-    let candidate = |proposal: Proposal| {
-        let (document, is_override) = match proposal::command(&proposal)? {
-            Command::CityReturn(of) if of.city == city && state.awaits_proposal() => {
-                (of.document, false)
-            }
-            Command::RecoveryOverride(of) if of.city == state.standby_city => (of.document, true),
-            _ => return None,
-        };
-        Some(Candidate { proposal, document, is_override })
-    };
-    let candidates: Vec<Candidate> = open.into_iter().filter_map(candidate).collect();
-    let has = |is_override| candidates.iter().any(|it| it.is_override == is_override);
+    let candidates = proposals::read(global, &state, city).await.map_err(|it| it.to_string())?;
+    let has = |is_override| candidates.iter().any(|it| it.is_override() == is_override);
     if (state.awaits_proposal() && !has(false)) || !(state.has_override() || has(true)) {
         return Err("the first operator's `failover rebuild` has not made its proposals".to_owned());
     }
@@ -93,8 +75,8 @@ async fn find_candidates(
 fn choose(candidates: Vec<Candidate>, document: &str) -> Result<Vec<Candidate>> {
     let (chosen, others): (Vec<_>, Vec<_>) =
         candidates.into_iter().partition(|it| it.document == document);
-    let of_kind = |is_override| chosen.iter().filter(move |it| it.is_override == is_override);
-    if let Some(other) = others.iter().find(|it| of_kind(it.is_override).next().is_none()) {
+    let of_kind = |is_override| chosen.iter().filter(move |it| it.is_override() == is_override);
+    if let Some(other) = others.iter().find(|it| of_kind(it.is_override()).next().is_none()) {
         let (number, named) = (other.proposal.proposal_id, &other.document);
         bail!(Usage(format!(
             "proposal {number} names the document {named:?}, so nothing was approved: correct \
@@ -113,7 +95,7 @@ fn choose(candidates: Vec<Candidate>, document: &str) -> Result<Vec<Candidate>> 
 
 fn effect(candidate: &Candidate, state: &ClusterState, city: &str) -> String {
     let (maker, standby) = (&candidate.proposal.maker, &state.standby_city);
-    if candidate.is_override {
+    if candidate.is_override() {
         return format!("{maker} gets an override with which {standby} can fail over once");
     }
     let nodes = state.city_node_names();

@@ -4,17 +4,19 @@
 //! therefore resumes after an interruption, and needs no file of its progress.
 
 mod approval;
+mod proposals;
 mod state;
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{AdmitNodeRequest, CityReturn, GetStatusReply};
 use registry_client::{OperatorClient, new_request_id};
 
 pub(super) use self::approval::approve;
+use self::proposals::Candidate;
 use self::state::ClusterState;
 use super::CityAndDocument;
 use super::sealed::{Override, Seal, SealedFile};
@@ -45,7 +47,8 @@ pub(crate) struct Rebuild {
 enum OverrideStep {
     /// The ledger has an override whose file is stored elsewhere.
     Nothing,
-    Propose(Box<Command>),
+    Propose,
+    /// The override in the file has been proposed or approved.
     Seal,
 }
 
@@ -54,13 +57,9 @@ impl Rebuild {
         interrupt::set_resume_advice(RESUME.to_owned());
         let (operator, city) = (global.operator()?, &self.decision.city);
         let state = ClusterState::read(&operator, city).await?;
+        // A file or a proposal that is in the way stops the command before it changes anything.
+        let step = self.override_step(global, &state).await?;
         let mut orders = Vec::new();
-        // A file that is in the way must stop the command before it changes the cluster.
-        let step = self.override_step(&operator, &state).await?;
-        // The override is proposed first, so that the second operator finds it with the return.
-        if let OverrideStep::Propose(order) = &step {
-            orders.push(Command::clone(order));
-        }
         if state.awaits_proposal() {
             self.admit(&operator, &state).await?;
             let is_ready = awaited(global, "the new nodes to catch up", async || {
@@ -71,6 +70,10 @@ impl Rebuild {
             }
             let (city, document) = (city.clone(), self.decision.document.clone());
             orders.push(Command::CityReturn(CityReturn { city, document }));
+        }
+        // The override is proposed first, so that the second operator finds it with the return.
+        if let OverrideStep::Propose = step {
+            orders.insert(0, self.new_override(&state).order(&state.leader)?);
         }
         let open = OpenProposals::read(global).await?;
         for order in orders {
@@ -86,20 +89,56 @@ impl Rebuild {
         }
     }
 
-    async fn override_step(
-        &self,
-        operator: &OperatorClient,
-        state: &ClusterState,
-    ) -> Result<OverrideStep> {
-        if !self.out.exists() && state.has_override() {
-            return Ok(OverrideStep::Nothing);
-        }
-        if self.is_override_recorded(operator, state).await {
+    fn new_override(&self, state: &ClusterState) -> Override {
+        let (city, document) = (state.standby_city.clone(), self.decision.document.clone());
+        Override { city, document, out: self.out.clone() }
+    }
+
+    async fn override_step(&self, global: &Global, state: &ClusterState) -> Result<OverrideStep> {
+        let (file, standby) = (self.out.display(), &state.standby_city);
+        let is_proposed = self.check_open_proposals(global, state).await?;
+        if is_proposed || self.is_override_recorded(&global.operator()?, state).await {
             return Ok(OverrideStep::Seal);
         }
-        let (city, document) = (state.standby_city.clone(), self.decision.document.clone());
-        let order = Override { city, document, out: self.out.clone() }.order(&state.leader)?;
-        Ok(OverrideStep::Propose(Box::new(order)))
+        if state.has_override() {
+            ensure!(
+                !self.out.exists(),
+                Usage(format!(
+                    "{file} is not the override that {standby} has: name that override's file in \
+                     --out, or replace the override as `registryctl runbook sealed-override` \
+                     describes"
+                ))
+            );
+            return Ok(OverrideStep::Nothing);
+        }
+        ensure!(
+            !self.new_override(state).is_obstructed(&state.leader),
+            Usage(format!(
+                "{file} already exists, and was not made for this document and this failover: \
+                 correct --document, or choose another --out"
+            ))
+        );
+        Ok(OverrideStep::Propose)
+    }
+
+    /// Fails if an open proposal has another document or another override file. Otherwise returns
+    /// whether the override in the file has been proposed.
+    async fn check_open_proposals(&self, global: &Global, state: &ClusterState) -> Result<bool> {
+        let open = proposals::read(global, state, &self.decision.city).await?;
+        let own = SealedFile::read(&self.out).and_then(|file| file.secret_sha256()).ok();
+        let differs = |it: &&Candidate| {
+            let is_own = |sha256: &Vec<u8>| own.is_some_and(|own| own[..] == sha256[..]);
+            it.document != self.decision.document || !it.secret_sha256.as_ref().is_none_or(is_own)
+        };
+        if let Some(other) = open.iter().find(differs) {
+            let (number, named) = (other.proposal.proposal_id, &other.document);
+            bail!(Usage(format!(
+                "proposal {number}, with the document {named:?}, is open for another --document \
+                 or --out: repeat the earlier command, or have its maker run `registryctl control \
+                 withdraw --proposal {number}`"
+            )));
+        }
+        Ok(open.iter().any(Candidate::is_override))
     }
 
     /// Returns whether the ledger has the override whose secret is in the file.
