@@ -40,8 +40,8 @@ async fn await_alarm(cluster: &Cluster, city: &str, code: &str) -> anyhow::Resul
 }
 
 /// Fails over in each city while the other city is down, and opens a different bank in each ledger.
-/// Leaves all nodes running, and the link between the cities cut.
-async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<()> {
+/// Leaves the link between the cities cut, and returns Wuhan's nodes, which are down.
+async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<Vec<u64>> {
     let sealed = cluster.plan().work_dir().join("sealed.json").display().to_string();
     let issue = ["failover", "override", "--city", "shanghai", "--document", "vault", "--out"];
     cluster.by_two_operators(&[&issue[..], &[&sealed]].concat()).await?;
@@ -54,7 +54,7 @@ async fn fail_over_twice(cluster: &mut Cluster) -> anyhow::Result<()> {
     cluster.start_all(&shanghai).await?;
     recover(cluster, "wuhan", &["--override", &sealed, "--accept-loss"]).await?;
     open_bank(cluster, "shanghai", "202").await?;
-    cluster.start_all(&wuhan).await
+    Ok(wuhan)
 }
 
 /// Returns the name of each bank that only one ledger has opened, with that ledger's node.
@@ -72,7 +72,8 @@ async fn differing_banks(cluster: &Cluster) -> anyhow::Result<Vec<(String, Strin
 #[tokio::test(flavor = "multi_thread")]
 async fn the_city_with_the_override_stops_on_contact_and_stays_stopped() -> anyhow::Result<()> {
     let mut cluster = start("split-ledger", &[]).await?;
-    fail_over_twice(&mut cluster).await?;
+    let wuhan = fail_over_twice(&mut cluster).await?;
+    cluster.start_all(&wuhan).await?;
     cluster.links()?.heal();
     await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
     await_alarm(&cluster, "wuhan", "RIVAL_LEDGER").await?;
@@ -96,4 +97,21 @@ async fn the_city_with_the_override_stops_on_contact_and_stays_stopped() -> anyh
     assert!(refused.contains("--discard-split-ledger"), "{refused}");
     let discard = [&wipe[..], &["--discard-split-ledger"]].concat();
     cluster.registryctl_alone("operator-1", discard).await.map(drop)
+}
+
+/// A node that has crashed does not know that its failover was recorded until it has a leader.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_recovery_city_continues_if_it_meets_its_rival_while_it_starts() -> anyhow::Result<()> {
+    let mut cluster = start("split-at-start", &[]).await?;
+    let wuhan = fail_over_twice(&mut cluster).await?;
+    cluster.links()?.heal();
+    for id in wuhan {
+        cluster.restart(id).await?;
+        // Shanghai calls the retired nodes every second. Without a quorum, this takes longer.
+        let open = ["--timeout", "2", "bank", "open", "--bank", "203", "--name", "early"];
+        drop(in_city(&cluster, "wuhan", "registry-officer-1", &open).await);
+    }
+    await_alarm(&cluster, "shanghai", "LEDGER_SPLIT").await?;
+    await_alarm(&cluster, "wuhan", "RIVAL_LEDGER").await?;
+    open_bank(&cluster, "wuhan", "204").await.map(drop)
 }

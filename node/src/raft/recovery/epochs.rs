@@ -465,7 +465,7 @@ pub(in crate::raft) fn accept(consensus: &Consensus, document: Bytes) -> anyhow:
     // A node that is being refilled has a past, so it must not adopt the epoch as a new node does.
     let log = (consensus.has_log() || consensus.is_repairing()).then(|| consensus.log_end());
     // Its empty ledger does not show that its epoch is unrecorded, so it yields only by precedence.
-    let is_recorded = directory.is_epoch_recorded() || consensus.is_repairing();
+    let is_recorded = consensus.may_have_served_in_epoch() || consensus.is_repairing();
     directory.epochs().take(document, log, is_recorded)?;
     step_down_if_superseded(consensus);
     Ok(())

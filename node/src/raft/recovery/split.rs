@@ -47,12 +47,23 @@ impl Consensus {
         let retired = self.retired_members();
         let descends = later.id.number > own_epoch
             && !later.plan.survivors.iter().any(|survivor| retired.contains(&survivor.node_id));
-        if !descends && own_epoch > 0 && directory.is_epoch_recorded() {
+        if !descends && own_epoch > 0 && self.may_have_served_in_epoch() {
             return Some(Split::RivalFailover);
         }
         let has_more = later.id.number == own_epoch + 1
             && self.log_end().committed_index > later.plan.last_log_index();
         has_more.then_some(Split::AcceptedLoss)
+    }
+
+    /// Returns whether this node's recovery epoch may have acknowledged writes.
+    ///
+    /// After a crash, the ledger shows the recovery only once the node has applied its log again,
+    /// which needs a leader. Until then, the evidence is a log entry from a leader of this epoch.
+    pub(super) fn may_have_served_in_epoch(&self) -> bool {
+        let directory = self.directory();
+        let own = directory.epochs().own();
+        directory.is_epoch_recorded()
+            || own.is_some_and(|own| self.log_end().last_term > own.plan.new_term)
     }
 
     /// Returns the retired nodes that still run with a rival ledger.
@@ -92,13 +103,14 @@ impl Consensus {
         members
     }
 
-    /// Returns the retired nodes that could have a rival ledger. A retired node's address that a
-    /// member uses now is skipped.
+    /// Returns the retired nodes that could have a rival ledger. A node is skipped if its address
+    /// is unknown, or if a member uses that address now.
     fn possible_rivals(&self) -> Vec<u64> {
         let directory = self.directory();
         let present = directory.present();
         let retired = self.retired_members().into_iter().filter_map(|id| directory.member(id));
         retired
+            .filter(|old| !old.peer_address.is_empty())
             .filter(|old| present.iter().all(|member| member.peer_address != old.peer_address))
             .map(|old| old.id)
             .filter(|id| *id != self.inner.config.node.id)
