@@ -22,7 +22,7 @@ const shown = () => ({
     ['compliance', /Firms with a shortfall.*2021-12-31, in arrears.*the surrender deadline/s, /有缺口的单位.*2021-12-31，欠缴.*清缴截止日/s],
     ['approvals', new RegExp(`${market.PROPOSAL.content_sha256}.*Approve a proposal`, 's'), '内容哈希'],
     ['events', 'The latest event is number', '最新事件'],
-    ['cluster', 'Serving', '正常服务'],
+    ['cluster', /Serving.*Missing precautions.*NO_ARCHIVE/s, /正常服务.*尚缺的防范措施.*NO_ARCHIVE/s],
   ],
   [`bank-${market.BUYER_BANK}`]: [[`bank?date=${RECORD_DAY}`, '1,200.50', '资金划付']],
 });

@@ -90,15 +90,16 @@ function WhatToDo({ cities }) {
 
 /** @param {{ status: Row }} props */
 function Alarms({ status }) {
-  const columns = [
-    text(t('Alarm'), (of) => html`<span class="attention">${of.code}</span> ${of.alarm}`),
-    text(t('Reported by'), 'nodes'),
-    text(t('Runbook'), (of) => of.runbook && runbook(of.runbook.replace(/^.*\/|\.md$/g, ''))),
-  ];
+  const alarm = text(t('Alarm'), (of) => html`<span class="attention">${of.code}</span> ${of.alarm}`);
+  const help = text(t('Runbook'), (of) => of.runbook && runbook(of.runbook.replace(/^.*\/|\.md$/g, '')));
+  const columns = [alarm, text(t('Reported by'), 'nodes'), help];
   return html`<section class="alarms"><div class="title"><h2>${t('Alarms')}</h2></div>
     ${status.node_alarms
       ? html`<${Table} title=${t('Alarms')} columns=${columns} rows=${status.node_alarms} isWhole />`
-      : html`<${Empty}>${t('No alarms on the responding nodes')}<//>`}</section>`;
+      : html`<${Empty}>${t('No alarms on the responding nodes')}<//>`}
+    ${status.missing_precautions
+      ? html`<h3>${t('Missing precautions')}</h3><${Table} title=${t('Missing precautions')} columns=${[alarm, help]} rows=${status.missing_precautions} isWhole />`
+      : null}</section>`;
 }
 
 /** @param {{ name: string }} props */
