@@ -168,6 +168,18 @@ impl Model {
         }
     }
 
+    /// After a setback of time, an account's last day of deeds counts as today if it is later.
+    pub(super) fn redate_deeds(&mut self) {
+        let (today, all) = (beijing_day(self.now), &mut self.limits.done_alone);
+        let days: Vec<_> = all.iter().map(|(day, deed)| (deed.account, *day)).collect();
+        all.retain(|(day, deed)| {
+            days.iter().all(|(of, other)| *of != deed.account || other <= day)
+        });
+        for (day, _) in all {
+            *day = today.min(*day);
+        }
+    }
+
     pub(super) fn is_beyond_limits(&self, deed: &Deed) -> bool {
         let Some(limits) = self.limits_of(deed.account) else { return false };
         let used = match self.plants(Planted::LimitForEachDeed) {

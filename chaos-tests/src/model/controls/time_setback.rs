@@ -29,6 +29,7 @@ impl Model {
         self.now = self.leaders_time;
         self.controls.balances.retain(|(day, _)| *day < today);
         self.carrying.forget_from(today);
+        self.redate_deeds();
         if !self.plants(Planted::SetbackKeepsDeadlines) {
             self.limit_running_periods();
         }

@@ -46,6 +46,7 @@ impl Ledger {
         self.redate_margin_calls();
         self.redate_undertakings();
         self.redate_restrictions();
+        self.redate_daily_usage();
         self.redate_surrenders();
         let what = EventKind::TimeSetBack { from, document: document.to_owned() };
         Ok(self.record_decision(what, Vec::new()))

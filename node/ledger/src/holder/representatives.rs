@@ -211,6 +211,17 @@ impl Ledger {
         own.or_else(|| self.needs_second_person().then(DailyTotals::default))
     }
 
+    /// Counts the usage of daily limits on a later day as today's usage, after a setback of time.
+    pub(crate) fn redate_daily_usage(&mut self) {
+        let today = self.today();
+        let late = self.holders.iter().filter_map(|(account, holder)| {
+            holder.used.filter(|(date, _)| *date > today).map(|(_, used)| (account, used))
+        });
+        for (account, used) in late.collect::<Vec<_>>() {
+            self.change_holder(account, |holder| holder.used = Some((today, used)));
+        }
+    }
+
     /// Returns today's usage of the account's daily limits, including this operation. Rejects the
     /// operation if a total would exceed its daily limit.
     fn usage_including(&self, deed: &LimitedOperation) -> Result<DailyTotals, Rejection> {

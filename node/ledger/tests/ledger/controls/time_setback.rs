@@ -3,17 +3,18 @@
 use registry_ledger::history::{self, Edge, Moment};
 use registry_ledger::journal::EventKind;
 use registry_ledger::{
-    ANSWER_RETENTION_MS, Command, ControlsCommand, DayState, Entry, LedgerTime, ObligationStatus,
-    PledgeId, Reason, Request, Restricted, YEAR_FROM_FILES,
+    ANSWER_RETENTION_MS, Command, ControlsCommand, DayState, Entry, Fen, LedgerTime,
+    ObligationStatus, PledgeId, Reason, Request, Restricted, YEAR_FROM_FILES,
 };
 
 use super::banks::difference;
 use super::cover::short_buyer;
 use super::punctuality::{apply, owing, status};
 use super::{assert_rejected, available, document, strict};
+use crate::cash::withdraw;
 use crate::compliance::{approve, hubei};
 use crate::default::sale;
-use crate::holder::{OFFICER, deposit, restrict};
+use crate::holder::{OFFICER, allowance, deposit, restrict, set_limits};
 use crate::pledge;
 use crate::rules_v9::{Checked, Plays, market};
 use crate::versions::built_under;
@@ -124,6 +125,17 @@ fn a_restriction_and_a_surrender_from_the_future_count_from_the_setback() {
     let it = repaired(it);
     assert_eq!(status(&it, "2022-11-01"), ObligationStatus::Met);
     assert_eq!(it.world.ledger.holder(SELLER).unwrap().restrictions[0].imposed_at, it.world.now);
+}
+
+#[test]
+fn a_setback_does_not_renew_a_daily_limit_that_was_used_in_the_future() {
+    let take_out = || withdraw(POOR, ICBC, Fen(4));
+    let limits = set_limits(POOR, Some(allowance(0, 4)));
+    let mut it = Checked::new(market()).later(JUMP_MS).after([deposit(POOR, 8), limits]);
+    let firm = format!("firm/{}", POOR.0);
+    it.outcome(&firm, take_out()).unwrap();
+    let mut it = repaired(it);
+    assert_rejected(&mut it, &firm, take_out(), (Reason::SecondPersonNeeded, "account_id"));
 }
 
 #[test]
