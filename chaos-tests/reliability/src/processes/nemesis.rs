@@ -51,6 +51,7 @@ impl Nemesis {
         let mut rng = Rng::new(seed);
         let planned_end = self.stage.working_until().unwrap_or_default();
         self.stage.work_until(Duration::MAX);
+        self.stage.is_nemesis_active.set(true);
         let all_done = async {
             while self.busy.get() > 0 || self.history.count_answered() < self.least_answered {
                 sleep(INTERVAL).await;
@@ -61,7 +62,9 @@ impl Nemesis {
         let on_links = self.on_links(links, Rng::new(rng.bits()));
         let on_machines = self.on_machines(bed, Rng::new(rng.bits()));
         futures::try_join!(on_machines, on_links, all_done)?;
-        bed.heal().await
+        bed.heal().await?;
+        self.stage.is_nemesis_active.set(false);
+        Ok(())
     }
 
     async fn on_machines(&self, bed: &mut Bed, mut rng: Rng) -> anyhow::Result<()> {

@@ -54,7 +54,7 @@ pub(super) async fn run(
     if let Some(learner) = &load.learner {
         learner::run(&mut desk, &operator, learner).await;
     }
-    while desk.stage.finished.get() < workers {
+    while desk.stage.finished.get() < workers || desk.stage.is_nemesis_active.get() {
         sleep(INTERVAL).await;
     }
     all_agree(&desk, &operator).await?;

@@ -153,6 +153,8 @@ pub struct Stage {
     signs: Cell<bool>,
     /// Whether an operator has asked to make the learner a voter.
     is_seating: Cell<bool>,
+    /// Whether the nemesis may still replace a node. The final checks need a fixed set of nodes.
+    pub(crate) is_nemesis_active: Cell<bool>,
 }
 
 impl Stage {
