@@ -187,7 +187,9 @@ fn failure(bug: &str, left_out: Option<&str>, seed: u64) -> anyhow::Result<Optio
     process.args(left_out.map(|kind| format!("--without={kind}")));
     let Output { status, stderr, .. } = process.env("RUST_BACKTRACE", "0").output()?;
     let said = String::from_utf8_lossy(&stderr);
-    ensure!(status.code().is_some(), "a simulation with {bug:?} ended with {status}: {said}");
+    // A panic inside a node can abort the process while the simulation unwinds.
+    let has_verdict = status.code().is_some() || said.contains("panicked at");
+    ensure!(has_verdict, "a simulation with {bug:?} ended with {status}: {said}");
     Ok((!status.success()).then(|| cause(&said)))
 }
 
