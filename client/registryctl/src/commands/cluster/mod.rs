@@ -16,7 +16,7 @@ mod set_time_back;
 
 use std::collections::BTreeSet;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use registry_client::health::{Ailment, Observation, most_specific_error};
 use registry_client::proto::BootstrapRequest;
@@ -29,7 +29,7 @@ use super::cluster::health::{
 };
 
 use crate::args::Global;
-use crate::exit::{self, Alarm};
+use crate::exit::{self, Alarm, Usage};
 use crate::language::worded;
 use crate::output::{Page, Record};
 use crate::views::{certificates, cluster};
@@ -263,6 +263,15 @@ pub(crate) async fn status(operator: &OperatorClient, at_index: Option<u64>) -> 
 async fn observe(operator: &OperatorClient, at_index: Option<u64>) -> Result<Observation> {
     let observation = operator.observe(at_index).await;
     error_if_all_unreachable(&observation.nodes).map_or(Ok(observation), Err)
+}
+
+/// Fails if another city than `city` is out of the quorum.
+fn ensure_no_other_city_is_out(topology: &Topology, city: &str) -> Result<()> {
+    if let Some(one) = topology.one_city.as_ref().filter(|one| one.city_out != city) {
+        let other = &one.city_out;
+        bail!(Usage(format!("{other} is out of the quorum, not {city}: correct --city")));
+    }
+    Ok(())
 }
 
 /// Returns an error if no node responded. It has the kind of the most specific error and, for

@@ -11,8 +11,8 @@ use registry_client::proto::{self, NodeRecord};
 
 use super::topology::{City, Topology, span};
 use crate::args::Global;
-use crate::commands::cluster::error_if_all_unreachable;
 use crate::commands::cluster::health::Health;
+use crate::commands::cluster::{ensure_no_other_city_is_out, error_if_all_unreachable};
 use crate::commands::common::files::output_file::{self, Audience};
 use crate::commands::proof::text;
 use crate::exit::Usage;
@@ -85,10 +85,7 @@ pub(super) fn renumbered(
     cluster: &proto::Topology,
 ) -> Result<String> {
     let topology = Topology::parse(source, path)?;
-    let city_out = cluster.one_city.as_ref().map(|one| one.city_out.as_str());
-    if let Some(other) = city_out.filter(|other| *other != city) {
-        bail!(Usage(format!("{other} is out of the quorum, not {city}: correct --city")));
-    }
+    ensure_no_other_city_is_out(cluster, city)?;
     let Some(city_index) = topology.cities.iter().position(|of| of.name == city) else {
         bail!(Usage(format!("the topology file has no city {city:?}")));
     };
@@ -103,7 +100,7 @@ pub(super) fn renumbered(
         }
         let old = &host.name;
         ensure!(
-            city_out.is_some(),
+            cluster.one_city.is_some(),
             Usage(format!(
                 "{old} is retired, but {city} is in the quorum: list the city's current nodes in \
                  the topology file"

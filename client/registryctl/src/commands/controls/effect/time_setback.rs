@@ -1,9 +1,9 @@
 //! The effects of setting ledger time back.
 
 use registry_client::proto::{ListProposalsRequest, TimeSetback};
-use time::OffsetDateTime;
 
 use super::{EffectLookup, Effects};
+use crate::commands::cluster::drill::now_ms;
 use crate::words::moment;
 
 const MINUTE_MS: i64 = 60_000;
@@ -15,8 +15,7 @@ impl EffectLookup<'_> {
     pub(super) async fn time_setback(&self, order: &TimeSetback) -> Effects {
         let any_read = ListProposalsRequest { page_size: 1, ..Default::default() };
         let stamp = self.reads.list_proposals(any_read).await?.stamp.unwrap_or_default();
-        let own_clock_ms = OffsetDateTime::now_utc().unix_timestamp() * 1_000;
-        Ok(describe(order.now_ms, stamp.ledger_time_ms, own_clock_ms))
+        Ok(describe(order.now_ms, stamp.ledger_time_ms, now_ms()))
     }
 }
 

@@ -52,14 +52,14 @@ pub(in crate::commands::cluster::failover) async fn approve(
     Ok(Page::default().with_headline(headline).many("proposals", lines))
 }
 
-/// Returns the open proposals once every remaining step has one, and otherwise what is missing.
+/// Returns the open proposals once every remaining step has one. The error names the missing step.
 async fn find_candidates(
     global: &Global,
     operator: &OperatorClient,
     city: &str,
 ) -> Result<(ClusterState, Vec<Candidate>), String> {
     let state = ClusterState::poll(operator, city).await?;
-    let candidates = proposals::read(global, &state, city).await.map_err(|it| it.to_string())?;
+    let candidates = proposals::read(global, &state).await.map_err(|it| it.to_string())?;
     let has = |is_override| candidates.iter().any(|it| it.is_override() == is_override);
     if (state.awaits_proposal() && !has(false)) || !(state.has_override() || has(true)) {
         return Err("the first operator's `failover rebuild` has not made its proposals".to_owned());

@@ -43,7 +43,7 @@ pub(crate) struct Rebuild {
     out: PathBuf,
 }
 
-/// What remains to be done for the override.
+/// The next step for the override.
 enum OverrideStep {
     /// The ledger has an override whose file is stored elsewhere.
     Nothing,
@@ -124,8 +124,8 @@ impl Rebuild {
     /// Fails if an open proposal has another document or another override file. Otherwise returns
     /// whether the override in the file has been proposed.
     async fn check_open_proposals(&self, global: &Global, state: &ClusterState) -> Result<bool> {
-        let open = proposals::read(global, state, &self.decision.city).await?;
-        let own = SealedFile::read(&self.out).and_then(|file| file.secret_sha256()).ok();
+        let open = proposals::read(global, state).await?;
+        let own = self.secret_sha256();
         let differs = |it: &&Candidate| {
             let is_own = |sha256: &Vec<u8>| own.is_some_and(|own| own[..] == sha256[..]);
             it.document != self.decision.document || !it.secret_sha256.as_ref().is_none_or(is_own)
@@ -141,11 +141,14 @@ impl Rebuild {
         Ok(open.iter().any(Candidate::is_override))
     }
 
+    /// Returns the hash of the secret in the file, or `None` if there is no valid file.
+    fn secret_sha256(&self) -> Option<[u8; 32]> {
+        SealedFile::read(&self.out).and_then(|file| file.secret_sha256()).ok()
+    }
+
     /// Returns whether the ledger has the override whose secret is in the file.
     async fn is_override_recorded(&self, operator: &OperatorClient, state: &ClusterState) -> bool {
-        let Ok(sha256) = SealedFile::read(&self.out).and_then(|file| file.secret_sha256()) else {
-            return false;
-        };
+        let Some(sha256) = self.secret_sha256() else { return false };
         matches!(operator.override_statement(&state.leader_endpoint, sha256).await, Ok(Some(_)))
     }
 
@@ -195,8 +198,8 @@ impl Rebuild {
         })
     }
 
-    /// Returns the cluster's state once the city is back and the override is approved, and
-    /// otherwise what is missing.
+    /// Returns the cluster's state once the city is back and the override is approved. The error
+    /// names the missing step.
     async fn check_done(
         &self,
         operator: &OperatorClient,

@@ -27,15 +27,11 @@ impl Candidate {
 ///
 /// A proposal that would replace an issued override is not among them, because its approval would
 /// invalidate a file that is already stored offline.
-pub(super) async fn read(
-    global: &Global,
-    state: &ClusterState,
-    city: &str,
-) -> Result<Vec<Candidate>> {
+pub(super) async fn read(global: &Global, state: &ClusterState) -> Result<Vec<Candidate>> {
     let (open, _) = control::unexpired_proposals(global).await?;
     let candidate = |proposal: Proposal| {
         let (document, secret_sha256) = match proposal::command(&proposal)? {
-            Command::CityReturn(of) if of.city == city && state.awaits_proposal() => {
+            Command::CityReturn(of) if of.city == state.city && state.awaits_proposal() => {
                 (of.document, None)
             }
             Command::RecoveryOverride(of)

@@ -5,14 +5,14 @@ use registry_client::OperatorClient;
 use registry_client::health::Observation;
 use registry_client::proto::{GetStatusReply, NodeRecord, Topology};
 
-use crate::commands::cluster::error_if_all_unreachable;
+use crate::commands::cluster::{ensure_no_other_city_is_out, observe};
 use crate::exit::Usage;
 
 /// The cluster's topology and health, with regard to the city that returns.
 pub(super) struct ClusterState {
     observation: Observation,
     topology: Topology,
-    city: String,
+    pub(super) city: String,
     pub(super) leader: GetStatusReply,
     pub(super) leader_endpoint: String,
     /// The number of voters that the city must have.
@@ -23,10 +23,7 @@ pub(super) struct ClusterState {
 
 impl ClusterState {
     pub(super) async fn read(operator: &OperatorClient, city: &str) -> Result<Self> {
-        let observation = operator.observe(None).await;
-        if let Some(error) = error_if_all_unreachable(&observation.nodes) {
-            return Err(error);
-        }
+        let observation = observe(operator, None).await?;
         let health = observation.health();
         let leader_id = health.leader().map(|leader| leader.node_id);
         let leader = health.responding().iter().find(|(_, of)| Some(of.node_id) == leader_id);
@@ -40,10 +37,7 @@ impl ClusterState {
             let cities = main_cities().map(|of| of.city.as_str()).collect::<Vec<_>>().join(", ");
             bail!(Usage(format!("--city must be one of two main cities: {cities}")));
         };
-        if let Some(other) = topology.one_city.as_ref().filter(|one| one.city_out != city) {
-            let other = &other.city_out;
-            bail!(Usage(format!("{other} is out of the quorum, not {city}: correct --city")));
-        }
+        ensure_no_other_city_is_out(&topology, city)?;
         let city = city.to_owned();
         Ok(Self { observation, topology, city, leader, leader_endpoint, seats, standby_city })
     }
