@@ -15,8 +15,8 @@ const SEEDS: u64 = 200;
 
 #[test]
 fn the_same_seed_gives_the_same_trace() {
-    // Seed 1 has a learner, and both cities fail over in seed 13.
-    for seed in ["1", "2", "3", "13"] {
+    // Seed 1 has a learner, a city is lost in seed 5, and both cities fail over in seed 13.
+    for seed in ["1", "2", "3", "5", "13"] {
         // Both at once, so that neither has the machine for itself.
         let begun = [(); 2].map(|()| {
             let report = tempfile::tempdir().expect("a folder");
