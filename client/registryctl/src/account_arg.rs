@@ -9,10 +9,10 @@ use registry_client::proto::{Account, FindAccountsReply, FindAccountsRequest};
 use registry_client::sample::uscc::{self, UsccError};
 use registry_client::{ClientError, Holder, ReadClient, RejectedError};
 
-use crate::args::Global;
-use crate::date::narrow;
-use crate::exit::{Malformed, Usage};
+use crate::global::Global;
 use crate::later;
+use crate::support::errors::{Malformed, Usage};
+use crate::support::text::narrow;
 
 /// The length of a credit code. No account number is this long.
 const CODE_LENGTH: usize = 18;

@@ -30,6 +30,13 @@ pub(crate) enum RejectionPoint {
 /// test that collects texts for translation finds the complete sentence only here.
 const DENIED: &str = "{role} may not call {rpc}";
 
+/// The advice that is printed when an import is interrupted or a write's outcome is unknown.
+pub(crate) const RESUME_IMPORT: &str = "run the same import again, which books only the missing \
+    payments. Do not book them by hand";
+/// The advice that is printed when the submission of a compliance file is interrupted.
+pub(crate) const RESUME_FILE: &str = "run the same command again: it continues where it stopped, \
+     and never proposes or applies a file twice";
+
 /// Returns one sentence of advice for a failed call.
 pub(crate) fn for_error(error: &ClientError, asked: &AdviceContext) -> String {
     match error {
@@ -118,8 +125,8 @@ pub(crate) fn unknown(request_id: &str, asked: &AdviceContext) -> String {
                 .to_owned()
         }
         Task::Deliver => "repeat the command; nothing is delivered twice".to_owned(),
-        Task::File => crate::commands::year::submit::RESUME_ADVICE.to_owned(),
-        Task::Import => crate::commands::cash::bank_import::RESUME_ADVICE.to_owned(),
+        Task::File => RESUME_FILE.to_owned(),
+        Task::Import => RESUME_IMPORT.to_owned(),
         _ if request_id.is_empty() || asked.task.is_read() => {
             "before you repeat the command, check with `cluster status` whether it took effect"
                 .to_owned()

@@ -1,63 +1,22 @@
-//! Flags that every command shares, and the command groups.
+//! The command tree.
 
-use clap::{Args, Parser, Subcommand};
-use registry_client::Connector;
+use anyhow::Result;
+use clap::{Parser, Subcommand};
 
-use crate::commands::cash::bank::{BankCommand, CashCommand};
-use crate::commands::cluster::ClusterCommand;
-use crate::commands::cluster::backup::BackupCommand;
-use crate::commands::cluster::deploy::DeployCommand;
-use crate::commands::cluster::doctor::{Doctor, SupportBundle};
-use crate::commands::cluster::drill::DrillCommand;
-use crate::commands::cluster::failover::FailoverCommand;
-use crate::commands::cluster::pki::PkiCommand;
-use crate::commands::compliance::ComplianceCommand;
-use crate::commands::compliance::bridge::BridgeCommand;
-use crate::commands::compliance::carry_over::CarryOverCommand;
-use crate::commands::compliance::offset::OffsetCommand;
-use crate::commands::controls::audit::Audit;
-use crate::commands::controls::control::ControlCommand;
-use crate::commands::controls::exceptions::Exceptions;
-use crate::commands::controls::parameter::ParameterCommand;
-use crate::commands::emissions::EmissionsCommand;
-use crate::commands::green_finance::insurer::InsurerCommand;
-use crate::commands::green_finance::intensity_consent::IntensityConsentCommand;
-use crate::commands::green_finance::measure::MeasureCommand;
-use crate::commands::green_finance::undertaking::UndertakingCommand;
-use crate::commands::holder::account::AccountCommand;
-use crate::commands::holder::bank_consent::ConsentCommand;
-use crate::commands::inbox::Inbox;
-use crate::commands::inclusive::InclusiveCommand;
-use crate::commands::instrument::InstrumentCommand;
+use crate::commands::common::notes;
 use crate::commands::local::completion::Completion;
 use crate::commands::local::context::ContextCommand;
 use crate::commands::local::explain::Explain;
 use crate::commands::local::man::Man;
-use crate::commands::local::runbook::Runbook;
-use crate::commands::local::template::Template;
-use crate::commands::lock::LockCommand;
-use crate::commands::pledge::{FreezeCommand, PledgeCommand};
-use crate::commands::pre_trade::PreTradeCommand;
-use crate::commands::proof::certificate::CertificateCommand;
-use crate::commands::proof::signing::SigningCommand;
+use crate::commands::local::whoami;
+use crate::commands::market::MarketCommand;
+use crate::commands::operator::OperatorCommand;
+use crate::commands::proof::node_signed;
 use crate::commands::proof::verify::Verify;
-use crate::commands::query::QueryCommand;
-use crate::commands::query::events::EventsCommand;
-use crate::commands::query::journal::JournalCommand;
-use crate::commands::query::price::PriceCommand;
-use crate::commands::query::publish::PublishCommand;
-use crate::commands::repo::RepoCommand;
-use crate::commands::sandbox::Sandbox;
-use crate::commands::settlement::auction::AuctionCommand;
-use crate::commands::settlement::day::DayCommand;
-use crate::commands::settlement::generate::{GenerateDay, GeneratePopulation};
-use crate::commands::settlement::load::LoadPopulation;
-use crate::commands::settlement::settle_day::SettleDay;
-use crate::commands::year::YearCommand;
 use crate::console::Console;
-use crate::context::Connection;
-use crate::language::Language;
-use crate::output::{Colour, Format};
+use crate::global::Global;
+use crate::output::Page;
+use crate::task::Task;
 
 /// Command-line client for the two-city carbon registry.
 #[derive(Debug, Parser)]
@@ -69,85 +28,13 @@ pub(crate) struct Cli {
     pub(crate) command: Command,
 }
 
-/// The global flags: the cluster to connect to, the caller's identity and the output format.
-#[derive(Clone, Debug, Args)]
-#[command(next_help_heading = "Connection")]
-pub(crate) struct Global {
-    #[command(flatten)]
-    pub(crate) connection: Connection,
-    /// Timeout for one call including its retries, in seconds, 1 to 3600.
-    #[arg(
-        long,
-        global = true,
-        value_name = "SECONDS",
-        default_value_t = 30,
-        value_parser = clap::value_parser!(u64).range(1..=3600)
-    )]
-    pub(crate) timeout: u64,
-    /// Request id of a write: 1 to 64 letters, digits and . _ : - characters. A write is never
-    /// applied twice under the same id.
-    ///
-    /// To retry a write whose outcome is unknown, give the id from the error message. You can also
-    /// choose the id in advance, for example the number of the document that authorises the
-    /// operation.
-    #[arg(long, global = true, value_parser = request_id)]
-    pub(crate) request_id: Option<String>,
-    /// Allow a node to respond from its local state, even if it cannot reach a quorum.
-    ///
-    /// The response says how stale it may be.
-    #[arg(long, global = true)]
-    pub(crate) stale_ok: bool,
-    /// Show all columns and do not wrap text, regardless of the terminal's width.
-    #[arg(long, global = true)]
-    pub(crate) wide: bool,
-    /// Do not ask for confirmation before an irreversible operation. The prompt appears only at a
-    /// terminal.
-    #[arg(long, global = true)]
-    pub(crate) yes: bool,
-    /// Output format.
-    #[arg(long, global = true, value_enum, default_value_t = Format::Table)]
-    pub(crate) output: Format,
-    /// With --output csv: the list to print, if the result has several.
-    #[arg(long, global = true, value_name = "NAME")]
-    pub(crate) list: Option<String>,
-    /// When to use colour.
-    #[arg(long, global = true, value_enum, value_name = "WHEN", default_value_t = Colour::Auto)]
-    pub(crate) color: Colour,
-    /// Language of messages and tables. Default: the system's language. JSON is always English.
-    #[arg(long, global = true, value_enum, value_name = "LANGUAGE")]
-    pub(crate) lang: Option<Language>,
-    /// An open connection to the cluster that is reused across commands. The console sets it.
-    #[arg(skip)]
-    pub(crate) held: Option<Connector>,
-    #[arg(skip)]
-    pub(crate) origin: Origin,
-}
-
-/// Where a command was entered.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Origin {
-    #[default]
-    CommandLine,
-    /// A form of the console, which the person has not confirmed yet.
-    FormPreview,
-    /// A page of the console, or a form that the person has confirmed.
-    Console,
-}
-
-fn request_id(text: &str) -> Result<String, String> {
-    if registry_client::is_valid_request_id(text) {
-        Ok(text.to_owned())
-    } else {
-        Err("must be 1 to 64 characters of [A-Za-z0-9._:-]".to_owned())
-    }
-}
-
 /// The commands and command groups.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Request, sign, renew and revoke TLS certificates, without contacting a node.
-    #[command(subcommand)]
-    Pki(PkiCommand),
+    #[command(flatten)]
+    Market(Box<MarketCommand>),
+    #[command(flatten)]
+    Operator(Box<OperatorCommand>),
     /// Save clusters and identities under names, for use with --context.
     ///
     /// Contexts are stored in the file `$REGISTRYCTL_CONFIG`, else
@@ -162,286 +49,61 @@ pub(crate) enum Command {
     ///
     /// It also shows the source of each connection setting. No node is contacted.
     Whoami,
-    Inbox(Inbox),
     /// Work with the registry in a browser, or show it on wall displays.
     ///
     /// By default the pages are served only to this machine, and act with your own certificate.
     /// Each routine operation has a form, which shows its effect before you confirm it.
     Console(Console),
-    /// Write the files for installing a cluster from one topology file (operator).
-    #[command(subcommand)]
-    Deploy(DeployCommand),
-    /// Show the cluster's status and leader, and manage its nodes (operator).
-    #[command(subcommand)]
-    Cluster(ClusterCommand),
-    /// Move the leader, take a city out of the quorum, or fail over (operator).
-    #[command(subcommand)]
-    Failover(FailoverCommand),
-    /// Back up the registry, archive its log, and verify or restore (operator).
-    #[command(subcommand)]
-    Backup(BackupCommand),
-    /// Relay messages between this registry and the CCER registry (bridge).
-    #[command(subcommand)]
-    Bridge(BridgeCommand),
-    /// Rehearse the loss of nodes and cities, and keep signed reports (operator).
-    ///
-    /// Without --target, a temporary cluster is started on this machine and stopped afterwards.
-    Drill(DrillCommand),
-    Doctor(Doctor),
-    SupportBundle(SupportBundle),
-    /// Open accounts, show holdings, move allowances (registry, auditor, firm).
-    #[command(subcommand)]
-    Account(AccountCommand),
-    /// List settlement banks with their codes, and admit new ones.
-    #[command(subcommand)]
-    Bank(BankCommand),
-    /// Manage cash: deposits, withdrawals and payments (registry, bank, firm).
-    #[command(subcommand)]
-    Cash(CashCommand),
-    /// Review, approve or decline proposals (registry, operator).
-    ///
-    /// A command whose help says "propose", or that is run with --propose, only creates a proposal.
-    /// Its --request-id covers only the creation of the proposal. A second person reviews the
-    /// proposal with `control show`, which computes the hash from the content that it receives.
-    /// That person then executes the proposal with `control approve`.
-    ///
-    /// If the rules reject a proposal when it is approved, the proposal stays open. A command that
-    /// is run with --checker-identity acts as both maker and checker, and withdraws its proposal
-    /// after such a rejection.
-    #[command(subcommand)]
-    Control(ControlCommand),
-    /// Pledge allowances to a bank, verify or release them (firm, bank, registry).
-    #[command(subcommand)]
-    Pledge(PledgeCommand),
-    /// Freeze accounts, allowances and pledges on a court's order (registry).
-    #[command(subcommand)]
-    Freeze(FreezeCommand),
-    /// Register, issue and list instruments such as CEA-2020 (registry).
-    #[command(subcommand)]
-    Instrument(InstrumentCommand),
-    /// Settle the trades of a day, step by step (registry, exchange).
-    ///
-    /// The steps are, in order: open, submit, manifest, clear, confirm, deliver, statements,
-    /// finalize. Without a subcommand, it runs `day show`.
-    #[command(subcommand)]
-    Day(DayCommand),
-    /// Manage allocations, emissions and surrenders (registry, province, firm).
-    #[command(subcommand)]
-    Compliance(ComplianceCommand),
-    /// Run a compliance year from files, and report on it (province, registry).
-    ///
-    /// Each step of the year is one file with one approval. The steps are the list of emitters, the
-    /// pre-allocation, the verified emissions, the final allocation, deductions, notices, surrender
-    /// decisions and certificates.
-    #[command(subcommand)]
-    Year(YearCommand),
-    /// Declare monthly emissions, and forecast shortfalls (firm, province).
-    ///
-    /// Declarations and forecasts are a check and an early warning. They never change an obligation.
-    #[command(subcommand)]
-    Emissions(EmissionsCommand),
-    /// Show and set price bands, trading hours, deadlines and other parameters.
-    #[command(subcommand)]
-    Parameter(ParameterCommand),
-    /// Show daily prices and volumes.
-    ///
-    /// Without a subcommand, it runs `price show`.
-    #[command(subcommand)]
-    Price(PriceCommand),
-    /// Show public data: the daily report, composite index and surrender status.
-    #[command(subcommand)]
-    Publish(PublishCommand),
-    /// Query account balances and history, instrument holders and trade history.
-    #[command(subcommand)]
-    Query(QueryCommand),
-    /// Show the journal's hash, export the journal, and publish the public log.
-    #[command(subcommand)]
-    Journal(JournalCommand),
-    /// Issue proof certificates, such as of compliance or of emission intensity.
-    ///
-    /// Anyone can verify a proof certificate. For a pledge, use `pledge certificate`.
-    #[command(subcommand)]
-    Certificate(CertificateCommand),
     Verify(Verify),
-    /// Manage participants' signing keys, and which roles must sign their requests.
-    #[command(subcommand)]
-    Signing(SigningCommand),
-    /// List events, or follow them live (registry, auditor, firm, bank).
-    #[command(subcommand)]
-    Events(EventsCommand),
-    /// Replay the journal and compare it with the books (registry, auditor).
-    ///
-    /// Exit code 7 means that the books are inconsistent. The message says what to do.
-    ///
-    /// The audit reads every event in order, and recomputes all books from the events and the
-    /// trades that they name. It stops at the first impossible event. It checks the following.
-    ///
-    /// Events: the numbers have no gaps. The log index never decreases, and ledger time decreases
-    /// only when two officers set it back. Every kind is known and canonically encoded. The Merkle
-    /// tree has the size and root that the node reports.
-    ///
-    /// Postings: they match the kind of event. They sum to zero per instrument and per bank, and
-    /// interbank postings sum to zero over all banks.
-    ///
-    /// Books: no position, cash balance or control account has the wrong sign after any event or
-    /// trade. The holdings of an instrument add up to the quantity issued. All cash at a bank
-    /// equals its control accounts.
-    ///
-    /// Trades: they match the hashes of chunks, manifests, single trades and the clearing. Trade
-    /// numbers are unique within a day. Trades are amended or voided only while the day is
-    /// disputed. The close is the average of the day's listed trades, or the previous close if
-    /// there are none.
-    ///
-    /// Delivery: each trade delivers both legs or neither, once, in the order of acceptance. A
-    /// trade is held only while a leg is short. It fails only after the top-up deadline, and is
-    /// then never delivered.
-    ///
-    /// Days: the states follow the permitted order, one day at a time. No event concerns a final
-    /// day.
-    ///
-    /// Maker-checker: an operation that needs a checker is followed, in the same log entry, by one
-    /// officer's timely approval of another officer's proposal. A province may be the maker for
-    /// allowances from its own account. An approval may have no effect only when operators decide
-    /// on a cluster setting that is already in force.
-    ///
-    /// Pledges and freezes: the right party takes each step, in the permitted order. Warning and
-    /// disposal lines, cover and margin calls follow from the contract and the settled close. The
-    /// pledged and frozen positions equal the quantities in the pledges and freezes.
-    ///
-    /// Compliance: obligations, applications, help, and entrusted and completed surrenders add up.
-    /// Vintages, offsets, pre-allocation and carry-over follow the parameters.
-    ///
-    /// Compliance files: two persons approved the uploaded rows, and each part is applied once, with
-    /// exactly the effects of its rows. Declarations are signed, and undertakings and insurers
-    /// follow their terms. The reason for a refused row is not checked.
-    ///
-    /// Parameters: no value starts on a day that is already decided. From version 7 of the rules,
-    /// every trade respects its day's price limits, size threshold and trading hours.
-    ///
-    /// Personal credits: batches are numbered in order and stay within the quota. No more is burned
-    /// than was credited. Vouchers are in whole fen, and are redeemed once, in time, by their bank.
-    /// The platform or the bank takes each step itself.
-    ///
-    /// Repos: only their parties offer, accept and decline them. Both legs follow the contract, and
-    /// the return leg does not settle before it is due. A return is missed or fails only during a
-    /// shortage. No frozen account is involved.
-    ///
-    /// Proofs: proof certificates agree with the events before them. Signatures match the key, the
-    /// request and the operation, and no required signature is missing.
-    ///
-    /// The audit then compares its result with the registry's complete state. The registry can keep
-    /// working meanwhile. Only the sum over a platform's persons is skipped if the platform credits
-    /// or burns throughout (`persons_summed`). A finding from this comparison names the last event
-    /// audited.
-    ///
-    /// The audit does not check trade limits under older rules, or the reasons for rejections. The
-    /// journal contains a proposal's hash but not its content. It therefore shows the operation
-    /// that an approval executed, but not that the officers saw that text. An unknown kind of event
-    /// ends the audit: use the `registryctl` of the registry's release.
-    Audit(Audit),
-    Exceptions(Exceptions),
-    /// Manage personal carbon credits and vouchers (platform, bank, registry).
-    #[command(subcommand)]
-    Inclusive(InclusiveCommand),
-    /// Sell allowances and buy them back on an agreed day (firm, exchange, registry).
-    #[command(subcommand)]
-    Repo(RepoCommand),
-    /// Announce and list one-way auctions (exchange, province, registry).
-    #[command(subcommand)]
-    Auction(AuctionCommand),
-    /// Show and reserve what accounts may sell and spend (exchange, registry, firm).
-    #[command(subcommand)]
-    PreTrade(PreTradeCommand),
-    /// Manage CCER offsets that are set aside for a surrender (firm, registry).
-    #[command(subcommand)]
-    Offset(OffsetCommand),
-    /// Carry allowances over into a later vintage, within a limit (firm, registry).
-    #[command(subcommand)]
-    CarryOver(CarryOverCommand),
-    /// Lock allowances as margin, and release or seize them (firm, clearing house).
-    #[command(subcommand)]
-    Lock(LockCommand),
-    /// Let a bank see a firm's emissions and shortfall (firm, bank).
-    #[command(subcommand)]
-    Consent(ConsentCommand),
-    /// Let a bank get certificates of a firm's emission intensity (firm, bank).
-    ///
-    /// This consent serves loans whose terms depend on emissions. It is separate from `consent`:
-    /// neither consent includes the other.
-    ///
-    /// Declared figures are the firm's own, and are not verified. The interest on a loan is a
-    /// matter between the bank and the firm.
-    #[command(subcommand)]
-    IntensityConsent(IntensityConsentCommand),
-    /// Record and list reduction measures, such as green patents (firm).
-    ///
-    /// A measure never creates allowances. Its certificate does not prove that the measure caused
-    /// the change in intensity.
-    #[command(subcommand)]
-    Measure(MeasureCommand),
-    /// Undertake to pledge a part of a future allocation (firm, bank).
-    ///
-    /// An undertaking secures nothing before its pledge is active. Until then, either party can end
-    /// it.
-    #[command(subcommand)]
-    Undertaking(UndertakingCommand),
-    /// Name a pledge's insurer, or take over a claim (firm, bank, insurer).
-    ///
-    /// An insurer has an account of the kind `institution`, and a firm's TLS certificate for that
-    /// account.
-    ///
-    /// The legal nature of this insurance is unsettled. The registry does not check or enforce the
-    /// insurance policy.
-    #[command(subcommand)]
-    Insurer(InsurerCommand),
-    /// Generate a file of sample firms for trials, without contacting a node.
-    ///
-    /// The names are invented, and the credit codes are valid.
-    ///
-    /// Of every 3,768 firms, 100 belong to one corporate group. In the trades from `generate-day`,
-    /// a quarter of all buyers and sellers are from that group.
-    GeneratePopulation(GeneratePopulation),
-    /// Generate a file of sample trades for trials, without contacting a node.
-    ///
-    /// The trades add up exactly to the day's published figures.
-    ///
-    /// They are numbered from 1 in time order, within 9:30-11:30 and 13:00-15:00 Beijing time. A
-    /// listed trade is under 100,000 t and priced between the low and the high. A block trade is
-    /// 100,000 t or more and priced within 30 % of the previous close. In an auction, one firm
-    /// sells in up to four trades, at the two prices nearest to the auction's average.
-    ///
-    /// Figures that contradict each other or a rule are rejected, and the error names them. A day
-    /// that has only CEA-2020 can be generated for any instrument.
-    GenerateDay(GenerateDay),
-    /// Load the firms in a file into an empty registry (two registry officers).
-    ///
-    /// The command creates banks, an instrument, accounts, allowances and cash.
-    ///
-    /// The registry assigns new account numbers, unless you give --keep-numbers. If the file's
-    /// numbers cannot be kept, no account is opened. Loading stops at the first firm that already
-    /// has an account.
-    LoadPopulation(LoadPopulation),
-    /// Settle a whole day from a file of its trades (registry and exchange).
-    ///
-    /// The command runs all steps of `day` in order. If you run it again, it continues from the
-    /// day's current state.
-    ///
-    /// It confirms the registry's clearing only if that matches the clearing computed from the
-    /// file. Without --cover-shortfall, held trades stay held and the day stays in the state
-    /// DELIVERED.
-    ///
-    /// An auction trade needs an auction notice. If an instrument has none, the command derives a
-    /// notice from the trades, with the reference `from-trades:` plus the instrument. That notice
-    /// names the side with fewer accounts as the applicant, and allows exactly the traded
-    /// quantities and prices for the whole day. It therefore cannot catch a wrong trade. To have
-    /// the trades checked, first enter the published notice with `auction announce`.
-    SettleDay(SettleDay),
-    Sandbox(Sandbox),
-    Template(Template),
     Explain(Explain),
-    Runbook(Runbook),
     Completion(Completion),
     Man(Man),
+}
+
+impl Command {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        notes::collect(global.output, Box::pin(self.dispatch(global))).await
+    }
+
+    async fn dispatch(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::Market(command) => command.run(global).await,
+            Self::Operator(command) => command.run(global).await,
+            Self::Context(command) => command.run(global),
+            Self::Whoami => whoami::run(global),
+            Self::Console(command) => Box::pin(command.run(global)).await,
+            Self::Verify(command) => node_signed::verify(command),
+            Self::Explain(command) => command.run(),
+            Self::Completion(command) => command.run(),
+            Self::Man(command) => command.run(),
+        }
+    }
+
+    pub(crate) fn task(&self) -> Task {
+        match self {
+            Self::Market(command) => command.task(),
+            Self::Operator(command) => command.task(),
+            _ => Task::Read,
+        }
+    }
+
+    /// Returns whether the command changes the ledger or a node, so that its outcome must be reported
+    /// if it is interrupted. Long-running services and drills are excluded, because they handle signals
+    /// themselves.
+    pub(crate) fn changes_cluster(&self) -> bool {
+        !self.task().is_read()
+            || matches!(self, Self::Operator(command) if command.acts_without_request_id())
+    }
+
+    /// Returns whether the command changes neither the registry nor a file.
+    pub(crate) fn only_looks(&self) -> bool {
+        match self {
+            Self::Market(command) => command.only_looks(),
+            Self::Operator(command) => command.only_looks(),
+            Self::Console(_) => false,
+            _ => true,
+        }
+    }
 }
 
 #[cfg(test)]

@@ -574,3 +574,32 @@ fn whatever_could_be_typed_in_a_release_can_be_typed_still() {
     assert!(RELEASED.lines().count() > 500);
     assert!(gone.is_empty(), "scripts that type these no longer work: {gone:#?}");
 }
+
+#[test]
+fn a_request_id_is_taken_only_where_it_is_sent() {
+    let taken = [
+        "registryctl account move --account 1 --instrument CCER --from trading --quantity 5",
+        "registryctl day confirm --date 2021-12-16 --sha256 00",
+        "registryctl day settle --date 2021-12-16 --trade t.csv",
+    ];
+    let refused = [
+        "registryctl day submit --date 2021-12-16 --trades t.csv",
+        "registryctl day deliver --date 2021-12-16",
+        "registryctl load-population --population p.csv --reference-price 1 --checker-identity a/b",
+        "registryctl account load b.csv --document D --checker-identity a/b",
+        "registryctl settle-day --date 2021-12-16 --trades t.csv --registry-identity a/b \
+             --exchange-identity c/d",
+        "registryctl bank list",
+        "registryctl cash withdrawals --bank 102",
+        "registryctl cluster bootstrap",
+    ];
+    for (lines, expected) in [(&taken[..], true), (&refused[..], false)] {
+        for line in lines {
+            let cli = Cli::parse_from(format!("{line} --request-id a1").split_whitespace());
+            let checked = cli.command.task().check(&cli.global);
+            assert_eq!(checked.is_ok(), expected, "{line}");
+            let cli = Cli::parse_from(line.split_whitespace());
+            assert!(cli.command.task().check(&cli.global).is_ok(), "{line}");
+        }
+    }
+}

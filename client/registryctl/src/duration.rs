@@ -3,7 +3,7 @@
 
 use std::str::FromStr;
 
-use crate::date::narrow;
+use crate::support::text::narrow;
 use crate::warnings;
 
 const SECOND_MS: i64 = 1_000;
@@ -119,7 +119,6 @@ impl DurationFlag {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::help;
 
     #[test]
     fn a_duration_needs_a_whole_number_and_a_unit() {
@@ -156,22 +155,5 @@ mod tests {
         assert!(with_unit("1m").is_some_and(|warning| warning.contains("not months")));
         assert_eq!((with_unit("1min"), with_unit("3d")), (None, None));
         assert_eq!(CURE_PERIOD.ms("3d".parse().ok(), 0), CURE_PERIOD.ms(None, 259_200_000));
-    }
-
-    #[test]
-    fn every_flag_for_milliseconds_has_a_flag_with_a_unit_that_excludes_it() {
-        let (mut commands, mut pairs) = (vec![help::command()], 0);
-        while let Some(command) = commands.pop() {
-            commands.extend(command.get_subcommands().cloned());
-            for plain in command.get_arguments() {
-                let Some(name) = plain.get_long().and_then(|long| long.strip_suffix("-ms")) else {
-                    continue;
-                };
-                let with_unit = command.get_arguments().find(|flag| flag.get_long() == Some(name));
-                assert!(command.get_arg_conflicts_with(with_unit.expect(name)).contains(&plain));
-                pairs += 1;
-            }
-        }
-        assert!(pairs >= 10, "{pairs}");
     }
 }

@@ -1,9 +1,10 @@
-use super::*;
 use anyhow::Context as _;
 use registry_client::RejectedError;
 use registry_client::journal::Checkpoint;
 use registry_tables::{Column, Holds};
 
+use super::*;
+use crate::reasons::{self, Explained};
 use crate::task::Task;
 
 fn rejected() -> ClientError {
@@ -157,4 +158,21 @@ fn programs_are_told_the_cell_that_is_at_fault() {
         "remedy": remedy,
     });
     assert_eq!((&told["cell"], &told["exit_code"]), (&cell, &json!(1)));
+}
+
+#[test]
+fn every_reason_code_of_a_node_has_advice() {
+    let asked = AdviceContext { task: Task::Write, role: "registry".to_owned() };
+    for (reason, Explained { remedy, .. }) in reasons::all().filter(|(_, it)| it.code.is_some()) {
+        assert!(remedy.ends_with('.') || remedy.ends_with('`'), "{reason}: {remedy}");
+        let advice = advice::for_reason(reason, advice::RejectionPoint::ByTheLog, &asked);
+        assert!(!advice.is_empty() && !advice.contains("registryctl explain"), "{reason}");
+    }
+}
+
+#[test]
+fn every_reason_code_of_this_program_is_explained() {
+    for reason in OWN_REASONS {
+        assert!(reasons::explained(reason).is_some(), "{reason}");
+    }
 }

@@ -5,7 +5,7 @@ use std::convert::Infallible;
 
 use registry_client::sample::instrument_on_wire;
 
-use crate::date::narrow;
+use crate::support::text::narrow;
 
 /// Converts an instrument code as the exchange publishes it, such as `CEA25`, to its name in the
 /// API, `CEA-2025`. Any other text is passed on unchanged for the node to validate.
@@ -35,20 +35,5 @@ mod tests {
         for other in ["", "CEA-2019", "CCER", "COMCEA", "CEA2", "CEA-1", "CEA2021"] {
             assert_eq!(on_wire(other), other);
         }
-    }
-
-    #[test]
-    fn every_option_called_instrument_takes_a_published_code() {
-        fn tried(command: &clap::Command) -> usize {
-            let is_one = |option: &&clap::Arg| option.get_long() == Some("instrument");
-            let own = command.get_arguments().filter(is_one).inspect(|option| {
-                let alone = clap::Arg::new("it").value_parser(option.get_value_parser().clone());
-                let read = clap::Command::new("c").arg(alone).get_matches_from(["c", "CEA24"]);
-                let read = read.get_one::<String>("it").map(String::as_str);
-                assert_eq!(read, Some("CEA-2024"), "{}", command.get_name());
-            });
-            own.count() + command.get_subcommands().map(tried).sum::<usize>()
-        }
-        assert!(tried(&crate::help::command()) > 20);
     }
 }

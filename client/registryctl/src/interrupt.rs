@@ -14,7 +14,7 @@ use tokio::runtime::Runtime;
 
 pub(crate) use self::platform::Signals;
 use crate::advice::AdviceContext;
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::{self, Format};
 use crate::{exit, write_outcome};
 

@@ -5,8 +5,8 @@ use anyhow::Error;
 use registry_client::ClientError;
 use tonic::Code;
 
-use crate::args::Global;
-use crate::exit::Advice;
+use crate::global::Global;
+use crate::support::errors::Advice;
 
 /// The roles that may search for accounts.
 pub(crate) const ACCOUNTS: &[&str] = &["registry", "auditor", "bank", "firm", "province"];

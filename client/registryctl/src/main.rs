@@ -12,8 +12,10 @@ mod commands;
 mod console;
 mod context;
 mod date;
+mod day_arg;
 mod duration;
 mod exit;
+mod global;
 mod help;
 #[cfg(test)]
 mod hints_tests;
@@ -25,7 +27,11 @@ mod lists;
 mod output;
 mod own;
 mod pages;
+mod proposals;
 mod reasons;
+#[cfg(test)]
+mod shared_flags_tests;
+mod support;
 mod task;
 mod views;
 mod warnings;
@@ -41,7 +47,6 @@ use registry_client::WriteTracker;
 
 use crate::advice::AdviceContext;
 use crate::args::Cli;
-use crate::language::Language;
 use crate::task::Task;
 
 #[cfg(unix)]
@@ -56,12 +61,12 @@ fn main() -> ExitCode {
 
 /// Runs a command line, and reports its result or error.
 fn execute(arguments: Vec<OsString>) -> ExitCode {
-    language::choose(Language::of_arguments(arguments.iter().cloned()));
+    language::choose(global::language_of_arguments(arguments.iter().cloned()));
     let mut cli = match help::parse(arguments) {
         Ok(cli) => cli,
         Err(refusal) => return refusal.report(),
     };
-    output::begin(&cli.global);
+    output::begin(cli.global.output_options());
     warnings::begin(cli.global.output);
     let mut filter = tracing_subscriber::EnvFilter::from_env("REGISTRYCTL_LOG");
     // This library logs each refused certificate of an object store, which the error reports too.
@@ -76,13 +81,13 @@ fn execute(arguments: Vec<OsString>) -> ExitCode {
         // report that on standard error again.
         .log_internal_errors(false)
         .init();
-    let task = Task::of(&cli.command);
+    let task = cli.command.task();
     // Ignore --stale-ok for a command that writes. The lookups that prepare the write, such as
     // finding an account by credit code, must not use stale data.
     cli.global.stale_ok &= task.is_read();
     // `settle-day` acts with two separately given identities, so the role of the global identity is
     // irrelevant.
-    let role = if task == Task::SettleDay { None } else { task::role(&cli.global) };
+    let role = if task == Task::SettleDay { None } else { cli.global.role() };
     let asked = AdviceContext { task, role: role.unwrap_or_default() };
     let writes = WriteTracker::default();
     match run(&cli, &asked, &writes) {
@@ -101,11 +106,20 @@ fn execute(arguments: Vec<OsString>) -> ExitCode {
 
 fn run(cli: &Cli, asked: &AdviceContext, writes: &WriteTracker) -> anyhow::Result<()> {
     asked.task.check(&cli.global)?;
-    output::check(cli)?;
+    let (options, only_looks) = (cli.global.output_options(), cli.command.only_looks());
+    output::check(options, only_looks)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-    if !task::changes_cluster(&cli.command) {
-        return output::answer(runtime.block_on(commands::run(cli))?, cli);
+    if !cli.command.changes_cluster() {
+        return output::answer(
+            runtime.block_on(cli.command.run(&cli.global))?,
+            options,
+            only_looks,
+        );
     }
     let _reporter = interrupt::report_signals(&runtime, &cli.global, asked, writes)?;
-    output::answer(runtime.block_on(writes.track(commands::run(cli)))?, cli)
+    output::answer(
+        runtime.block_on(writes.track(cli.command.run(&cli.global)))?,
+        options,
+        only_looks,
+    )
 }

@@ -4,8 +4,8 @@
 use anyhow::Result;
 
 use crate::account_arg::{AccountArg, own_account};
-use crate::args::Global;
-use crate::exit::Usage;
+use crate::global::Global;
+use crate::support::errors::Usage;
 
 /// Returns the given account, or else the caller's own account.
 pub(crate) async fn account(named: Option<&AccountArg>, global: &Global) -> Result<u64> {
@@ -85,54 +85,4 @@ fn code_in_role(role: &str, global: &Global) -> Result<Option<u32>> {
 /// Returns the name in the caller's TLS certificate, if the caller has this role.
 fn name_in_role(role: &str, global: &Global) -> Result<Option<String>> {
     Ok(global.holder()?.filter(|holder| holder.role == role).map(|holder| holder.name))
-}
-
-#[cfg(test)]
-mod tests {
-    use registry_client::pki::{self, Layout};
-
-    use super::*;
-    use crate::args::Command;
-    use crate::{exit, help};
-
-    #[tokio::test]
-    async fn what_is_left_out_is_the_callers_own() {
-        let dir = tempfile::tempdir().expect("a folder");
-        pki::init(dir.path(), &Layout { nodes: Vec::new(), users: Vec::new() })
-            .expect("authorities");
-        let folder = dir.path().display();
-        let cli = |line: String| help::parse(line.split(' ')).expect("a command");
-        let callers =
-            [("firm", "17-a"), ("bank", "102"), ("province", "42"), ("platform", "metro")];
-        let [firm, of_bank, of_province, platform] = callers.map(|(role, name)| {
-            let line = format!("r pki issue --dir {folder} --role {role} --name {name}");
-            let parsed = cli(line);
-            let Command::Pki(issue) = &parsed.command else { panic!("no pki") };
-            issue.run(&parsed.global).expect("a certificate");
-            cli(format!("r account get --identity {folder}/{role}-{name}")).global
-        });
-        assert_eq!(account(None, &firm).await.expect("its own"), 17);
-        assert_eq!(account(Some(&AccountArg::Number(4)), &firm).await.expect("named"), 4);
-        assert_eq!(bank(None, &of_bank).expect("itself"), 102);
-        assert_eq!(bank(Some(105), &of_bank).expect("named"), 105);
-        assert_eq!(exit::code(&account(None, &of_bank).await.expect_err("no firm")), 2);
-        assert_eq!(exit::code(&bank(None, &firm).expect_err("no bank")), 2);
-        assert_eq!(province(None, &of_province).expect("itself"), 42);
-        assert_eq!(exit::code(&province(None, &of_bank).expect_err("no province")), 2);
-
-        let filters = async |global: &Global| {
-            (
-                account_filter(&AccountArg::default(), global).await.expect("an account"),
-                bank_filter(0, global).expect("a bank"),
-                province_filter(0, global).expect("a province"),
-                platform_filter("", global).expect("a platform"),
-            )
-        };
-        assert_eq!(filters(&firm).await, (17, 0, 0, String::new()));
-        assert_eq!(filters(&of_bank).await, (0, 102, 0, String::new()));
-        assert_eq!(filters(&of_province).await, (0, 0, 42, String::new()));
-        assert_eq!(filters(&platform).await, (0, 0, 0, "metro".to_owned()));
-        assert_eq!(account_filter(&AccountArg::Number(4), &firm).await.expect("named"), 4);
-        assert_eq!(bank_filter(105, &of_bank).expect("named"), 105);
-    }
 }

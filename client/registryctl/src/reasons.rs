@@ -74,21 +74,12 @@ pub(crate) fn all() -> impl Iterator<Item = (&'static str, &'static Explained)> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::advice::{self, AdviceContext, RejectionPoint};
-    use crate::exit;
-    use crate::task::Task;
 
     #[test]
-    fn every_row_of_the_page_is_found_and_advised_on() {
+    fn every_row_of_the_page_is_found() {
         let table_rows = PAGE.lines().filter(|line| line.starts_with("| `")).count();
         assert!(table_rows > 100, "{table_rows} rows");
         assert_eq!(given_by_nodes(PAGE).count(), table_rows);
-        let asked = AdviceContext { task: Task::Write, role: "registry".to_owned() };
-        for (reason, Explained { remedy, .. }) in given_by_nodes(PAGE) {
-            assert!(remedy.ends_with('.') || remedy.ends_with('`'), "{reason}: {remedy}");
-            let advice = advice::for_reason(reason, RejectionPoint::ByTheLog, &asked);
-            assert!(!advice.is_empty() && !advice.contains("registryctl explain"), "{reason}");
-        }
     }
 
     #[test]
@@ -99,13 +90,5 @@ mod tests {
             "Use a valid TLS certificate. For its requirements, see `registryctl runbook access`.";
         assert_eq!(remedy("NO_IDENTITY"), Some(linked));
         assert_eq!(remedy("NO_SUCH_REASON"), None);
-    }
-
-    #[test]
-    fn reasons_that_no_node_gives_are_on_the_page() {
-        for reason in exit::OWN_REASONS {
-            assert!(PAGE.contains(&format!("- `{reason}`:")), "{reason} is not on the page");
-            assert!(explained(reason).is_some(), "{reason}");
-        }
     }
 }

@@ -8,8 +8,8 @@ use anyhow::Error;
 use registry_client::WriteSummary;
 
 use crate::advice::{self, AdviceContext};
-use crate::exit::{Advice, Alarm, Usage};
 use crate::interrupt::{self, Signal};
+use crate::support::errors::{Advice, Alarm, Usage};
 use crate::task::Task;
 
 /// The error of a command that a signal ended.

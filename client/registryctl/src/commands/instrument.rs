@@ -12,10 +12,10 @@ use registry_client::proto::{
 use super::cash::bank::in_yuan;
 use super::controls::control;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::controls::correction;
 use crate::commands::controls::officer_order::propose_if_needed;
 use crate::date::Day;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::views::{account, stamp};

@@ -14,7 +14,7 @@ use super::common::paging::{Paging, paged};
 use super::compliance::Tonnes;
 use super::holder::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::Page;
 use crate::views::{lock, stamp};
 use crate::words::grouped;

@@ -10,8 +10,8 @@ use registry_client::proto::{
 };
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
-use crate::date::DaySelector;
+use crate::day_arg::DaySelector;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::views::{pre_trade, stamp};

@@ -12,15 +12,15 @@ use registry_client::proto::{
 
 use super::holder::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::preview;
-use crate::commands::controls::effect;
 use crate::commands::settlement::calendar::closed_return_period;
 use crate::date::Day;
 use crate::duration::{self, Period};
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::own;
+use crate::proposals::view;
 use crate::views::{repo, stamp};
 use crate::words::grouped;
 
@@ -288,7 +288,7 @@ async fn previewed(global: &Global, terms: &RepoTerms) -> Result<Page> {
     let totals = total(&terms.opening_price_yuan).zip(total(&terms.return_price_yuan));
     let date = &terms.return_date;
     let payments = totals.map(|(opening, back)| format!("the buyer pays {opening} yuan when it accepts, and the seller pays {back} yuan on {date}"));
-    let page = effect::listing(Page::default(), Vec::from_iter(payments));
+    let page = view::listing(Page::default(), Vec::from_iter(payments));
     let warning = closed_return_period(&global.reads()?, date, terms.grace_ms).await;
     preview::end_with(warning.into_iter().fold(page, Page::with_warning))
 }

@@ -7,7 +7,7 @@ use anyhow::{Result, bail};
 
 use super::forms;
 use super::wall::WallKind;
-use crate::exit::Usage;
+use crate::support::errors::Usage;
 
 /// A page of the console.
 pub(super) struct Entry {

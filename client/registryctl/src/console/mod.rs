@@ -55,11 +55,11 @@ use self::menu::Menu;
 use self::pulse::StatusPoller;
 use self::server_certificate::ServerCertificate;
 use self::wall::Wall;
-use crate::args::{Cli, Global, Origin};
 use crate::commands::common::stop::stop_asked;
-use crate::exit::Usage;
+use crate::global::{Global, Origin};
 use crate::language::{self, Language};
 use crate::output::{self, Page};
+use crate::support::errors::Usage;
 
 /// The default port. It is fixed because a browser stores the language and theme per port.
 const USUAL_PORT: u16 = 7180;
@@ -126,22 +126,26 @@ struct Frontend {
 }
 
 impl Frontend {
-    fn print_link(&self, cli: &Cli) -> Result<()> {
-        output::answer(Page::default().verbatim("link", format!("{}\n", self.link)), cli)
+    fn print_link(&self, global: &Global) -> Result<()> {
+        output::answer(
+            Page::default().verbatim("link", format!("{}\n", self.link)),
+            global.output_options(),
+            false,
+        )
     }
 }
 
 impl Console {
-    pub(crate) async fn run(&self, cli: &Cli) -> Result<Page> {
-        match setup::is_wanted(self, &cli.global) {
-            true => Box::pin(setup::run(self, cli)).await,
-            false => Box::pin(self.serve(cli, &cli.global, None)).await,
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match setup::is_wanted(self, global) {
+            true => Box::pin(setup::run(self, global)).await,
+            false => Box::pin(self.serve(global, None)).await,
         }
     }
 
     /// Serves the console until it is stopped. `opened` is the frontend of the setup page, whose
     /// link the user has already opened.
-    async fn serve(&self, cli: &Cli, global: &Global, opened: Option<Frontend>) -> Result<Page> {
+    async fn serve(&self, global: &Global, opened: Option<Frontend>) -> Result<Page> {
         let identity = global.own_identity()?;
         let site = Arc::new(self.site(global, identity.holder()?)?);
         let is_new = opened.is_none();
@@ -151,7 +155,7 @@ impl Console {
         };
         let tls = door.certificate.clone().map(ServerCertificate::acceptor).transpose()?;
         if is_new {
-            door.print_link(cli)?;
+            door.print_link(global)?;
         }
         let Holder { role, name, .. } = &site.holder;
         output::note(&format!(

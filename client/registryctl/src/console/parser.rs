@@ -1,10 +1,40 @@
-//! Parses the commands that views and forms run.
+//! Parses and runs the commands that views and forms use.
 
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 
-use clap::{FromArgMatches as _, Subcommand as _};
+use anyhow::Result;
+use clap::{FromArgMatches as _, Subcommand};
 
-use crate::args::Command;
+use crate::commands::common::notes;
+use crate::commands::market::MarketCommand;
+use crate::commands::operator::OperatorCommand;
+use crate::global::Global;
+use crate::output::Page;
+use crate::task::Task;
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Command {
+    #[command(flatten)]
+    Market(Box<MarketCommand>),
+    #[command(flatten)]
+    Operator(Box<OperatorCommand>),
+}
+
+impl Command {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            Self::Market(command) => notes::collect(global.output, command.run(global)).await,
+            Self::Operator(command) => notes::collect(global.output, command.run(global)).await,
+        }
+    }
+
+    pub(super) fn task(&self) -> Task {
+        match self {
+            Self::Market(command) => command.task(),
+            Self::Operator(command) => command.task(),
+        }
+    }
+}
 
 /// The parser has no connection flags, so that a browser request cannot change the cluster or the
 /// identity.

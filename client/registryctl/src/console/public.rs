@@ -22,10 +22,11 @@ use super::kept::{CACHE_TTL, ResponseCache};
 use super::routes::READ_PERMITS;
 use super::views::{QueryParams, View};
 use super::{Site, assets, told};
-use crate::args::Global;
 use crate::commands::proof::verifier_page;
-use crate::exit::{Usage, client_error};
+use crate::exit::client_error;
+use crate::global::Global;
 use crate::language::{self, Language};
+use crate::support::errors::Usage;
 
 /// The maximum length of a query parameter's value. No valid date, year or number is longer.
 const LONGEST_VALUE: usize = 20;

@@ -17,9 +17,9 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::menu::STAFF;
 use super::told;
-use crate::args::Global;
 use crate::commands::cluster;
-use crate::commands::cluster::drill::now_ms;
+use crate::global::Global;
+use crate::support::clock::now_ms;
 use crate::views::stamp;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(400);

@@ -10,14 +10,16 @@ use registry_client::proto::{EventFilter, ListEventsRequest};
 use registry_client::{ClientError, Holder, sample};
 use serde_json::{Value, json};
 
-use super::{Site, parser, told};
+use super::parser::{self, Command};
+use super::{Site, told};
 use crate::account_arg::own_account;
-use crate::args::{Cli, Command, Global};
-use crate::commands;
 use crate::commands::cluster::drill;
 use crate::commands::common::files;
-use crate::exit::{Usage, client_error};
+use crate::exit::client_error;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::clock;
+use crate::support::errors::Usage;
 use crate::views::{event, next, stamp};
 
 /// The parameters of a request.
@@ -133,7 +135,7 @@ impl View {
         match self.source {
             Source::Here(look) => look(site, self.checked(asked)?),
             Source::Command(_) | Source::Events => {
-                let asked_at_ms = drill::now_ms();
+                let asked_at_ms = clock::now_ms();
                 let mut answer = self.page(site, asked).await?.into_told();
                 if let Some(stamp) = answer.get_mut("stamp") {
                     told::date(stamp, asked_at_ms);
@@ -175,9 +177,7 @@ impl View {
     async fn read(&self, site: &Site, asked: &QueryParams, stale_ok: bool) -> Result<Page> {
         let (global, holder) = (Global { stale_ok, ..site.global.clone() }, &site.holder);
         match self.source {
-            Source::Command(words) => {
-                commands::run(&Cli { global, command: self.parsed(words, holder, asked)? }).await
-            }
+            Source::Command(words) => self.parsed(words, holder, asked)?.run(&global).await,
             Source::Events => events(&global, holder, asked).await,
             Source::Here(_) => bail!(Usage("this view has no list to save".to_owned())),
         }

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::super::menu::{FORM_PAGES, PAGES, PUBLIC_WALL};
 use super::*;
-use crate::task::Task;
 
 fn holder(role: &str) -> Holder {
     Holder { role: role.to_owned(), name: "42".to_owned(), issuer: String::new(), expires_at_ms: 0 }
@@ -31,7 +30,7 @@ fn every_view_that_is_a_command_only_reads() {
         let all: Vec<(&str, &str)> = view.asks.iter().map(|key| value(key)).collect();
         let role = view.own.first().copied().unwrap_or("registry");
         let command = view.parsed(words, &holder(role), &asked(&all)).expect(view.name);
-        assert!(Task::of(&command).is_read(), "{}", view.name);
+        assert!(command.task().is_read(), "{}", view.name);
     }
 }
 

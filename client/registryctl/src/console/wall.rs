@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 use super::Frontend;
 use super::guard::{Guard, Key};
 use super::server_certificate::ServerCertificate;
-use crate::exit::Usage;
+use crate::support::errors::Usage;
 
 #[derive(Debug, Args)]
 #[group(id = "of_a_wall")]

@@ -23,7 +23,7 @@ use tempfile::NamedTempFile;
 use toml_edit::{DocumentMut, de};
 
 use super::settings::Settings;
-use crate::exit::{Coded, Place, Usage};
+use crate::support::errors::{Coded, Place, Usage};
 
 /// The environment variable that overrides the file's path.
 const VARIABLE: &str = "REGISTRYCTL_CONFIG";

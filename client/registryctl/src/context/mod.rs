@@ -14,13 +14,13 @@ use registry_client::{
     OperatorClient, PlatformClient, ReadClient, RegistryClient, RepoClient,
 };
 
+use crate::exit::client_error;
+use crate::global::Global;
+use crate::language::Language;
+use crate::support::errors::{Advice, Usage};
 pub(crate) use contexts::Contexts;
 pub(crate) use settings::Settings;
 pub(crate) use sources::{Caller, Connection, Source};
-
-use crate::args::Global;
-use crate::exit::{Advice, Usage, client_error};
-use crate::language::Language;
 
 /// Returns the language of the context whose name is in `typed`, or of the current context if no
 /// name is given. Returns `None` if the contexts file cannot be read.

@@ -14,9 +14,8 @@ use clap::{ArgMatches, Args, FromArgMatches};
 
 use super::contexts::{Contexts, Unreadable};
 use super::settings::Settings;
-use crate::exit::Usage;
-use crate::language::Language;
-use crate::language::worded;
+use crate::language::{Language, worded};
+use crate::support::errors::Usage;
 
 /// The source of a setting.
 #[derive(Clone, Debug, PartialEq, Eq)]

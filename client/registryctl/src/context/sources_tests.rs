@@ -1,8 +1,6 @@
-use clap::Parser as _;
-
 use super::*;
-use crate::args::Cli;
 use crate::exit;
+use crate::global::Global;
 
 /// Two clusters; the second one is current.
 const FILE: &str = r#"
@@ -21,10 +19,8 @@ language = "zh"
 
 /// What the program makes of a command line, of variables and of a file of contexts.
 fn connection(flags: &str, environment: Settings, file: &str) -> Connection {
-    let line = ["registryctl", "bank", "list"].into_iter().chain(flags.split_whitespace());
-    let cli = Cli::try_parse_from(line).expect(flags);
     let contexts = OnceLock::from(Contexts::of(file));
-    Connection { environment, contexts, ..cli.global.connection }
+    Connection { environment, contexts, ..Global::from_flags(flags).connection }
 }
 
 fn officer() -> Settings {

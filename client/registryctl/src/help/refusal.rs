@@ -14,11 +14,12 @@ use registry_client::{ClientError, RejectedError};
 use super::line::Line;
 use super::{command, examples, meant, told};
 use crate::advice::AdviceContext;
-use crate::args;
 use crate::commands::cluster::ClusterCommand;
-use crate::exit::{self, Advice, Malformed, Usage};
+use crate::commands::operator::OperatorCommand;
 use crate::output::Format;
+use crate::support::errors::{Advice, Malformed, Usage};
 use crate::task::Task;
+use crate::{args, exit};
 
 /// The reason why a command line is not executed.
 #[derive(Debug)]
@@ -283,10 +284,16 @@ fn example_of(command: &str) -> Option<&'static str> {
         // `Task` treats these commands as reads, because they send no request id. They can still
         // move the leader or wipe a node, so their example is safe to paste only if it is a dry
         // run.
-        args::Command::Failover(_) | args::Command::Cluster(ClusterCommand::Bootstrap(_)) => {
+        args::Command::Operator(command)
+            if matches!(
+                **command,
+                OperatorCommand::Failover(_)
+                    | OperatorCommand::Cluster(ClusterCommand::Bootstrap(_))
+            ) =>
+        {
             example.ends_with("--dry-run")
         }
-        command => Task::of(command).is_read() && !example.contains(" --out "),
+        command => command.task().is_read() && !example.contains(" --out "),
     };
     changes_nothing.then_some(example)
 }

@@ -24,10 +24,7 @@ mod texts_tests;
 use std::borrow::Cow;
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::sync::OnceLock;
-
-use crate::context;
 
 /// The language of messages and tables.
 #[derive(
@@ -111,23 +108,6 @@ impl Language {
         if language.eq_ignore_ascii_case("zh") { Self::Zh } else { Self::En }
     }
 
-    /// Returns the language that the raw command-line arguments select, before clap parses them.
-    /// `--output json` always selects English.
-    pub(crate) fn of_arguments(typed: impl Iterator<Item = OsString>) -> Self {
-        let typed: Vec<String> = typed.filter_map(|word| word.into_string().ok()).collect();
-        let given = |flag: &str| {
-            let is_value =
-                |word: &String| word.strip_prefix(flag)?.strip_prefix('=').map(str::to_owned);
-            let at = typed.iter().position(|word| word == flag);
-            typed.iter().find_map(is_value).or_else(|| typed.get(at? + 1).cloned())
-        };
-        match (given("--output").as_deref(), given("--lang").as_deref()) {
-            (Some("json"), _) | (_, Some("en")) => Self::En,
-            (_, Some("zh")) => Self::Zh,
-            _ => context::language(given("--context").as_deref()).unwrap_or_else(Self::of_system),
-        }
-    }
-
     /// Returns the system's language. The first locale variable that is set decides, as in other
     /// programs. If no variable is set on Windows, the user's display language decides.
     pub(crate) fn of_system() -> Self {
@@ -196,15 +176,6 @@ pub(crate) const fn titled(key: &'static str) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn what_is_typed_goes_before_what_the_system_says() {
-        let typed = |line: &str| Language::of_arguments(line.split(' ').map(OsString::from));
-        assert_eq!(typed("r --lang zh bank list"), Language::Zh);
-        assert_eq!(typed("r bank list --lang=zh --output table"), Language::Zh);
-        assert_eq!(typed("r bank list --lang=zh --output json"), Language::En);
-        assert_eq!(typed("r bank list --lang en"), Language::En);
-    }
 
     #[test]
     fn a_sentence_with_a_semicolon_is_translated_in_a_list_of_causes() {

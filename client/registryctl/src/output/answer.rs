@@ -6,23 +6,21 @@ use anyhow::Result;
 use super::look::Look;
 use super::page::Page;
 use super::record::Record;
-use super::{Format, json, notes, stdout, tables, words};
-use crate::args::Cli;
-use crate::exit::Coded;
+use super::{Format, Options, json, notes, stdout, tables, words};
 use crate::language::say;
-use crate::task;
+use crate::support::errors::Coded;
 
 /// Prints the result of a completed command. Fails if the result has an alarm, or if the result of
-/// a read-only command cannot be written.
-pub(crate) fn answer(page: Page, cli: &Cli) -> Result<()> {
-    let (alarm, beside) = (page.alarm(), beside(&page, cli.global.output));
-    let text = text(page, cli)?;
+/// a read-only command (`only_looks`) cannot be written.
+pub(crate) fn answer(page: Page, options: Options<'_>, only_looks: bool) -> Result<()> {
+    let (alarm, beside) = (page.alarm(), beside(&page, options.format));
+    let text = text(page, options)?;
     let written = stdout::write(&text);
     beside.iter().for_each(|remark| notes::tell(remark));
     match (written, alarm) {
         (Ok(_), None) => Ok(()),
         (Ok(_), Some(alarm)) => Err(alarm.into()),
-        (Err(lost), None) if task::only_looks(&cli.command) => Err(lost.into()),
+        (Err(lost), None) if only_looks => Err(lost.into()),
         (Err(lost), alarm) => {
             print_to_stderr_instead(&lost, &text);
             alarm.map_or(Ok(()), |alarm| Err(alarm.into()))
@@ -37,15 +35,14 @@ fn print_to_stderr_instead(lost: &Coded, text: &str) {
     notes::tell(text.trim_end());
 }
 
-fn text(page: Page, cli: &Cli) -> Result<String> {
+fn text(page: Page, options: Options<'_>) -> Result<String> {
     if page.is_empty() {
         return Ok(String::new());
     }
-    let global = &cli.global;
-    match global.output {
-        Format::Table => Ok(tables::text(&page, Look::of(global))),
+    match options.format {
+        Format::Table => Ok(tables::text(&page, Look::of(options))),
         Format::Json => Ok(json::text(page)),
-        Format::Csv => page.into_sheet(global.list.as_deref()),
+        Format::Csv => page.into_sheet(options.list),
     }
 }
 

@@ -9,6 +9,7 @@ use super::page::{Many, Page, Section};
 use super::record::{Cell, Record};
 use super::words;
 use crate::language::{self, Language, say};
+use crate::support::text;
 
 /// The most rows of a list that are shown. It exceeds the size of every proposal, because a checker
 /// must see all of a proposal.
@@ -42,7 +43,7 @@ impl Page {
     /// Converts the result to text in the user's language. `reword` is applied to each sentence, but
     /// not to values.
     pub(crate) fn for_browser(&self, reword: &dyn Fn(&str) -> String) -> Value {
-        let sentence = |text: &str| reword(&words::plain(&say(text)));
+        let sentence = |text: &str| reword(&text::plain(&say(text)));
         let single = self.rows("").pop().unwrap_or_default();
         let cells = single
             .shown
@@ -107,7 +108,7 @@ impl Record {
     /// Returns a value with its title, or a sentence without one. Returns `None` if it is empty.
     pub(crate) fn described(&self, key: &str) -> Option<String> {
         let Some(cell) = self.get(key) else {
-            return Some(words::plain(&say(self.value(key)?.as_str()?)));
+            return Some(text::plain(&say(self.value(key)?.as_str()?)));
         };
         let text = Some(seen(cell)).filter(|text| !text.is_empty())?;
         Some(if matches!(key, "state" | "status") {

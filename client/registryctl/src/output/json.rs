@@ -4,7 +4,7 @@ use serde_json::{Map, Value};
 
 use super::page::{Many, Page, Section};
 use super::record::Record;
-use super::words;
+use crate::support::text;
 
 impl Page {
     /// Returns the page as JSON.
@@ -81,7 +81,7 @@ pub(super) fn line(record: Record) -> String {
 fn harmless(json: &str) -> String {
     let mut text = String::with_capacity(json.len());
     for letter in json.chars() {
-        match letter != '\n' && words::is_invisible(letter) {
+        match letter != '\n' && text::is_invisible(letter) {
             true => {
                 let codes = letter
                     .encode_utf16(&mut [0; 2])
@@ -106,7 +106,7 @@ mod tests {
     fn json_has_no_character_that_a_terminal_obeys() {
         let text = json!({ "name": "a\u{9b}31m\u{202e}b\u{e0001}c\x1b\nd" }).to_string();
         let harmless = harmless(&text);
-        assert!(!harmless.contains(words::is_invisible), "{harmless}");
+        assert!(!harmless.contains(text::is_invisible), "{harmless}");
         let read = |text: &str| serde_json::from_str::<Value>(text).expect("JSON");
         assert_eq!(read(&harmless), read(&text));
     }

@@ -11,6 +11,7 @@ use super::next::Next;
 use super::record::{Cell, Record};
 use super::{Format, grid, notes, row, sheet, stdout, words};
 use crate::language::say;
+use crate::support::text;
 
 /// Prints the records of a stream.
 pub(crate) struct Lines {
@@ -82,7 +83,7 @@ impl Lines {
 /// Formats a record as text. A long line wraps with an indent.
 pub(super) fn for_people(record: &Record, room: usize) -> String {
     let shown = record.shown.iter().map(Cell::seen);
-    let texts = record.texts.iter().map(|text| words::plain(text));
+    let texts = record.texts.iter().map(|text| text::plain(text));
     let parts: Vec<String> = shown.chain(texts).filter(|part| !part.is_empty()).collect();
     grid::paragraph(&parts.join("  "), 0, room) + "\n"
 }

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use console::{Style, Term};
 
-use crate::args::Global;
+use super::Options;
 
 /// When to use colour. Red marks rising prices, green falling prices, and yellow warnings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -39,14 +39,14 @@ pub(crate) struct Look {
 }
 
 impl Look {
-    /// Returns the width and colour settings for standard output, according to the global flags.
-    pub(super) fn of(global: &Global) -> Self {
+    /// Returns the width and colour settings for standard output.
+    pub(super) fn of(options: Options<'_>) -> Self {
         let terminal = Term::stdout();
-        let room = match global.wide {
+        let room = match options.wide {
             true => usize::MAX,
             false => width(&terminal),
         };
-        Self { room, coloured: global.color.is_for(&terminal) }
+        Self { room, coloured: options.colour.is_for(&terminal) }
     }
 
     /// Colours a price by the Chinese convention: red for a rise and green for a fall.

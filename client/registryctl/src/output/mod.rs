@@ -35,7 +35,7 @@ pub(crate) use sheet::under_titles;
 pub(crate) use shell::word;
 #[cfg(test)]
 pub(crate) use words::{HELD_FOR, is_time_or_period};
-pub(crate) use words::{grouped, line, lines, moment, plain, title, visible_lines};
+pub(crate) use words::{grouped, line, lines, moment, title, visible_lines};
 
 /// The output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -47,6 +47,17 @@ pub(crate) enum Format {
     /// CSV for spreadsheets: one list with a header row, and the same columns and values as JSON.
     /// Only for commands that change nothing.
     Csv,
+}
+
+/// The user's choices for the output.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Options<'a> {
+    pub(crate) format: Format,
+    /// The list to print as CSV, if the result has several.
+    pub(crate) list: Option<&'a str>,
+    pub(crate) colour: Colour,
+    /// Whether tables show all columns, regardless of the terminal's width.
+    pub(crate) wide: bool,
 }
 
 #[cfg(test)]

@@ -7,8 +7,7 @@ use std::sync::OnceLock;
 use console::Term;
 use serde_json::json;
 
-use super::{Format, Look, words};
-use crate::args::Global;
+use super::{Format, Look, Options, words};
 use crate::language::say;
 
 /// The output format, and whether standard error uses colour. Both are set once per process.
@@ -18,10 +17,10 @@ static READER: OnceLock<(Format, bool)> = OnceLock::new();
 static ROOM: OnceLock<usize> = OnceLock::new();
 
 /// Sets the format, colours and width for all later output.
-pub(crate) fn begin(global: &Global) {
-    let coloured = global.color.is_for(&Term::stderr());
-    READER.get_or_init(|| (global.output, coloured));
-    ROOM.get_or_init(|| Look::of(global).room);
+pub(crate) fn begin(options: Options<'_>) {
+    let coloured = options.colour.is_for(&Term::stderr());
+    READER.get_or_init(|| (options.format, coloured));
+    ROOM.get_or_init(|| Look::of(options).room);
 }
 
 pub(super) fn room_of_answers() -> usize {

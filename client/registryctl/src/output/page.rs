@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::next::{self, Next};
 use super::record::Record;
-use crate::exit::Alarm;
+use crate::support::errors::Alarm;
 
 /// A command's result, independent of the output format.
 #[derive(Clone, Debug, Default)]

@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 
 use super::words;
 use crate::language;
+use crate::support::text;
 
 /// A field's name in snake case, as in the `.proto` files.
 pub(super) type Key = Cow<'static, str>;
@@ -32,7 +33,7 @@ impl Cell {
     /// Returns the cell's text for tables.
     pub(super) fn seen(&self) -> String {
         match &self.text {
-            Some(text) => words::plain(&language::say(text)),
+            Some(text) => text::plain(&language::say(text)),
             None => words::seen(&self.key, &self.value),
         }
     }

@@ -1,13 +1,11 @@
 //! Checks that a command supports the requested `--output`, before anything is sent.
 
-use super::Format;
-use crate::args::Cli;
-use crate::exit::Usage;
-use crate::task;
+use super::{Format, Options};
+use crate::support::errors::Usage;
 
-pub(crate) fn check(cli: &Cli) -> Result<(), Usage> {
-    match (cli.global.output, &cli.global.list) {
-        (Format::Csv, _) if !task::only_looks(&cli.command) => Err(Usage(
+pub(crate) fn check(options: Options<'_>, only_looks: bool) -> Result<(), Usage> {
+    match (options.format, options.list) {
+        (Format::Csv, _) if !only_looks => Err(Usage(
             "--output csv is only for commands that change nothing: use --output json".to_owned(),
         )),
         (Format::Table | Format::Json, Some(_)) => {

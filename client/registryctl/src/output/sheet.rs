@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::page::{Many, Page, Section};
 use super::record::Record;
 use super::row;
-use crate::exit::Usage;
+use crate::support::errors::Usage;
 
 /// The byte order mark, by which Excel and WPS recognise UTF-8.
 pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';

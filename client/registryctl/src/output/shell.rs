@@ -1,13 +1,13 @@
 //! Quotes commands that users copy from the output: for PowerShell on Windows, and for `sh`
 //! elsewhere.
 
-use super::words;
+use crate::support::text;
 
 /// Joins words into a quoted command line. Returns `None` if a word has invisible characters,
 /// because a shell would receive something other than the displayed text.
 pub(super) fn command<'a>(words: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let words: Vec<&str> = words.into_iter().collect();
-    match words.iter().any(|word| word.contains(words::is_invisible)) {
+    match words.iter().any(|word| word.contains(text::is_invisible)) {
         true => None,
         false if cfg!(windows) => powershell_command(&words),
         false => shlex::try_join(words).ok(),
@@ -48,7 +48,7 @@ fn powershell_word(word: &str) -> String {
 
 /// Quotes one word of a command, such as a path.
 pub(crate) fn word(text: &str) -> String {
-    command([text]).unwrap_or_else(|| words::plain(text))
+    command([text]).unwrap_or_else(|| text::plain(text))
 }
 
 #[cfg(test)]

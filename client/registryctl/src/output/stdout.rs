@@ -3,7 +3,7 @@
 use std::io::{self, Write as _};
 use std::ops::ControlFlow;
 
-use crate::exit::Coded;
+use crate::support::errors::Coded;
 
 /// Writes the whole text. A closed pipe, as with `registryctl ... | head`, is not an error, but
 /// returns `Break` so that the caller stops.

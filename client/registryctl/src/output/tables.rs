@@ -1,13 +1,14 @@
 //! Table output.
 
-use super::columns::Table;
+use super::columns::{self, Table};
 use super::grid::{self, GAP, Placed};
 use super::look::Look;
 use super::next::is_about_pages;
 use super::page::{Many, Page, Section};
 use super::record::{Cell, Record};
-use super::{columns, words};
+use super::words;
 use crate::language::say;
+use crate::support::text;
 
 /// The kind of a block of output. A blank line separates blocks.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -67,7 +68,7 @@ pub(super) fn text(page: &Page, look: Look) -> String {
             Section::Headed(heading, records) => {
                 let table = columns::table(records, look);
                 told.has_moments |= table.has_moments;
-                told.add(Kind::List, &many(words::plain(heading), &table));
+                told.add(Kind::List, &many(text::plain(heading), &table));
             }
             Section::Stamp(stamp) => told.add(Kind::Stamp, &stamped(stamp, is_stale, look)),
         }
@@ -128,7 +129,7 @@ fn one(values: &[&Cell], look: Look) -> String {
 
 /// Translates and wraps a sentence.
 fn paragraph(text: &str, indent: usize, look: Look) -> String {
-    grid::paragraph(&words::plain(&say(text)), indent, look.room)
+    grid::paragraph(&text::plain(&say(text)), indent, look.room)
 }
 
 /// Formats each record's sentences. All but the first are indented.

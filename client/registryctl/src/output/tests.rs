@@ -1,11 +1,9 @@
 //! One record feeds tables, JSON and spreadsheets.
 
-use clap::Parser as _;
 use registry_client::proto::Stamp;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::args::Cli;
 
 fn page() -> Page {
     Page::default()
@@ -173,34 +171,11 @@ fn one_of_several_lists_is_chosen() {
     ] {
         let error = page.into_sheet(list).expect_err(told);
         assert!(error.to_string().contains(told), "{error}");
-        assert_eq!(crate::exit::code(&error), 2);
+        assert!(error.is::<crate::support::errors::Usage>());
     }
     // What stands beside a list when something is wrong does not make two of them.
     let alarms = vec![Record::default().with("alarm", "the disk is full")];
     assert!(sheet(page().many("node_alarms", alarms), None).starts_with("bank_id"));
-}
-
-#[test]
-fn a_command_that_does_something_refuses_csv_before_it_does_it() {
-    let cases = [
-        ("account list --output csv", true),
-        ("events watch --output csv", true),
-        ("query overview --account 1 --output csv --list holdings", true),
-        ("query statement --account 1 --output csv --out s.xlsx", false),
-        ("cash instructions --bank 102 --output csv", true),
-        ("cash instructions --bank 102 --out p.csv --output csv", false),
-        ("account open --uscc U --name N --output csv", false),
-        ("backup create --out b --output csv", false),
-        ("pki init --out pki --output csv", false),
-        ("cluster bootstrap --output csv", false),
-        ("failover recover --lost wuhan --output csv", false),
-        ("account list --output json --list accounts", false),
-    ];
-    for (line, expected) in cases {
-        let words = ["registryctl"].into_iter().chain(line.split(' '));
-        let cli = Cli::try_parse_from(words).expect(line);
-        assert_eq!(check(&cli).is_ok(), expected, "{line}");
-    }
 }
 
 #[test]

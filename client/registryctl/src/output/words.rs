@@ -6,6 +6,7 @@ use time::OffsetDateTime;
 use time::macros::format_description;
 
 use crate::language::{self, titled};
+use crate::support::text::{plain, visible};
 use crate::words::with_readable_times;
 
 /// The suffixes that mark a key as holding a count or a quantity. Only such values get thousands
@@ -199,33 +200,6 @@ pub(crate) fn grouped(number: &str) -> String {
     told + decimals
 }
 
-/// Makes untrusted text safe to print within one line.
-///
-/// Characters that move the cursor, set colours or change the text direction are escaped.
-/// Consecutive spaces are collapsed, because they would look like the start of the next column.
-pub(crate) fn plain(text: &str) -> String {
-    let mut told = String::with_capacity(text.len());
-    for letter in visible(text).chars() {
-        match letter.is_whitespace() {
-            false => told.push(letter),
-            true if told.ends_with(' ') => {}
-            true => told.push(' '),
-        }
-    }
-    told
-}
-
-fn visible(text: &str) -> String {
-    let mut told = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match is_invisible(letter) {
-            true => told.extend(letter.escape_default()),
-            false => told.push(letter),
-        }
-    }
-    told
-}
-
 /// Escapes a multi-line text and adds a prefix to every line after the first, so that those lines
 /// cannot be mistaken for this program's own output.
 pub(crate) fn lines(text: &str) -> String {
@@ -235,21 +209,6 @@ pub(crate) fn lines(text: &str) -> String {
 /// Escapes invisible characters but keeps line breaks.
 pub(crate) fn visible_lines(text: &str) -> String {
     text.split('\n').map(visible).collect::<Vec<String>>().join("\n")
-}
-
-/// Returns whether a terminal interprets the character as a control code or does not display it.
-pub(super) fn is_invisible(letter: char) -> bool {
-    letter.is_control()
-        || matches!(letter,
-            '\u{ad}'
-            | '\u{61c}'
-            | '\u{180e}'
-            | '\u{200b}'..='\u{200f}'
-            | '\u{2028}'..='\u{202e}'
-            | '\u{2060}'..='\u{206f}'
-            | '\u{feff}'
-            | '\u{fff9}'..='\u{fffb}'
-            | '\u{e0000}'..='\u{e007f}')
 }
 
 /// Shortens a hash to its first 16 digits for a list. JSON has the full hash.

@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 use registry_client::proto::officer_order::Order;
 use registry_client::proto::{
     AccountSectors, ExcessReturn, MaxSecuredAmount, OfficerOrder, PendingRecall,
-    PersonRegistration, Reversal, ReversalKind, SecurityTaking, TimeSetback, TopupShortening,
-    TradeReversal,
+    PersonRegistration, Reversal, ReversalKind, SecurityTaking, TopupShortening, TradeReversal,
 };
 
 use super::{message, word};
@@ -160,9 +159,4 @@ pub(super) fn sectors(of: &AccountSectors) -> String {
 pub(super) fn person(of: &PersonRegistration) -> String {
     let (person, identities, document) = (&of.person, of.identities.join(", "), &of.document);
     format!("register [{identities}] as the identities of person {person} ({document})")
-}
-
-pub(super) fn time_setback(of: &TimeSetback) -> String {
-    let (time, document) = (moment(of.now_ms), &of.document);
-    format!("set ledger time back, because the true time of this proposal is {time} ({document})")
 }

@@ -10,26 +10,12 @@ use sha2::{Digest as _, Sha256};
 use super::message::{self, columns};
 use super::{compliance, correction, market, order, parameter, pledge, proposal_words, word};
 use crate::output::Record;
+use crate::proposals::view::{self, command, line};
 use crate::words::moment;
 
 /// The maximum number of accounts that are listed when a proposal to import opening balances is
 /// shown. Further accounts appear only in the total count and in the content hash.
 const ACCOUNTS_SHOWN: usize = 20;
-
-pub(crate) fn line(proposal: &Proposal) -> Record {
-    let command = message::alternative_named::<ControlledCommand>(&proposal.content);
-    let command =
-        command.map_or_else(|| "unknown to this version".to_owned(), |command| called(&command));
-    Record::default()
-        .with("proposal_id", proposal.proposal_id)
-        .with("command", command)
-        .with("maker", proposal.maker.as_str())
-        .with("expires_at_ms", proposal.expires_at_ms)
-        .with("expired", proposal.expired)
-        // Hash the content as received, instead of trusting the node's hash.
-        .with("content_sha256", hex(&Sha256::digest(&proposal.content)))
-        .narrowed_to(&["proposal_id", "command", "maker", "content_sha256"])
-}
 
 /// Returns the record of an open proposal, with its description and the command that the caller can
 /// run next.
@@ -42,7 +28,7 @@ pub(crate) fn waiting(
     let id = proposal.proposal_id;
     let command = command(proposal);
     let does = command.as_ref().map(|command| proposal_words::does_to(command, present_name));
-    let told = command.as_ref().map(proposal_words::translatable);
+    let told = command.as_ref().map(view::translatable);
     let told = told.map(|command| proposal_words::does_to(&command, present_name));
     // Only the console's pages translate the value itself. JSON and CSV keep the user's exact text.
     let does = if is_for_pages { told.clone() } else { does };
@@ -89,11 +75,6 @@ pub(crate) fn waiting(
     }
 }
 
-/// Decodes the proposed command, or returns `None` if this release does not know it.
-pub(crate) fn command(proposal: &Proposal) -> Option<Command> {
-    ControlledCommand::decode(&proposal.content[..]).ok()?.command
-}
-
 fn is_of_a_firm(maker: &str) -> bool {
     maker.starts_with("firm/")
 }
@@ -116,31 +97,6 @@ pub(crate) fn approver(command: &Command, maker: &str) -> Option<&'static str> {
 /// The number of digits of a proposal's hash that are shown in the suggested `control approve`
 /// command. An approval needs at least this many.
 const SHOWN_DIGITS: usize = 16;
-
-/// Display names for the kinds of proposal whose proto name would read badly.
-const DISPLAY_NAMES: [(&str, &str); 12] = [
-    ("carry_over", "carry-over"),
-    ("carry_over_limits", "limits of carry-over"),
-    ("carry_over_processing", "processing of carry-over"),
-    ("non_trade_transfer", "transfer without a trade"),
-    ("court_release", "release by a court"),
-    ("freeze_order", "freeze"),
-    ("freeze_lifting", "end of a freeze"),
-    ("freeze_execution", "execution of a freeze"),
-    ("city_leave", "city leaves the quorum"),
-    ("city_return", "city returns to the quorum"),
-    ("recovery_right", "right to recover"),
-    ("recovery_override", "sealed override"),
-];
-
-fn called(command: &str) -> String {
-    let known = DISPLAY_NAMES.iter().find(|(name, _)| *name == command);
-    match (known, command) {
-        (Some((_, called)), _) => (*called).to_owned(),
-        (None, "rules_activation") => "activation of rules".to_owned(),
-        (None, other) => other.replace('_', " "),
-    }
-}
 
 /// Returns the content that an approval would execute.
 pub(crate) fn content(proposal: &Proposal) -> Result<Record> {

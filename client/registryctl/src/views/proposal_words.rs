@@ -1,6 +1,5 @@
 //! Describes a proposed command in one sentence for the checker.
 
-use registry_client::proto::ControlledCommand;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::freeze_target::Target;
 use registry_client::proto::{
@@ -9,8 +8,9 @@ use registry_client::proto::{
 };
 
 use super::{correction, holder, order, parameter};
-use crate::language::{self, Language};
-use crate::output::plain;
+use crate::proposals::cluster;
+use crate::proposals::view::translatable;
+use crate::support::text::plain;
 use crate::words::grouped;
 
 /// Describes the command for the checker, as a phrase that completes the sentence "it would …".
@@ -86,7 +86,12 @@ pub(crate) fn does(command: &Command) -> String {
         Command::MaxSecuredAmount(of) => correction::max_secured_amount(of),
         Command::AccountSectors(of) => correction::sectors(of),
         Command::PersonRegistration(of) => correction::person(of),
-        Command::TimeSetback(of) => correction::time_setback(of),
+        Command::CityLeave(_)
+        | Command::CityReturn(_)
+        | Command::RecoveryRight(_)
+        | Command::RecoveryOverride(_)
+        | Command::RulesActivation(_)
+        | Command::TimeSetback(_) => cluster::does(command),
         Command::NonTradeTransfer(order) => transfer(order),
         Command::EntrustedSurrender(of) => {
             let (tonnes, instrument) = (grouped(of.quantity_tco2e), &of.instrument);
@@ -130,21 +135,6 @@ pub(crate) fn does(command: &Command) -> String {
             let (grams, platform) = (grouped(of.quantity_grams), &of.platform);
             format!("let platform {platform} credit {grams} g more ({})", of.document)
         }
-        Command::CityLeave(of) => {
-            let (city, document) = (&of.city, &of.document);
-            format!("take {city} out of the quorum: commits count without it ({document})")
-        }
-        Command::CityReturn(of) => {
-            format!("bring {} back into the quorum ({})", of.city, of.document)
-        }
-        Command::RecoveryRight(of) => {
-            let (city, document) = (&of.city, &of.document);
-            format!("give {city} the right to go on alone after a loss ({document})")
-        }
-        Command::RecoveryOverride(of) => {
-            let (city, document) = (&of.city, &of.document);
-            format!("let {city} go on alone once, with a sealed override ({document})")
-        }
         Command::PolicyChange(of) => {
             let sha256 = registry_client::hex(&<sha2::Sha256 as sha2::Digest>::digest(&of.policy));
             format!("have checkpoints signed as the policy with the hash {sha256} says")
@@ -169,20 +159,7 @@ pub(crate) fn does(command: &Command) -> String {
             "set the factor {} to {} for the years {} to {} ({})",
             of.name, of.value, of.first_year, of.last_year, of.source
         ),
-        Command::RulesActivation(of) => {
-            format!("put version {} of the rules in force ({})", of.rules_version, of.document)
-        }
     })
-}
-
-/// Returns a copy of a command whose description can be translated, whatever its document is called.
-pub(crate) fn translatable(command: &Command) -> Command {
-    if language::chosen() == Language::En {
-        return command.clone();
-    }
-    let content = ControlledCommand { command: Some(command.clone()) };
-    let edited = super::message::with_edited_texts(&content, language::without_separators);
-    edited.unwrap_or(content).command.unwrap_or_else(|| command.clone())
 }
 
 /// Describes the command as `does` does, for a sentence that is not a value in JSON or CSV output.

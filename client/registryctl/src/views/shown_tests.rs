@@ -14,6 +14,7 @@ use super::{
     offset, parameter, pledge, proposal, proposal_words, query, repo,
 };
 use crate::language::Language;
+use crate::proposals::view;
 
 /// A line for each view and message: a name, and the JSON of a message in which every field
 /// has a value.
@@ -204,7 +205,7 @@ fn programs_read_what_they_always_read() {
     for (name, content) in alternatives::<ControlledCommand>("command") {
         let found = Proposal { content: content.encode_to_vec().into(), ..Default::default() };
         let mut shown = proposal::content(&found).expect("known").into_json();
-        shown.insert("command".to_owned(), proposal::line(&found).into_json()["command"].clone());
+        shown.insert("command".to_owned(), view::line(&found).into_json()["command"].clone());
         all.push((format!("proposal {name}"), shown.into()));
     }
     let shown = all.into_iter().map(|(name, json)| format!("{name} {json}\n")).collect::<String>();

@@ -15,9 +15,9 @@ use super::flows::{
 use super::instructions::Instructions;
 use super::trading_fees::TradingFees;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::controls::correction;
 use crate::commands::controls::officer_order::propose_if_needed;
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::views::{account, stamp};
 
@@ -248,8 +248,9 @@ pub(crate) fn in_yuan(mut error: ClientError, flag: &str, text: &str) -> ClientE
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use registry_client::RejectedError;
+
+    use super::*;
 
     #[test]
     fn amounts_are_told_as_typed() {

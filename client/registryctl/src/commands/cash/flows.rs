@@ -15,18 +15,15 @@ use registry_client::proto::{
 
 use super::bank::in_yuan;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::compliance::Tonnes;
-use crate::commands::controls::control;
-use crate::commands::controls::correction;
 use crate::commands::controls::officer_order::propose_if_needed;
+use crate::commands::controls::{control, correction};
 use crate::commands::holder::order::{self, SecondPerson};
 use crate::date::Day;
-use crate::later;
-use crate::output::{self};
-use crate::output::{Format, Page, Record};
-use crate::own;
+use crate::global::Global;
+use crate::output::{self, Format, Page, Record};
 use crate::views::{account, cash, stamp};
+use crate::{later, own};
 
 /// An account and an amount at one of its banks.
 #[derive(Debug, Args)]
@@ -220,7 +217,7 @@ struct SuspendedPayment {
 
 /// Warns that a booking without a bank reference can be duplicated. Prints only with table output,
 /// so that scripts are not affected.
-pub(in crate::commands) fn note_missing(bank_reference: Option<&String>, global: &Global) {
+pub(crate) fn note_missing(bank_reference: Option<&String>, global: &Global) {
     if bank_reference.is_none() && global.output == Format::Table {
         output::note(
             "note: booked without --bank-reference, so nothing prevents another officer from \
@@ -293,7 +290,7 @@ pub(crate) struct Reconciliation {
 }
 
 impl Withdraw {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let AccountMoney { account, money } = &self.from;
         let request = RequestWithdrawalRequest {
             request_id: self.second.request_id(global),
@@ -337,7 +334,7 @@ impl BankMoney {
 }
 
 impl WithdrawalRef {
-    pub(in crate::commands) async fn confirm(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn confirm(&self, global: &Global) -> Result<Page> {
         let request = ConfirmWithdrawalRequest {
             request_id: global.write_id(),
             bank_id: self.bank,
@@ -348,7 +345,7 @@ impl WithdrawalRef {
 }
 
 impl Reject {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = RejectWithdrawalRequest {
             request_id: global.write_id(),
             bank_id: self.answer.bank,
@@ -376,7 +373,7 @@ fn withdrawal_page(reply: &WithdrawalReply, status: &'static str) -> Page {
 }
 
 impl Withdrawals {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListWithdrawalsRequest {
             bank_id: own::bank_filter(self.bank, global)?,
             account_id: own::account_filter(&self.account, global).await?,
@@ -404,7 +401,7 @@ impl Withdrawals {
 }
 
 impl Fee {
-    pub(in crate::commands) async fn charge(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn charge(&self, global: &Global) -> Result<Page> {
         let AccountMoney { account, money } = &self.money;
         let account_id = account.number(global).await?;
         let request = ChargeFeeRequest {
@@ -426,7 +423,7 @@ impl Fee {
 }
 
 impl PayOut {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let payout = Payout {
             bank_id: self.money.bank,
             from_reserve: self.from == OwnMoney::Reserve,
@@ -438,7 +435,7 @@ impl PayOut {
 }
 
 impl ReturnTonnes {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let account_id = self.account.number(global).await?;
         let request = ReturnTonnesRequest {
             request_id: global.write_id(),
@@ -482,7 +479,7 @@ impl Allocate {
 }
 
 impl SuspenseCommand {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
             Self::Deposit(deposit) => deposit.run(global).await,
             Self::Allocate(allocate) => allocate.run(global).await,
@@ -492,7 +489,7 @@ impl SuspenseCommand {
 }
 
 impl ReserveCommand {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         match self {
             Self::Fund(fund) => fund.run(global).await,
             Self::Repay(money) => money.repay(global).await,
@@ -566,7 +563,7 @@ fn pots_page(reply: &PotsReply) -> Page {
 }
 
 impl Report {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ReportBalanceRequest {
             request_id: global.write_id(),
             bank_id: self.bank,
@@ -592,7 +589,7 @@ impl Report {
 }
 
 impl Reconciliation {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let consistency = global.consistency();
         let bank_id = own::bank_filter(self.bank, global)?;
         let request = GetReconciliationRequest { bank_id, consistency, ..Default::default() };

@@ -6,20 +6,21 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use clap::{Args, ValueEnum};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use registry_client::proto::PaymentLine;
-use registry_client::proto::{Account, GetOverviewRequest, GetPaymentInstructionsRequest};
+use registry_client::proto::{
+    Account, GetOverviewRequest, GetPaymentInstructionsRequest, PaymentLine,
+};
 use registry_client::{PaymentInstructions, ReadClient, hex};
 use registry_tables::{Cell, Sheet, write_workbook};
 use serde_json::{Value, json};
 
-use crate::args::Global;
-use crate::commands::common::files;
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::date::DaySelector;
-use crate::exit::Usage;
+use crate::commands::common::files::{self};
+use crate::day_arg::DaySelector;
+use crate::global::Global;
 use crate::language::{say, worded};
 use crate::output::{Page, Record, title, under_titles};
 use crate::own;
+use crate::support::errors::Usage;
 use crate::views::stamp;
 
 /// Maximum number of concurrent requests for account names.
@@ -76,7 +77,7 @@ impl Instructions {
         }
     }
 
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let file = self.out.as_ref().map(|path| self.format_of(path).map(|format| (path, format)));
         let file = file.transpose()?;
         let request = GetPaymentInstructionsRequest {
@@ -259,10 +260,11 @@ fn workbook(found: &PaymentInstructions, holders: &[Account]) -> Result<Vec<u8>>
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::language::{Language, reading};
     use registry_client::proto::{GetPaymentInstructionsReply, PaymentLine};
     use registry_tables::{Column, Holds};
+
+    use super::*;
+    use crate::language::{Language, reading};
 
     fn found() -> PaymentInstructions {
         let totals = GetPaymentInstructionsReply {

@@ -9,12 +9,12 @@ use registry_client::ClientError;
 use registry_client::proto::{ChargeTradingFeesRequest, ListDaysRequest, TradeStatus};
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
-use crate::date::{self, Day};
-use crate::exit::{self, Advice, Alarm, Usage};
-use crate::later;
+use crate::date::Day;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::{Advice, Alarm, Usage};
 use crate::views::{account, stamp};
+use crate::{day_arg, exit, later};
 
 /// Rejections that concern only one account, so that the other accounts can still be charged.
 const PER_ACCOUNT_REJECTIONS: [&str; 4] =
@@ -39,7 +39,7 @@ pub(crate) struct TradingFees {
 }
 
 impl TradingFees {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         if let Some(since) = &self.traded_since {
             return self.of_all(global, since).await;
         }
@@ -65,7 +65,7 @@ impl TradingFees {
         if global.request_id.is_some() {
             bail!(Usage(AGAIN.to_owned()));
         }
-        date::check_range(since, &self.through)?;
+        day_arg::check_range(since, &self.through)?;
         crate::interrupt::set_resume_advice(AGAIN.to_owned());
         let registry = global.registry()?;
         let (mut charged, mut unpaid, mut paid_before) = (Vec::new(), Vec::new(), 0_u64);

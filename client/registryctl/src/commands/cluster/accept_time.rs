@@ -5,12 +5,13 @@ use clap::Args;
 use futures::future::join_all;
 use registry_client::proto::{AcceptTimeReply, TimeAcceptance};
 
-use super::error_if_all_unreachable;
 use super::offsite::restore::parse_time;
-use crate::args::Global;
-use crate::exit::{self, Alarm};
+use crate::exit;
+use crate::global::Global;
 use crate::language::worded;
 use crate::output::{Page, Record};
+use crate::support::errors::Alarm;
+use crate::support::statuses::error_if_all_unreachable;
 
 #[derive(Debug, Args)]
 pub(crate) struct AcceptTime {

@@ -20,12 +20,12 @@ use super::offsite::list::List;
 use super::offsite::prune::Prune;
 use super::offsite::restore::{Source, parse_time};
 use super::offsite::restore_test::TestRestore;
-use crate::args::Global;
 use crate::commands::common::progress::bar;
 use crate::commands::common::stop::stop_asked;
-use crate::exit::{Advice, Usage};
+use crate::global::Global;
 use crate::language::titled;
 use crate::output::{self, Page, Record};
+use crate::support::errors::{Advice, Usage};
 
 /// Full backups of the registry, and archives of the Raft log that follows them.
 #[derive(Debug, Subcommand)]
@@ -94,16 +94,16 @@ pub(crate) struct Create {
 pub(crate) struct Verify {
     /// Folder that `backup create` made.
     #[arg(required_unless_present_any = ["archive", "store"], requires = "peer_ca")]
-    pub(in crate::commands) folder: Option<PathBuf>,
+    pub(crate) folder: Option<PathBuf>,
     /// PEM file of the nodes' peer CA, `tls.peer_ca` in their configuration.
     #[arg(long, value_name = "FILE", requires = "folder")]
-    pub(in crate::commands) peer_ca: Option<PathBuf>,
+    pub(crate) peer_ca: Option<PathBuf>,
     /// Folder that `backup follow` made. If a backup is also given, the archive must continue it
     /// without a gap.
     #[arg(long, value_name = "FOLDER")]
-    pub(in crate::commands) archive: Option<PathBuf>,
+    pub(crate) archive: Option<PathBuf>,
     #[command(flatten)]
-    pub(in crate::commands) source: Source,
+    pub(crate) source: Source,
 }
 
 #[derive(Debug, Args)]
@@ -301,7 +301,7 @@ struct Chosen {
 }
 
 impl Verify {
-    pub(in crate::commands) fn run(&self) -> Result<Page> {
+    pub(crate) fn run(&self) -> Result<Page> {
         let backup = match (&self.folder, &self.peer_ca) {
             (Some(folder), Some(authority)) => {
                 let authority = self::authority(authority)?;

@@ -11,9 +11,10 @@ use registry_client::preflight::{Stopping, VotersLeft};
 use super::failover::check_lines;
 use super::health::{Health, describe_unhealthy};
 use super::observe;
-use crate::args::Global;
-use crate::exit::{self, Alarm, Usage};
+use crate::exit;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::{Alarm, Usage};
 use crate::views::cluster;
 
 #[derive(Debug, Args)]
@@ -24,7 +25,7 @@ pub(crate) struct CanStop {
 }
 
 impl CanStop {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let observation = observe(&global.operator()?, None).await?;
         let stopped = self.resolve_nodes(&known(&observation.nodes))?;
         Ok(StopAssessment { observation: &observation, stopped }.page())

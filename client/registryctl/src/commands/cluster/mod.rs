@@ -18,20 +18,22 @@ use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
-use registry_client::health::{Ailment, Observation, most_specific_error};
-use registry_client::proto::BootstrapRequest;
-use registry_client::proto::{GetStatusReply, MemberStatus, NodeRecord, Restoration, Topology};
+use registry_client::health::{Ailment, Observation};
+use registry_client::proto::{
+    BootstrapRequest, GetStatusReply, MemberStatus, NodeRecord, Restoration, Topology,
+};
 use registry_client::{ClientError, NodeStatus, OperatorClient, hex, is_superseded};
 use serde_json::Value;
 
 use super::cluster::health::{
     DigestAt, Health, commit_age_ms, describe_unhealthy, digest_at, digests_agree, health_name,
 };
-
-use crate::args::Global;
-use crate::exit::{self, Alarm, Usage};
+use crate::exit;
+use crate::global::Global;
 use crate::language::worded;
 use crate::output::{Page, Record};
+use crate::support::errors::{Alarm, Usage};
+use crate::support::statuses::error_if_all_unreachable;
 use crate::views::{certificates, cluster};
 
 /// The nodes and their cluster.
@@ -272,29 +274,6 @@ fn ensure_no_other_city_is_out(topology: &Topology, city: &str) -> Result<()> {
         bail!(Usage(format!("{other} is out of the quorum, not {city}: correct --city")));
     }
     Ok(())
-}
-
-/// Returns an error if no node responded. It has the kind of the most specific error and, for
-/// connection errors, lists the cause at every endpoint.
-pub(super) fn error_if_all_unreachable(nodes: &[NodeStatus]) -> Option<anyhow::Error> {
-    let specific = most_specific_error(nodes)?;
-    if nodes.iter().any(|node| node.status.is_ok()) {
-        return None;
-    }
-    let each = nodes.iter().filter_map(|node| Some((node, node.status.as_ref().err()?)));
-    let told = each.map(|(node, error)| match error {
-        ClientError::Unavailable { cause, .. } => format!("{}: {cause}", node.endpoint),
-        other => format!("{}: {other}", node.endpoint),
-    });
-    let cause = told.collect::<Vec<String>>().join("; ");
-    let error = match specific {
-        ClientError::Setup(_) => ClientError::Setup(cause),
-        ClientError::Unavailable { call, write, .. } => {
-            ClientError::Unavailable { call, write: *write, cause }
-        }
-        other => other.clone(),
-    };
-    Some(error.into())
 }
 
 /// Returns the verdict for a cluster that serves, with the facts that limit its service.

@@ -9,11 +9,12 @@ use registry_client::proto::{
 use registry_client::{ClientError, NodeStatus, OperatorClient};
 
 use super::health::Health;
-use crate::args::Global;
 use crate::commands::common::awaited::awaited;
 use crate::commands::common::confirmation;
-use crate::exit::{self, Alarm};
+use crate::exit;
+use crate::global::Global;
 use crate::output::Page;
+use crate::support::errors::Alarm;
 use crate::views::{cluster, stamp};
 
 #[derive(Debug, Args)]
@@ -66,7 +67,7 @@ pub(crate) struct Move {
 }
 
 /// Returns the page that shows the cluster topology after a change.
-pub(in crate::commands) fn page(reply: &ClusterReply) -> Page {
+pub(crate) fn page(reply: &ClusterReply) -> Page {
     page_of(&reply.topology.clone().unwrap_or_default(), reply.stamp)
 }
 
@@ -87,7 +88,7 @@ fn not_done(text: String, hint: &str) -> Alarm {
 }
 
 impl Admit {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = AdmitNodeRequest {
             request_id: global.write_id(),
             node_id: self.node_id,
@@ -106,7 +107,7 @@ impl Admit {
 }
 
 impl Seat {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = SeatNodeRequest {
             request_id: global.write_id(),
             node_id: self.node_id,
@@ -164,7 +165,7 @@ fn retired(node: &NodeRecord) -> String {
 }
 
 impl Retire {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let operator = global.operator()?;
         if confirmation::is_asked(global) {
             let nodes = operator.statuses_of_all(0).await;
@@ -183,7 +184,7 @@ impl Retire {
 }
 
 impl Move {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = MoveNodeRequest {
             request_id: global.write_id(),
             node_id: self.node_id,

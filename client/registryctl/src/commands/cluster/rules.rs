@@ -7,10 +7,11 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::upgrade::check_activation;
 
 use super::failover::{check_lines, failed_checks};
-use crate::args::Global;
-use crate::commands::controls::{control, effect};
+use crate::global::Global;
 use crate::lists::item;
 use crate::output::Page;
+use crate::proposals::cluster::rules;
+use crate::proposals::{self, view};
 
 /// Put a new version of the ledger's rules in force (registry).
 #[derive(Debug, Subcommand)]
@@ -69,11 +70,11 @@ impl Activate {
                 without => format!(" except {}", without.join(", ")),
             };
             let headline = format!("every node{but} supports version {} of the rules", self.to);
-            let changes = effect::changes_for_callers(self.to);
-            return Ok(effect::listing(looked.with_headline(headline), changes));
+            let changes = rules::changes_for_callers(self.to);
+            return Ok(view::listing(looked.with_headline(headline), changes));
         }
         let (rules_version, document) = (self.to, self.document.clone());
         let activation = RulesActivation { rules_version, document };
-        control::propose(global, Command::RulesActivation(activation)).await
+        proposals::cluster::propose(global, Command::RulesActivation(activation)).await
     }
 }

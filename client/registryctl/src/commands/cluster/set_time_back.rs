@@ -6,9 +6,9 @@ use registry_client::proto::TimeSetback;
 use registry_client::proto::controlled_command::Command;
 
 use super::offsite::restore::parse_time;
-use crate::args::Global;
-use crate::commands::controls::control;
+use crate::global::Global;
 use crate::output::Page;
+use crate::proposals;
 
 #[derive(Debug, Args)]
 pub(crate) struct SetTimeBack {
@@ -27,6 +27,6 @@ pub(crate) struct SetTimeBack {
 impl SetTimeBack {
     pub(super) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = TimeSetback { now_ms: self.now, document: self.document.clone() };
-        control::propose(global, Command::TimeSetback(order)).await
+        proposals::cluster::propose(global, Command::TimeSetback(order)).await
     }
 }

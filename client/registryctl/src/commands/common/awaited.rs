@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::{self, Format};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -35,15 +35,12 @@ pub(crate) async fn awaited<T>(
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser as _;
 
     use super::*;
-    use crate::args::Cli;
 
     #[tokio::test]
     async fn it_looks_until_it_happened_or_the_time_is_over() {
-        let line = "registryctl whoami --timeout 1 --output json";
-        let global = Cli::parse_from(line.split_whitespace()).global;
+        let global = Global::from_flags("--timeout 1 --output json");
         let mut looks = 0;
         let happened = awaited(&global, "three looks", async || {
             looks += 1;

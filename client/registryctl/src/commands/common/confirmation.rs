@@ -6,14 +6,14 @@ use std::io::{self, BufRead, IsTerminal as _, Write};
 use anyhow::{Result, bail};
 
 use super::preview;
-use crate::args::{Global, Origin};
-use crate::commands::controls::effect;
+use crate::global::{Global, Origin};
 use crate::language::say;
 use crate::output::{Format, Page};
+use crate::proposals::view;
 
 /// Returns whether to ask for confirmation: only at a terminal, with table output and without
 /// `--yes`. A form of the console shows the effects in its preview instead.
-pub(in crate::commands) fn is_asked(global: &Global) -> bool {
+pub(crate) fn is_asked(global: &Global) -> bool {
     if global.origin != Origin::CommandLine {
         return preview::is_wanted(global);
     }
@@ -23,9 +23,9 @@ pub(in crate::commands) fn is_asked(global: &Global) -> bool {
 
 /// Prints the effects and fails unless the user types `word`. Does not ask if there are no effects,
 /// because the registry will then reject the request.
-pub(in crate::commands) fn ask(global: &Global, effects: &[String], word: &str) -> Result<()> {
+pub(crate) fn ask(global: &Global, effects: &[String], word: &str) -> Result<()> {
     if preview::is_wanted(global) {
-        return preview::end_with(effect::listing(Page::default(), effects.to_vec()));
+        return preview::end_with(view::listing(Page::default(), effects.to_vec()));
     }
     if effects.is_empty() {
         return Ok(());
@@ -64,10 +64,8 @@ fn printable(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser as _;
 
     use super::*;
-    use crate::args::Cli;
 
     fn answered(answer: &str) -> (bool, String) {
         let mut told = Vec::new();
@@ -99,8 +97,8 @@ mod tests {
 
     #[test]
     fn programs_are_not_asked() {
-        for line in ["registryctl whoami --yes", "registryctl whoami --output json"] {
-            let global = Cli::parse_from(line.split_whitespace()).global;
+        for line in ["--yes", "--output json"] {
+            let global = Global::from_flags(line);
             assert!(!is_asked(&global), "{line}");
         }
     }

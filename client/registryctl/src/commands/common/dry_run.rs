@@ -1,20 +1,24 @@
 //! The output of `--dry-run`, which parses a file and sends nothing.
 
+use std::path::Path;
+
 use anyhow::Result;
 use registry_client::amount::format_fen;
 use registry_client::formats::TradesHasher;
 use registry_client::hex;
 use registry_client::proto::Trade;
 
-use super::files::Rows;
+use super::{files, preview};
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::table_file::Rows;
 use crate::views::day;
 
 /// Number of parsed rows that a dry run shows.
 pub(crate) const FIRST_ROWS: usize = 10;
 
 /// The first line of every dry run's output.
-pub(in crate::commands) const HEADLINE: &str = "nothing was sent; the file was parsed as follows";
+pub(crate) const HEADLINE: &str = "nothing was sent; the file was parsed as follows";
 
 /// Builds the output of a dry run: the file's totals and its first rows.
 pub(crate) fn page(file: &str, notes: &[String], totals: Record, first: Vec<Record>) -> Page {
@@ -45,6 +49,14 @@ pub(crate) fn trades(file: &Rows<Trade>, date: &str) -> Result<Page> {
             .and(day::trade(trade))
     });
     Ok(page(&file.file, &file.notes, totals, first.collect()))
+}
+
+/// Ends a previewed command with the trade in its file. Does nothing for any other command.
+pub(crate) fn end_with_trade(global: &Global, file: &Path, date: &str) -> Result<()> {
+    if !preview::is_wanted(global) {
+        return Ok(());
+    }
+    preview::end_with(trades(&files::wire_trade_table(file)?, date)?)
 }
 
 #[cfg(test)]

@@ -3,22 +3,20 @@
 pub(crate) mod output_file;
 
 use std::fs::File;
-use std::io::{BufReader, Write};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Error, Result, bail};
+use anyhow::{Context as _, Result, bail};
 use registry_client::proto::Trade;
 use registry_client::sample::{
     DayTrade, Population, SampleFileError, read_trade_table, write_day_trades,
 };
 use registry_client::workflow::wire_day_trade;
-use registry_tables::{Cell, Fault, Lines, Note, Sheet, Table, write_workbook};
+use registry_tables::{Cell, Fault, Sheet, Table, write_workbook};
 
-pub(in crate::commands) use self::output_file::must_be_new;
 use self::output_file::{Audience, OutputFile};
-use super::notes;
-use crate::exit::{Advice, Place};
-use crate::language::say;
+use super::notes::REPORTER;
+use crate::support::table_file::{Rows, misread, opened, report_notes, rows};
 
 /// The columns that are written to a workbook as text rather than as numbers.
 const TEXT_COLUMNS: [&str; 5] = ["uscc", "name", "kind", "instrument", "traded_at"];
@@ -27,73 +25,12 @@ const TEXT_COLUMNS: [&str; 5] = ["uscc", "name", "kind", "instrument", "traded_a
 /// under such a name.
 const UNSUPPORTED_EXTENSIONS: [&str; 7] = ["xls", "xlsm", "et", "ods", "doc", "docx", "pdf"];
 
-/// The rows of a file, with their line numbers.
-#[derive(Clone, Debug)]
-pub(crate) struct Rows<T> {
-    pub(crate) rows: Vec<T>,
-    pub(crate) lines: Lines,
-    /// The name of the file, including the sheet if it is a workbook.
-    pub(crate) file: String,
-    /// The notes about the file that were shown to the user.
-    pub(crate) notes: Vec<String>,
-}
-
-#[cfg(test)]
-impl<T> Rows<T> {
-    /// Wraps rows as if they came from a file with a single header line.
-    pub(crate) fn below_a_header(rows: Vec<T>, file: &str) -> Self {
-        let lines = (2..).take(rows.len()).collect();
-        Self { rows, lines, file: file.to_owned(), notes: Vec::new() }
-    }
-}
-
 /// Reads a table, and prints any notes about it.
 pub(crate) fn table<T>(
     path: &Path,
     read: impl FnOnce(File) -> Result<Table<T>, Fault>,
 ) -> Result<Rows<T>> {
-    rows(path, read(opened(path)?))
-}
-
-/// Adds the file's name to a table that has been read, or to its fault, and prints its notes.
-pub(in crate::commands) fn rows<T>(path: &Path, table: Result<Table<T>, Fault>) -> Result<Rows<T>> {
-    let table = table.map_err(|fault| misread(fault, path))?;
-    let (file, notes) = (named(path, table.sheet.as_deref()), told(&table.notes, path));
-    Ok(Rows { rows: table.rows, lines: table.lines, file, notes })
-}
-
-fn told(notes: &[Note], path: &Path) -> Vec<String> {
-    let notes = notes.iter().map(|note| format!("{}: {note}", path.display()));
-    notes.inspect(|note| notes::warn(note)).collect()
-}
-
-/// Returns the name of a file for messages, including the sheet if it is a workbook.
-fn named(path: &Path, sheet: Option<&str>) -> String {
-    let path = path.display();
-    match sheet {
-        // Translate the word "sheet" here. The result is later inserted into messages as a file
-        // name, and file names are never translated.
-        Some(sheet) => say(&format!("{path}, sheet {sheet}")).into_owned(),
-        None => path.to_string(),
-    }
-}
-
-/// Converts a fault into an error that includes its location and the remedy.
-fn misread(mut fault: Fault, path: &Path) -> Error {
-    fault.place.file = Some(path.display().to_string());
-    let file = named(path, fault.place.sheet.as_deref());
-    let place = place(&file, fault.place.line, &fault.place.heading);
-    let advice = Advice(fault.remedy());
-    Error::new(fault).context(advice).context(place)
-}
-
-/// Names a file, one of its lines, or a cell if `heading` is not empty.
-pub(in crate::commands) fn place(file: &str, line: Option<u64>, heading: &str) -> Place {
-    Place(match line {
-        Some(line) if heading.is_empty() => format!("line {line} of {file}"),
-        Some(line) => format!("line {line}, column {heading} of {file}"),
-        None => file.to_owned(),
-    })
+    rows(path, read(opened(path)?), REPORTER)
 }
 
 pub(crate) fn trade_table(path: &Path) -> Result<Rows<DayTrade>> {
@@ -129,8 +66,8 @@ pub(crate) fn population(path: &Path) -> Result<Population> {
 /// Reads the firms, and also returns the notes that were shown about the file.
 pub(crate) fn population_with_notes(path: &Path) -> Result<(Population, Vec<String>)> {
     let read = Population::read_table(opened(path)?);
-    let (population, notes) = read.map_err(|fault| misread(fault, path))?;
-    Ok((population, told(&notes, path)))
+    let (population, notes) = read.map_err(|fault| misread(fault, path, REPORTER))?;
+    Ok((population, report_notes(&notes, path, REPORTER)))
 }
 
 pub(crate) fn write_population(path: &Path, population: &Population) -> Result<()> {
@@ -142,16 +79,16 @@ pub(crate) fn write_trade_file(path: &Path, trades: &[DayTrade]) -> Result<()> {
 }
 
 /// Writes a confidential document that must not replace an existing file.
-pub(in crate::commands) fn write_new(path: &Path, text: &str) -> Result<()> {
+pub(crate) fn write_new(path: &Path, text: &str) -> Result<()> {
     output_file::create_new(path, text.as_bytes(), Audience::Owner)
 }
 
-pub(in crate::commands) fn is_called(path: &Path, extension: &str) -> bool {
+pub(crate) fn is_called(path: &Path, extension: &str) -> bool {
     path.extension().is_some_and(|kind| kind.eq_ignore_ascii_case(extension))
 }
 
 /// Parses the name of an output file that cannot be a workbook.
-pub(in crate::commands) fn plain_name(text: &str) -> Result<PathBuf, String> {
+pub(crate) fn plain_name(text: &str) -> Result<PathBuf, String> {
     match is_called(Path::new(text), "xlsx") {
         true => {
             Err("this command cannot write a workbook: choose a name that does not end in .xlsx"
@@ -162,7 +99,7 @@ pub(in crate::commands) fn plain_name(text: &str) -> Result<PathBuf, String> {
 }
 
 /// Parses the name of an output file that is always a workbook.
-pub(in crate::commands) fn workbook_name(text: &str) -> Result<PathBuf, String> {
+pub(crate) fn workbook_name(text: &str) -> Result<PathBuf, String> {
     let path = PathBuf::from(text);
     match is_called(&path, "xlsx") {
         true => Ok(path),
@@ -171,7 +108,7 @@ pub(in crate::commands) fn workbook_name(text: &str) -> Result<PathBuf, String> 
 }
 
 /// Parses the name of an output table, rejecting office formats that we cannot write.
-pub(in crate::commands) fn table_name(text: &str) -> Result<PathBuf, String> {
+pub(crate) fn table_name(text: &str) -> Result<PathBuf, String> {
     let path = PathBuf::from(text);
     match UNSUPPORTED_EXTENSIONS.iter().find(|kind| is_called(&path, kind)) {
         Some(kind) => Err(format!("this command cannot write a .{kind} file: choose another name")),
@@ -213,20 +150,13 @@ fn workbook(csv: &[u8], sheet: &str) -> Result<Vec<u8>> {
     Ok(write_workbook(&[Sheet { name: sheet, header: header.iter().collect(), rows }])?)
 }
 
-pub(in crate::commands) fn open(path: &Path) -> Result<BufReader<File>> {
-    Ok(BufReader::new(opened(path)?))
-}
-
-fn opened(path: &Path) -> Result<File> {
-    File::open(path).with_context(|| format!("cannot read {}", path.display()))
-}
-
 #[cfg(test)]
 mod tests {
     use registry_tables::Problem;
 
     use super::*;
     use crate::exit;
+    use crate::support::errors::{Advice, Place};
 
     #[test]
     fn a_file_called_xlsx_is_a_workbook_with_the_same_table() {
@@ -255,7 +185,7 @@ mod tests {
         fault.place.line = Some(3);
         fault.place.sheet = Some("持仓".to_owned());
         fault.place.heading = "成交价".to_owned();
-        let error = misread(fault, Path::new("day.xlsx"));
+        let error = misread(fault, Path::new("day.xlsx"), REPORTER);
         let place = error.downcast_ref::<Place>().expect("a place");
         assert_eq!(place.0, "line 3, column 成交价 of day.xlsx, sheet 持仓");
         let advice = error.downcast_ref::<Advice>().expect("advice");
@@ -266,20 +196,5 @@ mod tests {
         let cell = &exit::as_json(&error, &asked)["cell"];
         assert_eq!((&cell["file"], &cell["line"]), (&"day.xlsx".into(), &3.into()));
         assert_eq!(cell["remedy"], advice.0);
-    }
-
-    #[test]
-    fn no_file_gets_the_name_of_a_kind_that_it_is_not() {
-        let cases = [
-            ("journal export --out j", "xlsx", "bin"),
-            ("failover report --out r", "XLSX", "json"),
-            ("generate-population --out p", "xls", "xlsx"),
-            ("cash instructions --out p", "pdf", "xlsx"),
-            ("query statement --out s", "csv", "xlsx"),
-        ];
-        for (line, refused, taken) in cases {
-            let is_taken = |kind| crate::help::parse(format!("r {line}.{kind}").split(' ')).is_ok();
-            assert_eq!((is_taken(refused), is_taken(taken)), (false, true), "{line}");
-        }
     }
 }

@@ -5,7 +5,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Result;
 
+use crate::language::say;
 use crate::output::{self, Format, Page};
+use crate::support::reporter::Reporter;
+
+/// Connects a library that reads files to the notes of the running command.
+pub(crate) const REPORTER: Reporter = Reporter { note: tell, warn, translate: say };
 
 /// Whether notes are printed. They are suppressed for machine-readable output.
 static NOTES_ENABLED: AtomicBool = AtomicBool::new(false);
@@ -16,15 +21,14 @@ tokio::task_local! {
 }
 
 /// Runs a command, and adds every note that it passes to [`warn`] to its result. Scripts and the
-/// console read only the result.
-pub(crate) async fn collect(command: impl Future<Output = Result<Page>>) -> Result<Page> {
+/// console read only the result. Other notes are printed only if `format` is a table.
+pub(crate) async fn collect(
+    format: Format,
+    command: impl Future<Output = Result<Page>>,
+) -> Result<Page> {
+    NOTES_ENABLED.store(format == Format::Table, Ordering::Relaxed);
     let with_notes = async { Ok(command.await?.with_input_notes(WARNINGS.with(RefCell::take))) };
     WARNINGS.scope(RefCell::default(), with_notes).await
-}
-
-/// Enables notes if the output format is a table.
-pub(crate) fn tell_with(format: Format) {
-    NOTES_ENABLED.store(format == Format::Table, Ordering::Relaxed);
 }
 
 /// Prints a note on standard error if notes are enabled. Write errors are ignored.
@@ -64,10 +68,11 @@ mod tests {
         let note = format!("{}: unneeded columns were ignored: colour", path.display());
         let own = Page::default().one(Record::default().with_detail("notes", json!(["own", note])));
         for (page, expected) in [(Page::default(), json!([note])), (own, json!(["own", note]))] {
-            let page = collect(async { files::single_trade(&path).map(|_| page) }).await;
+            let page =
+                collect(Format::Json, async { files::single_trade(&path).map(|_| page) }).await;
             assert_eq!(page.expect("a result").json()["notes"], expected);
         }
-        let without = collect(async { Ok(Page::default()) }).await.expect("a result");
+        let without = collect(Format::Json, async { Ok(Page::default()) }).await.expect("a result");
         assert_eq!(without.json(), json!({}));
     }
 }

@@ -10,13 +10,13 @@ use crate::views::{next, stamp};
 pub(crate) struct Paging {
     /// Show the next page. Give the number that is printed at the end of the previous page.
     #[arg(long, default_value_t = 0)]
-    pub(in crate::commands) after: u64,
+    pub(crate) after: u64,
     /// Lines per page, 1 to 1000.
     #[arg(long, default_value_t = 100)]
-    pub(in crate::commands) page_size: u32,
+    pub(crate) page_size: u32,
 }
 
 /// Adds the cursor of the next page and the response metadata to a list.
-pub(in crate::commands) fn paged(list: Page, next_after: u64, at: Option<Stamp>) -> Page {
+pub(crate) fn paged(list: Page, next_after: u64, at: Option<Stamp>) -> Page {
     list.one(next("next_after", next_after)).stamp(stamp(at))
 }

@@ -8,8 +8,8 @@ use registry_client::workflow::WorkflowError;
 use registry_client::{ClientError, RejectedError};
 use registry_tables::Lines;
 
-use super::files::Rows;
-use crate::exit::Place;
+use crate::support::errors::Place;
+use crate::support::table_file::Rows;
 
 /// Records how a trade file is split into chunks (batches), so that a rejected chunk can be traced
 /// to a line of the file.

@@ -8,11 +8,12 @@ use clap::{Args, Subcommand};
 use registry_client::bridge::{Bridge, BridgeReport, Notice, OtherRegistry, OtherTls};
 use registry_client::{BridgeClient, Identity};
 
-use crate::args::Global;
 use crate::commands::common::stop::stop_asked;
 use crate::duration::{self, Period};
-use crate::exit::{self, Alarm};
+use crate::exit;
+use crate::global::Global;
 use crate::output::{self, Page, Record};
+use crate::support::errors::Alarm;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum BridgeCommand {

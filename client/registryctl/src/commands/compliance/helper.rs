@@ -9,10 +9,10 @@ use registry_client::proto::{AskHelpRequest, DeclineHelpRequest, GiveHelpRequest
 use super::Tonnes;
 use super::surrender::surrender_page;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::confirmation;
 use crate::commands::controls::effect;
 use crate::commands::holder::order::{self, SecondPerson};
+use crate::global::Global;
 use crate::later;
 use crate::output::Page;
 
@@ -61,7 +61,7 @@ pub(crate) struct DeclineHelp {
 }
 
 impl AskHelp {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = AskHelpRequest {
             request_id: global.write_id(),
             account_id: self.account.number(global).await?,
@@ -86,7 +86,7 @@ impl AskHelp {
 }
 
 impl GiveHelp {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let (account_id, id) = (self.account.number(global).await?, self.surrender);
         let request_id = self.second.request_id(global);
         let request = GiveHelpRequest { request_id, account_id, surrender_id: id };
@@ -109,7 +109,7 @@ impl GiveHelp {
 }
 
 impl DeclineHelp {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = DeclineHelpRequest {
             request_id: global.write_id(),
             account_id: self.account.number(global).await?,

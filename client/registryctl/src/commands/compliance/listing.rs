@@ -8,7 +8,7 @@ use registry_client::proto::{
 };
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::own;
 use crate::views::{account, compliance, next, stamp};
@@ -96,7 +96,7 @@ pub(crate) struct CancellationsList {
 }
 
 impl Province {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = GetProvinceRequest {
             province: own::province(self.province, global)?,
             consistency: global.consistency(),
@@ -114,7 +114,7 @@ impl Province {
 }
 
 impl Obligation {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = GetObligationRequest {
             account_id: own::account(self.account.as_ref(), global).await?,
             year: self.year,
@@ -128,7 +128,7 @@ impl Obligation {
 }
 
 impl Shortfall {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListObligationsRequest {
             year: self.year,
             province: own::province_filter(self.province, global)?,
@@ -156,7 +156,7 @@ impl EntryList {
         })
     }
 
-    pub(in crate::commands) async fn emissions(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn emissions(&self, global: &Global) -> Result<Page> {
         let reply = global.reads()?.list_emissions(self.request(global).await?).await?;
         Ok(Page::default()
             .list("emissions", &reply.emissions, compliance::emissions)
@@ -164,7 +164,7 @@ impl EntryList {
             .stamp(stamp(reply.stamp)))
     }
 
-    pub(in crate::commands) async fn surrenders(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn surrenders(&self, global: &Global) -> Result<Page> {
         let reply = global.reads()?.list_surrenders(self.request(global).await?).await?;
         Ok(Page::default()
             .list("surrenders", &reply.surrenders, compliance::surrender)
@@ -172,7 +172,7 @@ impl EntryList {
             .stamp(stamp(reply.stamp)))
     }
 
-    pub(in crate::commands) async fn allocations(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn allocations(&self, global: &Global) -> Result<Page> {
         let reply = global.reads()?.list_allocations(self.request(global).await?).await?;
         Ok(Page::default()
             .list("allocations", &reply.allocations, compliance::allocation)
@@ -182,7 +182,7 @@ impl EntryList {
 }
 
 impl CarryOversList {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListCarryOversRequest {
             account_id: own::account_filter(&self.account, global).await?,
             after_id: self.after,
@@ -198,7 +198,7 @@ impl CarryOversList {
 }
 
 impl CancellationsList {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ListCancellationsRequest {
             account_id: self.account.number(global).await?,
             after_id: self.after,

@@ -29,14 +29,13 @@ use super::compliance::listing::{
     CancellationsList, CarryOversList, EntryList, Obligation, Province, Shortfall,
 };
 use super::compliance::surrender::{Apply, Decision, Decline, Entrust};
-use super::controls::control;
-use super::controls::effect;
+use super::controls::{control, effect};
 use super::holder::order::{self, SecondPerson};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::controls::correction;
 use crate::commands::controls::officer_order::propose_if_needed;
 use crate::date::Day;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::views::{account, compliance, stamp};

@@ -9,8 +9,8 @@ use registry_client::proto::{
 use registry_client::{ClientError, RejectedError};
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::paging::{Paging, paged};
+use crate::global::Global;
 use crate::output::Page;
 use crate::views::{offset, stamp};
 use crate::{later, own};
@@ -134,11 +134,7 @@ impl Release {
 /// A node of an older release would ignore the application's offset, and surrender the CCER in the
 /// account's holdings instead. An offset can exist only after all nodes are upgraded, so this check
 /// rules that out.
-pub(in crate::commands) async fn require(
-    global: &Global,
-    account_id: u64,
-    offset_id: u64,
-) -> Result<()> {
+pub(crate) async fn require(global: &Global, account_id: u64, offset_id: u64) -> Result<()> {
     let after_id = offset_id.saturating_sub(1);
     let request = ListOffsetsRequest { account_id, after_id, page_size: 1, ..Default::default() };
     let reply = global.reads()?.list_offsets(request).await;

@@ -11,13 +11,12 @@ use registry_client::proto::{
     SurrenderReply, SurrenderState,
 };
 
-use super::Tonnes;
-use super::offset;
+use super::{Tonnes, offset};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::confirmation;
 use crate::commands::controls::effect;
 use crate::commands::holder::order::{self, SecondPerson};
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::Page;
 use crate::views::{account, compliance, stamp};
@@ -86,7 +85,7 @@ pub(crate) struct Entrust {
 }
 
 impl Apply {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = ApplySurrenderRequest {
             request_id: self.second.request_id(global),
             account_id: self.account.number(global).await?,
@@ -107,7 +106,7 @@ impl Apply {
 }
 
 impl Decision {
-    pub(in crate::commands) async fn approve(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn approve(&self, global: &Global) -> Result<Page> {
         if confirmation::is_asked(global) {
             let effects = effect::surrendered(global, self.province, self.surrender).await?;
             confirmation::ask(global, &effects, &self.surrender.to_string())?;
@@ -128,7 +127,7 @@ impl Decision {
 }
 
 impl Decline {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         let request = DeclineSurrenderRequest {
             request_id: global.write_id(),
             province: self.decision.province,
@@ -140,14 +139,14 @@ impl Decline {
     }
 }
 
-pub(in crate::commands) fn surrender_page(reply: &SurrenderReply) -> Page {
+pub(crate) fn surrender_page(reply: &SurrenderReply) -> Page {
     let surrender = compliance::surrender(&reply.surrender.clone().unwrap_or_default());
     let holding = account::holding(&reply.holding.clone().unwrap_or_default());
     Page::default().one(surrender).many("holding", vec![holding]).stamp(stamp(reply.stamp))
 }
 
 impl Entrust {
-    pub(in crate::commands) async fn command(&self, global: &Global) -> Result<Command> {
+    pub(crate) async fn command(&self, global: &Global) -> Result<Command> {
         Ok(Command::EntrustedSurrender(EntrustedSurrender {
             province: self.province,
             account_id: self.account.number(global).await?,

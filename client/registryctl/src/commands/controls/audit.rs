@@ -10,12 +10,12 @@ use registry_client::journal::{
 use registry_client::proto::GetStatusReply;
 use registry_client::{hex, unhex};
 
-use crate::args::Global;
-use crate::commands::common::files;
 use crate::commands::common::files::output_file::{Audience, OutputFile};
 use crate::commands::common::progress::bar;
-use crate::exit::{Coded, Usage};
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::{Coded, Usage};
+use crate::support::table_file;
 use crate::views::stamp;
 
 #[derive(Debug, Args)]
@@ -55,9 +55,9 @@ const RIGHT: &str = "the books are right";
 
 /// A SHA-256 hash, parsed from 64 hexadecimal digits.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::commands) struct Sha256(pub(in crate::commands) [u8; 32]);
+pub(crate) struct Sha256(pub(in crate::commands) [u8; 32]);
 
-pub(in crate::commands) fn sha256(text: &str) -> Result<Sha256, String> {
+pub(crate) fn sha256(text: &str) -> Result<Sha256, String> {
     let bytes = unhex(text).and_then(|bytes| bytes.try_into().ok());
     bytes.map(Sha256).ok_or_else(|| "must be 64 hexadecimal digits".to_owned())
 }
@@ -71,7 +71,7 @@ impl Audit {
     }
 
     fn run_on_file(&self, path: &Path) -> Result<Page> {
-        let report = audit_file(files::open(path)?, self.checkpoint)?;
+        let report = audit_file(table_file::open(path)?, self.checkpoint)?;
         let statement = report.statement;
         let record = counts(&report.counts)
             .with("root_sha256", hex(&statement.root_sha256))
@@ -135,7 +135,9 @@ impl Audit {
     fn before(&self) -> Result<AuditState> {
         let kept = self.state.as_deref().filter(|path| path.exists());
         let state = match kept {
-            Some(path) => AuditState::read(files::open(path)?).map_err(|e| refused(e, path))?,
+            Some(path) => {
+                AuditState::read(table_file::open(path)?).map_err(|e| refused(e, path))?
+            }
             None => AuditState::default(),
         };
         match self.checkpoint {

@@ -1,7 +1,6 @@
 //! The `control` commands, which list, approve, decline and withdraw proposals. One person (the
 //! maker) submits a proposal, and another (the checker) decides on it.
 
-use std::collections::HashMap;
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
@@ -11,7 +10,7 @@ use prost::Message as _;
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{
     ApproveRequest, ControlledCommand, DeclineRequest, FirmOrder, ListProposalsRequest, Proposal,
-    ProposeReply, ProposeRequest, Stamp, WithdrawRequest,
+    WithdrawRequest,
 };
 use registry_client::{
     ClientError, RegistryClient, RejectedError, TwoOfficers, hex, new_request_id, unhex,
@@ -19,20 +18,18 @@ use registry_client::{
 use sha2::{Digest as _, Sha256};
 
 use super::effect::{present_name, with_effects};
-use crate::args::{Global, Origin};
 use crate::commands::common::preview;
 use crate::commands::controls::correction;
-use crate::exit::{Advice, Usage};
+use crate::global::{Global, Origin};
 use crate::interrupt;
 use crate::output::{Page, Record};
+use crate::proposals::{OpenProposals, PAGE_SIZE, once_approved, propose_described, view};
+use crate::support::errors::Usage;
 use crate::views::approval::approved;
 use crate::views::{carry_over, order, pledge, proposal, proposal_words, stamp};
 
 /// Minimum number of hexadecimal digits of the content's hash that a checker must give.
 const FEWEST_DIGITS: usize = 16;
-/// Number of proposals that one request reads during a search.
-const PAGE_SIZE: u32 = 100;
-
 /// Proposals that await a checker's approval.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ControlCommand {
@@ -144,163 +141,20 @@ impl Checker {
 
 /// Proposes a command. Returns a page with the details that the checker needs.
 pub(crate) async fn propose(global: &Global, command: Command) -> Result<Page> {
-    propose_unless_open(global, command, &OpenProposals::default()).await
+    propose_as(global, command, global.write_id()).await
 }
 
 /// Proposes a command with the given `request_id` instead of the value of `--request-id`.
-pub(in crate::commands) async fn propose_as(
+pub(crate) async fn propose_as(
     global: &Global,
     command: Command,
-    request_id: String,
-) -> Result<Page> {
-    propose_and_show(global, command, &OpenProposals::default(), request_id).await
-}
-
-/// The caller's open proposals, keyed by the SHA-256 of their content.
-///
-/// A command that is run again after an interruption uses this map to avoid proposing the same
-/// content twice.
-#[derive(Default)]
-pub(in crate::commands) struct OpenProposals(HashMap<Vec<u8>, ProposeReply>);
-
-impl OpenProposals {
-    pub(in crate::commands) async fn read(global: &Global) -> Result<Self> {
-        let caller = global.holder()?.map(|of| format!("{}/{}", of.role, of.name));
-        Self::of_maker(global, Some(&caller.unwrap_or_default())).await
-    }
-
-    /// Reads one maker's open proposals, or all that the caller may see.
-    async fn of_maker(global: &Global, maker: Option<&str>) -> Result<Self> {
-        let (mut proposals, stamp) = unexpired_proposals(global).await?;
-        proposals.retain(|proposal| maker.is_none_or(|maker| proposal.maker == maker));
-        let entry = |Proposal { proposal_id, content_sha256, expires_at_ms, .. }: Proposal| {
-            let key = content_sha256.to_vec();
-            (key, ProposeReply { stamp, proposal_id, content_sha256, expires_at_ms })
-        };
-        Ok(Self(proposals.into_iter().map(entry).collect()))
-    }
-}
-
-/// Reads all proposals that the caller may see and that can still be approved.
-pub(in crate::commands) async fn unexpired_proposals(
-    global: &Global,
-) -> Result<(Vec<Proposal>, Option<Stamp>)> {
-    let (reads, mut open) = (global.reads()?, Vec::new());
-    let mut request = ListProposalsRequest { page_size: PAGE_SIZE, ..Default::default() };
-    loop {
-        let page = reads.list_proposals(request).await?;
-        open.extend(page.proposals.into_iter().filter(|proposal| !proposal.expired));
-        if page.next_after_proposal_id == 0 {
-            return Ok((open, page.stamp));
-        }
-        request.after_proposal_id = page.next_after_proposal_id;
-    }
-}
-
-/// Proposes a command unless the caller already has an open proposal with the same content. Returns
-/// a page with the details that the checker needs.
-pub(in crate::commands) async fn propose_unless_open(
-    global: &Global,
-    command: Command,
-    open: &OpenProposals,
-) -> Result<Page> {
-    propose_and_show(global, command, open, global.write_id()).await
-}
-
-async fn propose_and_show(
-    global: &Global,
-    command: Command,
-    open: &OpenProposals,
     request_id: String,
 ) -> Result<Page> {
     let name = Box::pin(present_name(global, &command)).await;
-    let is_firm = global.holder()?.is_some_and(|holder| holder.role == "firm");
-    let does = proposal_words::does_to(&proposal_words::translatable(&command), name.as_deref());
-    let command = ControlledCommand { command: Some(command) };
-    if preview::is_wanted(global) {
-        let page = Page::default().with_headline(once_approved(&does));
-        let content_sha256 = Sha256::digest(command.encode_to_vec());
-        let page = match OpenProposals::of_maker(global, None).await?.0.get(&content_sha256[..]) {
-            Some(ProposeReply { proposal_id, .. }) => page.with_warning(format!("proposal {proposal_id} has the same content and still waits for approval, so approving both would book it twice")),
-            None => page,
-        };
-        return preview::end_with(with_effects_of(page, global, &command).await);
-    }
-    let (reply, record) = send(global, &command, open, request_id).await?;
-    let headline = match is_firm {
-        true => format!(
-            "proposal {} waits for another representative; it would {does}",
-            reply.proposal_id
-        ),
-        false => {
-            format!("proposal {} waits for another officer; it would {does}", reply.proposal_id)
-        }
-    };
-    let page = Page::default().with_headline(headline).one(record);
-    Ok(with_effects_of(page, global, &command).await.stamp(stamp(reply.stamp)))
-}
-
-/// Submits one proposal for each command in `orders`, and lists the proposals on `page`. It is used
-/// for jobs that are too large for one proposal.
-pub(in crate::commands) async fn propose_each(
-    global: &Global,
-    page: Page,
-    orders: Vec<Command>,
-) -> Result<Page> {
-    const RESUME: &str = "run the same command again: it submits only the proposals that are not yet waiting in \
-         `control list`";
-    if preview::is_wanted(global) {
-        return preview::end_with(page);
-    }
-    if orders.len() > 1 && global.request_id.is_some() && global.origin == Origin::CommandLine {
-        bail!(Usage(
-            "--request-id cannot be used here: this command creates several proposals".to_owned()
-        ));
-    }
-    let (count, mut proposals, mut at) = (orders.len(), Vec::new(), None);
-    let mut open = OpenProposals::default();
-    if count > 1 {
-        interrupt::set_resume_advice(RESUME.to_owned());
-        open = OpenProposals::read(global).await?;
-    }
-    for (index, order) in orders.into_iter().enumerate() {
-        let command = ControlledCommand { command: Some(order) };
-        // A form has one request id, from which each further proposal derives its own.
-        let request_id = match &global.request_id {
-            Some(id) if index > 0 => hex(&Sha256::digest(format!("{id}:{index}"))),
-            _ => global.write_id(),
-        };
-        let (reply, record) = match send(global, &command, &open, request_id).await {
-            Err(error) if count > 1 => return Err(error.context(Advice(RESUME.to_owned()))),
-            sent => sent?,
-        };
-        proposals.push(record);
-        at = reply.stamp;
-    }
-    let headline = format!("proposals that wait for another officer: {count}");
-    Ok(page.with_headline(headline).many("proposals", proposals).stamp(stamp(at)))
-}
-
-async fn send(
-    global: &Global,
-    command: &ControlledCommand,
-    open: &OpenProposals,
-    request_id: String,
-) -> Result<(ProposeReply, Record)> {
-    let request = ProposeRequest {
-        request_id,
-        content: command.encode_to_vec().into(),
-        ..Default::default()
-    };
-    let reply = match open.0.get(&Sha256::digest(&request.content)[..]) {
-        Some(reply) => reply.clone(),
-        None => global.registry()?.propose(request).await?,
-    };
-    let record = Record::default()
-        .with("proposal_id", reply.proposal_id)
-        .with("content_sha256", hex(&reply.content_sha256))
-        .with("expires_at_ms", reply.expires_at_ms);
-    Ok((reply, record))
+    let does = proposal_words::does_to(&view::translatable(&command), name.as_deref());
+    let effects = async |page| with_notice(with_effects(page, global, &command).await, &command);
+    let open = OpenProposals::default();
+    propose_described(global, &command, &open, request_id, &does, effects).await
 }
 
 async fn with_effects_of(page: Page, global: &Global, command: &ControlledCommand) -> Page {
@@ -316,14 +170,10 @@ fn with_notice(page: Page, command: &Command) -> Page {
     notice.into_iter().fold(page, Page::with_notice)
 }
 
-fn once_approved(does: &str) -> String {
-    format!("once a second person approves this order, it would {does}")
-}
-
 /// Returns the page with a proposal's full content and its effects.
 async fn shown(global: &Global, found: &Proposal) -> Result<Page> {
-    let command = proposal::command(found);
-    let page = Page::default().one(proposal::line(found));
+    let command = view::command(found);
+    let page = Page::default().one(view::line(found));
     let page = match &command {
         Some(order @ Command::FirmOrder(_)) => {
             page.with_headline(once_approved(&proposal_words::does_for_people(order)))
@@ -375,7 +225,7 @@ impl List {
         let reply = global.reads()?.list_proposals(request).await?;
         let caller = global.holder()?;
         let caller = caller.map(|of| format!("{}/{}", of.role, of.name)).unwrap_or_default();
-        let commands: Vec<_> = reply.proposals.iter().map(proposal::command).collect();
+        let commands: Vec<_> = reply.proposals.iter().map(view::command).collect();
         let names =
             commands.iter().map(async |command| present_name(global, command.as_ref()?).await);
         let waiting = reply.proposals.iter().zip(join_all(names).await);
@@ -424,7 +274,7 @@ impl Approve {
         if preview::is_wanted(global) {
             let page = shown(global, &found).await?;
             let does =
-                proposal::command(&found).map(|command| proposal_words::does_for_people(&command));
+                view::command(&found).map(|command| proposal_words::does_for_people(&command));
             return preview::end_with(
                 does.iter().map(|does| once_approved(does)).fold(page, Page::with_headline),
             );
@@ -449,11 +299,11 @@ impl Approve {
             reply => reply?,
         };
         let done = Page::default().note(format!("proposal {} is approved", self.proposal));
-        let waits_for = match proposal::command(&found) {
+        let waits_for = match view::command(&found) {
             Some(Command::FirmOrder(FirmOrder { order: Some(of), .. })) => order::waits_for(&of),
             _ => None,
         };
-        let done = match proposal::command(&found) {
+        let done = match view::command(&found) {
             Some(Command::FrozenMoneyPayment(of)) => {
                 let yuan = crate::words::grouped(&of.amount_yuan);
                 done.note(format!("{yuan} yuan of the frozen money were paid out"))
@@ -468,7 +318,7 @@ impl Approve {
             _ => done,
         };
         let done = waits_for.into_iter().fold(done, Page::with_headline);
-        Ok(approved(done.one(proposal::line(&found)), &reply))
+        Ok(approved(done.one(view::line(&found)), &reply))
     }
 
     /// Repeats an earlier approval request without reading the proposal, which is no longer open.

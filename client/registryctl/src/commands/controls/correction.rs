@@ -15,12 +15,12 @@ use time::OffsetDateTime;
 
 use super::control;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::date::Day;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::lists::item;
 use crate::output::Page;
+use crate::support::errors::Usage;
 
 #[derive(Debug, Args)]
 struct Decision {
@@ -155,7 +155,7 @@ pub(crate) struct Person {
 }
 
 impl Reverse {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let request = ListEventsRequest {
             after_event: self.event - 1,
             page_size: 1,
@@ -205,7 +205,7 @@ fn reversal_of(event: &Event) -> Option<Reversal> {
 }
 
 impl ReverseTrade {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = TradeReversal {
             date: self.date.to_string(),
             trade_number: self.trade,
@@ -216,7 +216,7 @@ impl ReverseTrade {
 }
 
 impl ClaimRecall {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = PendingRecall {
             account_id: self.account.number(global).await?,
             instrument: self.instrument.clone(),
@@ -228,7 +228,7 @@ impl ClaimRecall {
 }
 
 impl ReturnExcess {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = ExcessReturn {
             surrender_id: self.surrender,
             quantity_tco2e: self.quantity,
@@ -239,7 +239,7 @@ impl ReturnExcess {
 }
 
 impl TakeSecurity {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = SecurityTaking {
             account_id: self.account.number(global).await?,
             bank_id: self.bank,
@@ -251,7 +251,7 @@ impl TakeSecurity {
 }
 
 impl ShortenTopups {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let minute = OffsetDateTime::now_utc().unix_timestamp() / 60 + self.minutes;
         let order = TopupShortening {
             date: self.date.to_string(),
@@ -263,7 +263,7 @@ impl ShortenTopups {
 }
 
 impl MaxSecured {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = MaxSecuredAmount {
             pledge_id: self.pledge,
             max_secured_yuan: self.amount.clone(),
@@ -274,7 +274,7 @@ impl MaxSecured {
 }
 
 impl Sectors {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = AccountSectors {
             account_id: self.account.number(global).await?,
             sectors: self.sectors.iter().map(|sector| (*sector).into()).collect(),
@@ -285,7 +285,7 @@ impl Sectors {
 }
 
 impl Person {
-    pub(in crate::commands) async fn propose(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn propose(&self, global: &Global) -> Result<Page> {
         let order = PersonRegistration {
             person: self.person.clone(),
             identities: self.identities.clone(),

@@ -10,13 +10,14 @@ use registry_client::journal::{AuditError, Date};
 use registry_client::proto::Stamp;
 use tokio::sync::Mutex;
 
-use crate::args::Global;
-use crate::commands::common::files;
 use crate::commands::common::files::output_file::{self, Audience};
+use crate::commands::common::files::{self};
 use crate::commands::common::progress::bar;
 use crate::date::Day;
-use crate::exit::{Coded, Usage};
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::{Coded, Usage};
+use crate::support::table_file;
 use crate::views::{exceptions, stamp};
 
 const CACHED_STATES_LIMIT: usize = 8;
@@ -86,7 +87,9 @@ impl Exceptions {
 
 async fn with_state_file(global: &Global, date: Date, path: &Path) -> Result<(Report, Stamp)> {
     let saved = match path.exists() {
-        true => ReportState::read(files::open(path)?).map_err(|error| unusable(error, path))?,
+        true => {
+            ReportState::read(table_file::open(path)?).map_err(|error| unusable(error, path))?
+        }
         false => ReportState::default(),
     };
     // Save the new state only if the report continued from the saved state. A report of an earlier

@@ -9,12 +9,12 @@ use registry_client::{ClientError, hex, needs_second_officer, without_request_id
 use sha2::{Digest as _, Sha256};
 
 use super::control;
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::Page;
 
 /// Proposes `order` if its request was rejected because it needs a second officer, and returns the
 /// proposal's page.
-pub(in crate::commands) async fn propose_if_needed<T>(
+pub(crate) async fn propose_if_needed<T>(
     global: &Global,
     result: &Result<T, ClientError>,
     order: Order,

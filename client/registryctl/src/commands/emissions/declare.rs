@@ -15,14 +15,15 @@ use registry_client::{ClientError, ReadClient, hex};
 use sha2::{Digest as _, Sha256};
 
 use crate::account_arg::AccountArg;
-use crate::args::{Global, Origin};
-use crate::commands::common::files::{self, Rows};
+use crate::commands::common::notes::REPORTER;
 use crate::commands::common::{confirmation, preview};
-use crate::exit::{self, Advice, Alarm};
+use crate::global::{Global, Origin};
 use crate::output::{Page, Record};
+use crate::support::errors::{Advice, Alarm};
+use crate::support::table_file::{self, Rows};
 use crate::views::{emissions, stamp};
 use crate::words::grouped;
-use crate::{later, own};
+use crate::{exit, later, own};
 
 #[derive(Debug, Args)]
 pub(crate) struct Declare {
@@ -141,7 +142,8 @@ impl Declare {
         let installations: Vec<_> =
             firms.emitters.into_iter().flat_map(|firm| firm.installations).collect();
         let factors = Factors::new(year, &factors.factors)?;
-        let file = files::rows(&self.file, read_months(&*bytes, &installations, &factors))?;
+        let file =
+            table_file::rows(&self.file, read_months(&*bytes, &installations, &factors), REPORTER)?;
 
         let in_force = in_force(&declarations);
         let (mut unchanged, mut months, mut lines, mut corrections) =
@@ -236,7 +238,7 @@ impl Plan {
             error = error.context(Advice(advice.to_owned()));
         }
         match line {
-            Some(line) => error.context(files::place(&self.file.file, Some(*line), "")),
+            Some(line) => error.context(table_file::place(&self.file.file, Some(*line), "")),
             None => error,
         }
     }

@@ -6,11 +6,11 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{Factor, ListFactorsRequest};
 
 use super::QueriedYear;
-use crate::args::Global;
 use crate::commands::controls::control;
-use crate::date::narrow;
+use crate::global::Global;
 use crate::later;
 use crate::output::{Page, Record};
+use crate::support::text::narrow;
 use crate::views::message::columns;
 use crate::views::stamp;
 

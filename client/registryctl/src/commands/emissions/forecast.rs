@@ -9,9 +9,9 @@ use registry_client::proto::{ListFirmsRequest, ShortfallRisk};
 
 use super::QueriedYear;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
-use crate::commands::common::files;
 use crate::commands::common::files::output_file::{self, Audience};
+use crate::commands::common::files::{self};
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::views::{forecast, stamp};
 use crate::{language, later, own};
@@ -64,7 +64,7 @@ impl Forecast {
 
 impl AtRisk {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        self.out.as_deref().map(files::must_be_new).transpose()?;
+        self.out.as_deref().map(output_file::must_be_new).transpose()?;
         let year = self.year.or_current();
         let request = ListFirmsRequest {
             account_id: own::account_or_all(None, global).await?,

@@ -10,7 +10,7 @@ use clap::{Args, Subcommand};
 use registry_client::sample::BEIJING;
 use time::OffsetDateTime;
 
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::Page;
 
 /// Declarations and forecasts. They never change an obligation.

@@ -7,7 +7,7 @@ use registry_client::proto::{Declaration, ListDeclarationsRequest, ListFirmsRequ
 
 use super::QueriedYear;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::views::message::columns;
 use crate::views::{emissions, stamp};

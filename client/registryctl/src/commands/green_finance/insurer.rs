@@ -10,14 +10,14 @@ use registry_client::proto::{
 
 use super::{FIRM, client, with_two_decimals};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::cash::bank::in_yuan;
 use crate::commands::common::confirmation;
 use crate::commands::common::paging::{Paging, paged};
 use crate::commands::controls::effect;
 use crate::commands::holder::order::{self, SecondPerson};
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::Usage;
 use crate::views::green_finance::{self, INSURANCE_NOTICE};
 use crate::views::stamp;
 use crate::{later, own};

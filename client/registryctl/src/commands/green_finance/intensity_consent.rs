@@ -6,11 +6,11 @@ use registry_client::proto::{ListConsentsRequest, SetIntensityConsentRequest};
 
 use super::{FIRM, READERS, client};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::paging::{Paging, paged};
 use crate::date::Day;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::output::Page;
+use crate::support::errors::Usage;
 use crate::views::green_finance::INTENSITY_NOTICE;
 use crate::views::{compliance, stamp};
 use crate::{later, own};

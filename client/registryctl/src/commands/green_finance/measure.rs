@@ -6,8 +6,8 @@ use registry_client::proto::{ListMeasuresRequest, Measure, RecordMeasureRequest,
 
 use super::{FIRM, client};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::date::Day;
+use crate::global::Global;
 use crate::output::Page;
 use crate::views::green_finance::{self, MEASURE_NOTICE};
 use crate::views::stamp;

@@ -9,7 +9,7 @@ use anyhow::Result;
 use registry_client::GreenFinanceClient;
 use registry_client::amount::{format_fen, parse_fen};
 
-use crate::args::Global;
+use crate::global::Global;
 
 const FIRM: &[&str] = &["firm"];
 const READERS: &[&str] = &["registry", "auditor", "firm", "bank"];

@@ -10,11 +10,11 @@ use registry_client::proto::{
 
 use super::{FIRM, READERS, client, with_two_decimals};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::paging::{Paging, paged};
 use crate::commands::holder::order::{self, SecondPerson};
 use crate::date::Day;
 use crate::duration::Period;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::views::green_finance::{self, UNDERTAKEN, UNDERTAKING_NOTICE};

@@ -14,9 +14,8 @@ use registry_client::proto::{
 
 use super::books;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
-use crate::commands::controls::control;
-use crate::commands::controls::correction;
+use crate::commands::controls::{control, correction};
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::own;

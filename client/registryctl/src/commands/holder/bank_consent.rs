@@ -7,11 +7,11 @@ use registry_client::proto::{
 };
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::paging::{Paging, paged};
 use crate::date::Day;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::output::Page;
+use crate::support::errors::Usage;
 use crate::views::{compliance, stamp};
 use crate::{later, own};
 

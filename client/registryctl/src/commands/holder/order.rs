@@ -11,10 +11,10 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::firm_order::Order;
 
 use crate::account_arg::own_account;
-use crate::args::Global;
 use crate::commands::controls::control;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::output::Page;
+use crate::support::errors::Usage;
 use crate::views::order::is_open_to_officers;
 
 /// The flag that selects maker-checker approval instead of acting alone.
@@ -26,23 +26,19 @@ pub(crate) struct SecondPerson {
     /// Another representative of the firm finds the proposal with `control list`. If a registry
     /// officer proposes a surrender, cancellation or withdrawal, another officer approves it.
     #[arg(long)]
-    pub(in crate::commands) propose: bool,
+    pub(crate) propose: bool,
 }
 
 impl SecondPerson {
     /// Returns the id for the operation's request. With `--propose` it is empty, because the
     /// enclosing proposal has the request id.
-    pub(in crate::commands) fn request_id(&self, global: &Global) -> String {
+    pub(crate) fn request_id(&self, global: &Global) -> String {
         if self.propose { String::new() } else { global.write_id() }
     }
 }
 
 /// Proposes an order for an account.
-pub(in crate::commands) async fn propose(
-    global: &Global,
-    account_id: u64,
-    order: Order,
-) -> Result<Page> {
+pub(crate) async fn propose(global: &Global, account_id: u64, order: Order) -> Result<Page> {
     // A registry officer may propose only some kinds of order for a firm. Reject the other kinds
     // here, because the node would accept the proposal but nobody could approve it.
     let is_officer = global.holder()?.is_some_and(|holder| holder.role == "registry");
@@ -55,7 +51,7 @@ pub(in crate::commands) async fn propose(
 
 /// Proposes an order for the account in the caller's TLS certificate. It is used by commands that
 /// take a pledge number but no account.
-pub(in crate::commands) async fn propose_own(global: &Global, order: Order) -> Result<Page> {
+pub(crate) async fn propose_own(global: &Global, order: Order) -> Result<Page> {
     let account_id = global.holder()?.as_ref().and_then(own_account).ok_or_else(only_of_a_firm)?;
     propose(global, account_id, order).await
 }

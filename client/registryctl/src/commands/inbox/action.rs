@@ -5,12 +5,12 @@ use std::sync::LazyLock;
 use clap::Subcommand as _;
 use serde_json::{Map, Value, json};
 
-use crate::args::Command;
+use crate::commands::market::MarketCommand;
 use crate::output::word;
 
-/// The definitions of all commands, which say which flags a command requires.
+/// The definitions of the market's commands, which say which flags a command requires.
 static COMMANDS: LazyLock<clap::Command> =
-    LazyLock::new(|| Command::augment_subcommands(clap::Command::new("registryctl")));
+    LazyLock::new(|| MarketCommand::augment_subcommands(clap::Command::new("registryctl")));
 
 /// A command, with the values of its flags as far as they are known.
 #[derive(Clone, Debug)]

@@ -4,7 +4,8 @@ use registry_client::proto::Stamp;
 
 use super::action::Action;
 use super::names::{Names, Party};
-use crate::output::{Record, plain};
+use crate::output::Record;
+use crate::support::text::plain;
 
 /// The three lists of the inbox.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -30,7 +30,7 @@ use anyhow::Result;
 use clap::Args;
 use futures::future::{BoxFuture, join_all};
 
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::Page;
 use item::Findings;
 use reader::{Reader, Role};

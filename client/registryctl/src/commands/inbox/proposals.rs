@@ -15,6 +15,7 @@ use super::item::{Findings, Item, List, Step};
 use super::names::Party;
 use super::reader::{Entries, Reader, Role};
 use crate::commands::year::checker;
+use crate::proposals::view;
 use crate::views::{pledge, proposal, proposal_words};
 use crate::words::moment;
 
@@ -34,7 +35,7 @@ pub(super) async fn read(reader: &Reader) -> Result<Findings> {
     let (proposals, mut proposed) = (proposals.await?, Vec::new());
     let mut totals = file_totals(reader, &proposals.entries).await;
     let findings = proposals.findings(|proposal| {
-        let command = proposal::command(&proposal);
+        let command = view::command(&proposal);
         proposed.extend(command.iter().flat_map(steps));
         items(reader, &proposal, command.as_ref(), totals.remove(&proposal.proposal_id))
     });
@@ -50,7 +51,7 @@ async fn file_totals(reader: &Reader, proposals: &[Proposal]) -> HashMap<u64, St
     let is_checker = |it: &&Proposal| reader.role == Role::Registry && it.maker != reader.caller;
     let (mut totals, mut rows_left) = (HashMap::new(), FILE_ROWS_LIMIT);
     for proposal in proposals.iter().filter(is_checker) {
-        let Some(Command::FileApproval(approval)) = proposal::command(proposal) else { continue };
+        let Some(Command::FileApproval(approval)) = view::command(proposal) else { continue };
         let rows = approval.header.as_ref().map_or(0, |header| header.row_count);
         let mut summary = None;
         if let Some(left) = rows_left.checked_sub(rows) {

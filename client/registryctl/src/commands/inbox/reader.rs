@@ -9,9 +9,9 @@ use time::macros::format_description;
 
 use super::item::{Findings, Item};
 use crate::account_arg::own_account;
-use crate::args::Global;
-use crate::commands::cluster::drill::now_ms;
+use crate::global::Global;
 use crate::later::is_unknown_call;
+use crate::support::clock::now_ms;
 
 /// The largest page that most lists allow.
 pub(super) const PAGE_SIZE: u32 = 1_000;

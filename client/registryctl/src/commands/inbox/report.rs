@@ -10,9 +10,10 @@ use super::Source;
 use super::item::{Findings, Item, List};
 use super::names::{Names, Parties};
 use super::reader::least_fresh;
-use crate::exit::{self, Alarm};
+use crate::exit;
 use crate::language::titled;
 use crate::output::{Page, Record};
+use crate::support::errors::Alarm;
 use crate::views::{pledge, stamp};
 
 #[derive(Default)]

@@ -14,12 +14,13 @@ use registry_client::{
 use super::file::{self, ReductionRow};
 use super::opening::{self, Opened, Opening};
 use super::stopped::{REUSED, Step, Stopped};
-use crate::args::Global;
-use crate::commands::common::files::Rows;
 use crate::commands::common::{dry_run, files, notes, progress};
-use crate::exit::{Advice, Place, Usage, client_error};
+use crate::exit::client_error;
+use crate::global::Global;
 use crate::interrupt;
 use crate::output::{Page, Record};
+use crate::support::errors::{Advice, Place, Usage};
+use crate::support::table_file::Rows;
 use crate::views::inclusive;
 
 #[derive(Debug, Args)]

@@ -18,8 +18,8 @@ use registry_client::proto::{
 pub(crate) use self::file::COLUMNS;
 use self::load::Load;
 use super::controls::control;
-use crate::args::Global;
 use crate::duration::{self, Period};
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::own;
 use crate::views::{inclusive, stamp};

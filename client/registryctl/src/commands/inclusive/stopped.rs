@@ -4,7 +4,7 @@ use anyhow::Error;
 use registry_client::{ClientError, INCLUSIVE_LINES_PER_REQUEST, hex};
 
 use super::file::ReductionRow;
-use crate::exit::{Advice, Place};
+use crate::support::errors::{Advice, Place};
 
 /// The reason code for a request id that was already used with different content.
 pub(super) const REUSED: &str = "REQUEST_ID_REUSED";

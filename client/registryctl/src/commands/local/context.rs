@@ -8,12 +8,11 @@ use registry_client::Cluster;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
 use super::whoami;
-use crate::args::Global;
 use crate::context::{Caller, Contexts, Settings, Source};
-use crate::exit::Usage;
-use crate::language::Language;
-use crate::language::worded;
+use crate::global::Global;
+use crate::language::{Language, worded};
 use crate::output::{Page, Record};
+use crate::support::errors::Usage;
 
 const LONGEST_NAME: usize = 64;
 

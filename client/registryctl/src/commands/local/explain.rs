@@ -3,9 +3,9 @@
 use anyhow::{Result, bail};
 use clap::Args;
 
-use crate::exit::Usage;
 use crate::output::{Page, Record};
 use crate::reasons::{self, Explained};
+use crate::support::errors::Usage;
 
 /// Explain a reason code and how to resolve it; works offline.
 #[derive(Debug, Args)]

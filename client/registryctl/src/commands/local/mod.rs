@@ -6,4 +6,4 @@ pub(crate) mod explain;
 pub(crate) mod man;
 pub(crate) mod runbook;
 pub(crate) mod template;
-pub(super) mod whoami;
+pub(crate) mod whoami;

@@ -4,9 +4,9 @@
 use anyhow::{Result, bail};
 use clap::Args;
 
-use crate::exit::Usage;
 use crate::output::{Page, Record};
 use crate::pages::{self, BACKGROUND, RUNBOOKS};
+use crate::support::errors::Usage;
 
 /// Show the runbook for an alarm or a cluster change; works offline.
 #[derive(Debug, Args)]

@@ -8,8 +8,8 @@ use registry_client::Identity;
 use serde_json::Value;
 
 use crate::account_arg::own_account;
-use crate::args::Global;
 use crate::context::{Caller, Source};
+use crate::global::Global;
 use crate::language::{self, titled};
 use crate::output::{Page, Record};
 
@@ -40,7 +40,7 @@ pub(crate) fn run(global: &Global) -> Result<Page> {
 }
 
 /// Describes the holder of a TLS certificate.
-pub(in crate::commands) fn whose(identity: &Identity) -> Result<Record> {
+pub(crate) fn whose(identity: &Identity) -> Result<Record> {
     let holder = identity.holder()?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
     let expired = u128::try_from(holder.expires_at_ms).is_ok_and(|end| end < now.as_millis());
@@ -75,36 +75,4 @@ fn said(
         Err(error) => (Value::Null, Value::Null, format!("{error:#}")),
     };
     record.with(key, value).with_words(source_key, source, words)
-}
-
-#[cfg(test)]
-mod tests {
-    use clap::Parser as _;
-    use registry_client::pki::{self, Layout};
-
-    use super::*;
-    use crate::args::{Cli, Command};
-
-    #[test]
-    fn a_representative_is_issued_a_certificate_and_finds_its_account() {
-        let dir = tempfile::tempdir().expect("a folder");
-        pki::init(dir.path(), &Layout { nodes: Vec::new(), users: Vec::new() })
-            .expect("authorities");
-        let (folder, cli) = (dir.path().display(), |line: String| Cli::parse_from(line.split(' ')));
-        for verb in ["issue", "renew"] {
-            let line = format!("registryctl pki {verb} --dir {folder} --role firm --name 17-a");
-            let Cli { command: Command::Pki(command), global } = cli(line) else {
-                panic!("no pki")
-            };
-            command.run(&global).expect(verb);
-        }
-        let global = cli(format!("registryctl whoami --identity {folder}/firm-17-a")).global;
-        let told = run(&global).expect("an answer").json();
-        assert_eq!((&told["name"], &told["account_id"]), (&"17-a".into(), &17.into()));
-
-        let identity = global.connection.caller().expect("a caller").1.identity().expect("files");
-        let shown = language::reading(language::Language::Zh, || whose(&identity)).expect("read");
-        assert_eq!(shown.words("role"), "企业（firm）");
-        assert_eq!(shown.into_json()["role"], "firm");
-    }
 }

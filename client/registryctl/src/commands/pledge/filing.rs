@@ -6,12 +6,12 @@ use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use registry_client::proto::{FindPledgesRequest, VerifyPledgeReply};
 
-use crate::args::Global;
-use crate::date::narrow;
-use crate::exit::{self, Alarm};
-use crate::later;
+use crate::global::Global;
 use crate::output::Page;
+use crate::support::errors::Alarm;
+use crate::support::text::narrow;
 use crate::views::{next, pledge, stamp};
+use crate::{exit, later};
 
 /// The roles that may search for pledges.
 const FINDERS: &[&str] = &["registry", "exchange", "auditor", "bank", "firm"];

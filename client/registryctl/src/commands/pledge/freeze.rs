@@ -10,14 +10,14 @@ use registry_client::proto::{
 };
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::compliance::Hashed;
 use crate::commands::controls::control;
 use crate::date::Day;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::Page;
 use crate::own;
+use crate::support::errors::Usage;
 use crate::views::{next, pledge, stamp};
 
 /// Court freezes. Imposing, executing and lifting one requires two registry officers.

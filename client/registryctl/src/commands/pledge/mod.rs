@@ -12,13 +12,12 @@ use clap::{Args, Subcommand};
 use registry_client::proto::officer_order::Order as OfficersOrder;
 use registry_client::proto::{PledgeReply, PledgeRequest};
 
-use crate::args::Global;
 use crate::commands::controls::correction;
 use crate::commands::controls::officer_order::propose_if_needed;
 use crate::commands::proof::certificate::OfPledge;
+use crate::global::Global;
 use crate::output::Page;
 use crate::views::{self, stamp};
-
 pub(crate) use freeze::FreezeCommand;
 
 /// Pledges of allowances to banks.

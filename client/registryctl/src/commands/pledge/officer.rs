@@ -6,8 +6,8 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{CourtRelease, PledgeActivation, PledgeEnforcement};
 
 use super::PledgeVersion;
-use crate::args::Global;
 use crate::commands::controls::control;
+use crate::global::Global;
 use crate::output::Page;
 
 #[derive(Debug, Args)]

@@ -14,16 +14,14 @@ use sha2::{Digest as _, Sha256};
 
 use super::{PledgeVersion, stepped};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::cash::bank::in_yuan;
-use crate::commands::common::confirmation;
-use crate::commands::common::files;
-use crate::commands::common::preview;
+use crate::commands::common::{confirmation, dry_run, files};
 use crate::commands::controls::effect;
 use crate::commands::holder::account::From;
 use crate::commands::holder::order::{self, SecondPerson};
 use crate::date::Day;
 use crate::duration::{self, Period};
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::later;
 use crate::output::{Page, Record};
@@ -338,7 +336,7 @@ impl Sell {
             date: self.date.to_string(),
             trade: Some(files::single_trade(&self.trade)?),
         };
-        preview::end_with_trade(global, &self.trade, &self.date)?;
+        dry_run::end_with_trade(global, &self.trade, &self.date)?;
         let reply = global.exchange()?.sell_pledged(request).await?;
         let result = reply.result.as_ref().map(day::result).unwrap_or_default();
         Ok(Page::default().one(result).stamp(stamp(reply.stamp)))

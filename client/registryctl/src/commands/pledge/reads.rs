@@ -5,14 +5,13 @@ use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use futures::future::try_join_all;
 use registry_client::ReadClient;
-use registry_client::proto::Stamp;
-use registry_client::proto::{ListPledgesRequest, PledgeWithValue, VerifyPledgeRequest};
+use registry_client::proto::{ListPledgesRequest, PledgeWithValue, Stamp, VerifyPledgeRequest};
 
 use super::filing;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::notes;
 use crate::commands::query::feed::{self, OnReply};
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::own;
 use crate::views::{next, pledge, stamp};

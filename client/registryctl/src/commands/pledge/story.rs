@@ -8,7 +8,7 @@ use registry_client::proto::{Event, EventFilter, ListEventsRequest};
 use registry_client::{ClientError, ReadClient};
 
 use super::reads::{PledgeNumber, Verify};
-use crate::args::Global;
+use crate::global::Global;
 use crate::later;
 use crate::output::{Page, Record};
 use crate::views::{pledge_story, stamp};

@@ -17,11 +17,13 @@ use registry_client::proto::{
 use super::claim::Claim;
 use super::{client, paper, text, verify};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
-use crate::commands::common::files;
+use crate::commands::common::files::{self, output_file};
 use crate::date::Day;
-use crate::exit::{Alarm, UNAVAILABLE};
+use crate::exit::UNAVAILABLE;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::Alarm;
+use crate::support::text::read_text;
 use crate::{later, own};
 
 const INTENSITY_READERS: &[&str] = &["registry", "firm", "bank"];
@@ -280,7 +282,7 @@ impl OfPledge {
 impl Renew {
     async fn run(&self, global: &Global) -> Result<Page> {
         self.files.check()?;
-        let old = text::certificate(&text::read(&self.file)?);
+        let old = text::certificate(&read_text(&self.file)?);
         let old = old.map_err(|why| verify::refused(&self.file, &why))?;
         let asked =
             GetProofRequest { event: old.index.saturating_add(1), canonical: old.event.into() };
@@ -299,7 +301,10 @@ impl OfEvent {
 impl Files {
     /// Fails if an output file exists or its folder is missing. Call it before sending any request.
     fn check(&self) -> Result<()> {
-        [&self.out].into_iter().chain(&self.html).try_for_each(|path| files::must_be_new(path))
+        [&self.out]
+            .into_iter()
+            .chain(&self.html)
+            .try_for_each(|path| output_file::must_be_new(path))
     }
 
     async fn save_written(&self, proofs: &ProofClient, written: CertifyReply) -> Result<Page> {

@@ -10,8 +10,8 @@ use registry_client::keys::{self, KeyReference, ModuleError, SigningKey, Uri, Ur
 use registry_client::pki::new_signing_key;
 use registry_client::proof::PublicKey;
 
-use crate::exit::Usage;
 use crate::output::{Page, Record};
+use crate::support::errors::Usage;
 
 /// How long a hardware module may take for one key, including the login.
 const MODULE_TIMEOUT: Duration = Duration::from_secs(60);

@@ -5,7 +5,7 @@ mod claim;
 mod intensity;
 mod key_files;
 pub(crate) mod monitor;
-mod node_signed;
+pub(crate) mod node_signed;
 mod paper;
 pub(crate) mod policy;
 pub(crate) mod publish;
@@ -24,7 +24,7 @@ mod witness;
 use anyhow::Result;
 use registry_client::proof::ProofClient;
 
-use crate::args::Global;
+use crate::global::Global;
 
 fn client(global: &Global) -> Result<ProofClient> {
     Ok(ProofClient::new(global.connector()?))

@@ -13,8 +13,10 @@ use time::OffsetDateTime;
 use super::publish::{CHECKPOINT, replace};
 use super::source::{self, Source, broken, outage, tiles_differ};
 use super::{text, verify};
-use crate::exit::{Alarm, Coded, LOG_BROKEN};
+use crate::exit::LOG_BROKEN;
 use crate::output::{Page, Record};
+use crate::support::errors::{Alarm, Coded};
+use crate::support::text::{decode_text, read_text};
 use crate::words::moment;
 
 #[derive(Debug, Args)]
@@ -71,7 +73,7 @@ async fn fetch<'a>(
     alarms: &mut Vec<Alarm>,
 ) -> Result<Option<FetchedCheckpoint<'a>>, Coded> {
     let signed = match source::file(place, CHECKPOINT).await {
-        Ok(Some(bytes)) => text::decoded(&bytes).parse::<SignedCheckpoint>().map_err(|_| {
+        Ok(Some(bytes)) => decode_text(&bytes).parse::<SignedCheckpoint>().map_err(|_| {
             format!("{place} serves something other than a checkpoint, such as a maintenance page")
         }),
         Ok(None) => Err(format!("{place} has no checkpoint")),
@@ -194,7 +196,7 @@ impl Monitor {
     /// Reads the stored checkpoint. Its signatures were verified when it was stored, under the
     /// policy in force at that time.
     fn kept(&self) -> Result<Option<SignedCheckpoint>> {
-        let read = || Ok::<_, anyhow::Error>(text::read(&self.state)?.parse()?);
+        let read = || Ok::<_, anyhow::Error>(read_text(&self.state)?.parse()?);
         let kept = self.state.exists().then(read).transpose();
         kept.with_context(|| format!("cannot read {}", self.state.display()))
     }
@@ -213,7 +215,7 @@ impl Monitor {
         let kept = self.kept()?;
         if let Some(kept) = kept.as_ref().filter(|kept| kept.checkpoint.origin != now.origin) {
             let (state, other) = (self.state.display(), &kept.checkpoint.origin);
-            bail!(crate::exit::Usage(format!(
+            bail!(crate::support::errors::Usage(format!(
                 "{state} belongs to the log {other}: choose another --state"
             )));
         }

@@ -9,16 +9,26 @@ use anyhow::Result;
 use registry_client::signed::PeerAuthority;
 use serde_json::Value;
 
-use super::text;
+use super::verify::Verify;
 use crate::commands::cluster::backup;
 use crate::commands::cluster::drill::signature;
 use crate::commands::cluster::failover::{report, sealed};
 use crate::commands::compliance::document;
-use crate::exit::{CERTIFICATE_REFUSED, Coded, Usage};
+use crate::exit::CERTIFICATE_REFUSED;
 use crate::output::{Page, Record};
+use crate::support::errors::{Coded, Usage};
+use crate::support::text::read_text;
 
 /// Maximum number of bytes to read from a JSON file. The report of a one-hour drill has 13 MB.
 const MAX_JSON_BYTES: u64 = 64 << 20;
+
+/// Runs the command `verify`.
+pub(crate) fn verify(command: &Verify) -> Result<Page> {
+    match NodeSigned::recognize(&command.file)? {
+        Some(document) => document.verify(&command.file, command.peer_ca.as_deref()),
+        None => command.run(),
+    }
+}
 
 /// A kind of document that nodes sign with their TLS keys.
 #[derive(Debug, PartialEq)]
@@ -42,7 +52,7 @@ impl NodeSigned {
         if !path.is_file() {
             return Ok(None);
         }
-        if text::read(path)?.contains(document::BEGIN) {
+        if read_text(path)?.contains(document::BEGIN) {
             return Ok(Some(Self::Compliance));
         }
         let reader = BufReader::new(File::open(path)?.take(MAX_JSON_BYTES));

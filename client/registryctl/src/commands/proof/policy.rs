@@ -14,12 +14,12 @@ use sha2::{Digest as _, Sha256};
 
 use super::verifier_page::VerifierPage;
 use super::{client, text};
-use crate::args::Global;
 use crate::commands::common::files;
 use crate::commands::controls::control;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::later;
 use crate::output::{self, Page, Record};
+use crate::support::errors::Usage;
 use crate::views::stamp;
 
 /// The subcommands of `journal policy`.

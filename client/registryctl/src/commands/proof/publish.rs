@@ -16,11 +16,13 @@ use registry_client::proto::{GetCheckpointRequest, GetProofRequest, ListPolicies
 use super::source::{self, Source, broken, tiles_differ};
 use super::witness::{self, Overtaken};
 use super::{client, text};
-use crate::args::Global;
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::exit::{Alarm, UNAVAILABLE, Usage};
+use crate::exit::UNAVAILABLE;
+use crate::global::Global;
 use crate::later;
 use crate::output::{Page, Record};
+use crate::support::errors::{Alarm, Usage};
+use crate::support::text::decode_text;
 
 pub(super) const CHECKPOINT: &str = "checkpoint";
 const WIDTH: u64 = TILE_WIDTH as u64;
@@ -199,7 +201,7 @@ impl Publish {
         now: &Checkpoint,
     ) -> Result<Option<SignedCheckpoint>> {
         let Some(bytes) = source::file(&self.out, CHECKPOINT).await? else { return Ok(None) };
-        let before = text::decoded(&bytes).parse::<SignedCheckpoint>();
+        let before = decode_text(&bytes).parse::<SignedCheckpoint>();
         let published =
             before.with_context(|| format!("cannot read {}", self.path(CHECKPOINT).display()))?;
         let before = &published.checkpoint;

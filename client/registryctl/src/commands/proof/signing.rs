@@ -10,12 +10,12 @@ use registry_client::proto::{
 
 use super::client;
 use super::key_files::{CheckKey, LinkKey, NewKey};
-use crate::args::Global;
 use crate::commands::controls::control;
 use crate::date::Day;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::later;
 use crate::output::Page;
+use crate::support::errors::Usage;
 use crate::views::message::columns;
 use crate::views::stamp;
 

@@ -12,7 +12,8 @@ use registry_client::proof::{Checkpoint, ProofClient, Tile, TiledTree};
 use registry_client::proto::GetTileRequest;
 
 use super::web;
-use crate::exit::{Alarm, Coded, LOG_BROKEN, UNAVAILABLE};
+use crate::exit::{LOG_BROKEN, UNAVAILABLE};
+use crate::support::errors::{Alarm, Coded};
 
 type Fetched = BTreeMap<Tile, Vec<Hash>>;
 

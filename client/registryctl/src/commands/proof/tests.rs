@@ -4,14 +4,15 @@ use registry_client::journal::{Event, What};
 use registry_client::proof::Policy;
 
 use super::claim::Claim;
-use super::{paper, text, verify};
+use super::{paper, verify};
+use crate::support::text::decode_text;
 
 const POLICY: &str = include_str!("../../../../proof/tests/example/policy.txt");
 const CERTIFICATE: &str = include_str!("../../../../proof/tests/example/pledge-17.tlog-proof");
 
 fn proven(bytes: &[u8]) -> Result<Event, String> {
     let policy: Policy = POLICY.parse().expect("a policy");
-    verify::proven(&text::decoded(bytes), &policy).map(|(event, _)| event)
+    verify::proven(&decode_text(bytes), &policy).map(|(event, _)| event)
 }
 
 fn example() -> Event {
@@ -134,9 +135,9 @@ fn a_log_checkpoint_is_verified_only_on_request_and_only_if_it_is_unchanged() {
     std::fs::write(&policy, POLICY).expect("a file");
     let run = |content: &str, flag: &str| {
         std::fs::write(&file, content).expect("a file");
-        let line = format!("r verify {} --policy {} {flag}", file.display(), policy.display());
-        let cli = crate::help::parse(line.split_whitespace()).expect("a command");
-        let crate::args::Command::Verify(verify) = cli.command else { panic!("not `verify`") };
+        let line = format!("{} --policy {} {flag}", file.display(), policy.display());
+        let (verify, _): (verify::Verify, _) =
+            crate::global::parse_with(line.split_whitespace()).expect("a command");
         verify.run().map(|page| page.json()).map_err(|error| crate::exit::code(&error))
     };
     let (_, checkpoint) = CERTIFICATE.split_once("\n\n").expect("a checkpoint");

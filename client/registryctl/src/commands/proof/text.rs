@@ -1,36 +1,14 @@
 //! Parses proof certificates and policies that were mailed, pasted or saved by an editor. Lenient
 //! parsing is safe, because the signatures are verified afterwards.
 
-use std::fs::File;
-use std::io::Read as _;
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
-use encoding_rs::{GB18030, UTF_8};
+use anyhow::Result;
 use registry_client::proof::{Certificate, Malformed, Policy};
 
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::exit::Usage;
-
-/// Maximum number of bytes to read. A typical certificate has 2 KiB, and a certificate of the
-/// largest event, a policy, has 25 KiB.
-const MAX_INPUT_BYTES: u64 = 1 << 20;
-
-/// Reads a text file in UTF-8, in the encoding that its byte order mark names, or in GB18030. Bytes
-/// beyond the limit are ignored.
-pub(in crate::commands) fn read(path: &Path) -> Result<String> {
-    let mut bytes = Vec::new();
-    File::open(path)
-        .and_then(|file| file.take(MAX_INPUT_BYTES).read_to_end(&mut bytes))
-        .with_context(|| format!("cannot read {}", path.display()))?;
-    Ok(decoded(&bytes))
-}
-
-pub(in crate::commands) fn decoded(bytes: &[u8]) -> String {
-    let encoding = if str::from_utf8(bytes).is_ok() { UTF_8 } else { GB18030 };
-    // Text copied from web pages contains non-breaking spaces.
-    encoding.decode(bytes).0.replace('\u{a0}', " ")
-}
+use crate::support::errors::Usage;
+use crate::support::text::read_text;
 
 /// Returns the non-empty lines with their line numbers, without email quotation marks (`>`).
 fn lines(text: &str) -> Vec<(usize, String)> {
@@ -108,7 +86,7 @@ pub(super) fn normalized(policy: &str) -> String {
 
 /// Reads a policy file. Returns the policy and its normalized text, which keeps the line numbers.
 pub(super) fn policy(path: &Path) -> Result<(Policy, String)> {
-    let text = normalized(&read(path)?);
+    let text = normalized(&read_text(path)?);
     let policy = text
         .parse()
         .map_err(|why| Usage(format!("{} is not a valid policy: {why}", path.display())))?;

@@ -19,10 +19,11 @@ use serde_json::{Value, json};
 
 use super::claim::{Claim, WORDINGS};
 use super::policy::sha256;
-use super::{paper, text, verify};
+use super::{paper, verify};
 use crate::commands::compliance::document;
 use crate::language::{self, Language};
 use crate::output::{self, Record};
+use crate::support::text::decode_text;
 
 const ORIGIN: &str = "ets.example/demo";
 const NODES: [&str; 6] = ["sh-1", "sh-2", "sh-3", "wh-1", "wh-2", "wh-3"];
@@ -403,8 +404,8 @@ fn run_verify(file: &[u8], policy: &str) -> Result<output::Page, String> {
     std::fs::write(&paths[0], file).expect("a file");
     std::fs::write(&paths[1], policy).expect("a file");
     let [file, policy] = paths.each_ref().map(|path| path.to_str().expect("UTF-8"));
-    let cli = crate::help::parse(["r", "verify", file, "--policy", policy]).expect("a command");
-    let crate::args::Command::Verify(verify) = cli.command else { panic!("not `verify`") };
+    let (verify, _): (verify::Verify, _) =
+        crate::global::parse_with([file, "--policy", policy]).expect("a command");
     verify.run().map_err(|error| {
         assert_eq!(crate::exit::code(&error), crate::exit::BROKEN, "{error}");
         error.to_string()
@@ -413,7 +414,7 @@ fn run_verify(file: &[u8], policy: &str) -> Result<output::Page, String> {
 
 /// Returns what `verify` displays for a genuine certificate, in the current language.
 fn displayed(file: &[u8], policy: &Policy) -> Value {
-    let (event, cosigned) = verify::proven(&text::decoded(file), policy).expect("genuine");
+    let (event, cosigned) = verify::proven(&decode_text(file), policy).expect("genuine");
     let mut claim = Claim::of(&event, ORIGIN).expect("a certificate");
     if let What::PolicySet { policy: next } = &event.what {
         claim.record = claim.record.and(verify::changes(policy, next).unwrap_or_default());

@@ -16,12 +16,13 @@ use sha2::{Digest as _, Sha256};
 use super::claim::WORDINGS;
 use super::policy::sha256;
 use super::{client, text};
-use crate::args::Global;
-use crate::commands::common::files;
 use crate::commands::common::files::output_file::{self, Audience};
+use crate::commands::common::files::{self};
+use crate::global::Global;
 use crate::language::{self, Language};
 use crate::later;
 use crate::output::{Page, Record};
+use crate::support::text::decode_text;
 
 const FRAME: &str = include_str!("../../../console/verifier/page.html");
 const STYLE: &str = include_str!("../../../console/verifier/style.css");
@@ -40,7 +41,7 @@ pub(crate) struct VerifierPage {
 
 impl VerifierPage {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        files::must_be_new(&self.out)?;
+        output_file::must_be_new(&self.out)?;
         let policy = match &self.policy {
             Some(file) => text::policy(file)?.1,
             None => policy_in_force(global).await?.context(
@@ -64,7 +65,7 @@ pub(crate) async fn policy_in_force(global: &Global) -> Result<Option<String>> {
     let reply = client(global)?.list_policies(ListPoliciesRequest::default()).await;
     let policies = reply.map_err(later::call_of(global, later::PUBLIC))?.policies;
     let in_force = policies.last().filter(|last| !last.ended);
-    Ok(in_force.map(|it| text::normalized(&text::decoded(it.policy.as_bytes()))))
+    Ok(in_force.map(|it| text::normalized(&decode_text(it.policy.as_bytes()))))
 }
 
 /// Returns the page that verifies proof certificates under `policy`, which must be normalized.

@@ -12,13 +12,14 @@ use registry_client::proof::{Cosigned, Policy, SignedCheckpoint};
 use time::OffsetDateTime;
 
 use super::claim::Claim;
-use super::node_signed::NodeSigned;
 use super::policy::follows;
 use super::text;
 use crate::commands::common::files;
-use crate::exit::{CERTIFICATE_REFUSED, Coded, Usage};
+use crate::exit::CERTIFICATE_REFUSED;
 use crate::language::say;
 use crate::output::{Page, Record};
+use crate::support::errors::{Coded, Usage};
+use crate::support::text::read_text;
 use crate::words::moment;
 
 /// Verify a proof certificate or another signed document; works offline.
@@ -32,7 +33,7 @@ use crate::words::moment;
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
     /// File of the document, or folder of the backup.
-    file: PathBuf,
+    pub(crate) file: PathBuf,
     /// Policy file (the registry's verification keys). Get it from the registry, never from the
     /// party that gave you the certificate.
     #[arg(
@@ -45,7 +46,7 @@ pub(crate) struct Verify {
     /// PEM file of the CA that issues the nodes' certificates (the peer CA). Get it from the
     /// registry, never from the person who gave you the document.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["max_age", "any_event", "checkpoint", "out"])]
-    peer_ca: Option<PathBuf>,
+    pub(crate) peer_ca: Option<PathBuf>,
     /// Reject a proof certificate if the state that it shows is older than this duration, such as
     /// 30m, 24h or 7d.
     #[arg(long, value_name = "AGE", value_parser = age)]
@@ -98,10 +99,8 @@ pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned
 }
 
 impl Verify {
+    /// Verifies a file that no node signed with its TLS key.
     pub(crate) fn run(&self) -> Result<Page> {
-        if let Some(document) = NodeSigned::recognize(&self.file)? {
-            return document.verify(&self.file, self.peer_ca.as_deref());
-        }
         let policy = self.policy.as_deref().ok_or_else(|| {
             Usage(format!(
                 "{} is not a document that --peer-ca can verify; for a proof certificate, give \
@@ -134,7 +133,7 @@ impl Verify {
     fn verify_proof(&self, policy: &Path) -> Result<Page> {
         let (policy, policy_text) = text::policy(policy)?;
         let refused = |why: String| refused(&self.file, &why);
-        let text = text::read(&self.file)?;
+        let text = read_text(&self.file)?;
         if let Ok(signed) = text.replace("\r\n", "\n").parse() {
             return self.verify_checkpoint(&signed, &policy);
         }

@@ -9,8 +9,8 @@ use registry_client::proto::{Consistency, Event, EventFilter, TradeKey};
 
 use super::feed::{self, OnReply};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::date::Day;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{self, Lines, Page};
 use crate::own;

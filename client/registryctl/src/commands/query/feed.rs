@@ -25,7 +25,7 @@ const CUT_OFF: Duration = Duration::from_secs(10);
 const STALENESS_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The callback that receives each reply of a watch.
-pub(in crate::commands) type OnReply = Box<dyn FnMut(&WatchEventsReply) -> ControlFlow<()> + Send>;
+pub(crate) type OnReply = Box<dyn FnMut(&WatchEventsReply) -> ControlFlow<()> + Send>;
 
 /// The state of an event feed.
 #[derive(Debug, Default)]
@@ -79,10 +79,7 @@ impl Feed {
 }
 
 /// Prints the events of a watch until it fails or the output is closed.
-pub(in crate::commands) async fn print<W>(
-    format: Format,
-    watch: impl FnOnce(OnReply) -> W,
-) -> Result<()>
+pub(crate) async fn print<W>(format: Format, watch: impl FnOnce(OnReply) -> W) -> Result<()>
 where
     W: Future<Output = std::result::Result<WatchReport, ClientError>>,
 {

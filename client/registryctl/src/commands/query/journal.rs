@@ -9,7 +9,6 @@ use registry_client::hex;
 use registry_client::journal::export;
 use registry_client::proto::GetJournalRequest;
 
-use crate::args::Global;
 use crate::commands::common::files;
 use crate::commands::common::files::output_file::{Audience, OutputFile};
 use crate::commands::common::progress::bar;
@@ -17,6 +16,7 @@ use crate::commands::proof::certificate::OfEvent;
 use crate::commands::proof::monitor::Monitor;
 use crate::commands::proof::policy::PolicyCommand;
 use crate::commands::proof::publish::Publish;
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::views::stamp;
 

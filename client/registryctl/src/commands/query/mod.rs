@@ -17,13 +17,14 @@ use registry_client::proto::{
 
 use self::statement::Statement;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
-use crate::date::{self, Day, DaySelector};
+use crate::date::Day;
+use crate::day_arg::{self, DaySelector};
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 use crate::own;
-use crate::views::query::Visibility;
-use crate::views::{query, stamp, trade_story};
+use crate::views::query::{self, Visibility};
+use crate::views::{stamp, trade_story};
 use crate::words::BEIJING_TIME;
 
 /// Read-only queries about accounts, trades and instruments.
@@ -232,7 +233,7 @@ async fn instruments(global: &Global) -> Result<Page> {
 
 impl Candles {
     async fn run(&self, global: &Global) -> Result<Page> {
-        date::check_range(&self.from, &self.to)?;
+        day_arg::check_range(&self.from, &self.to)?;
         let request = ListCandlesRequest {
             instrument: self.instrument.clone(),
             from_date: self.from.to_string(),

@@ -8,9 +8,10 @@ use registry_client::proto::{
     Stamp,
 };
 
-use crate::args::Global;
 use crate::commands::controls::control;
-use crate::date::{self, Day, DaySelector};
+use crate::date::Day;
+use crate::day_arg::{self, DaySelector};
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::later;
 use crate::output::{Page, Record};
@@ -140,7 +141,7 @@ fn one(price: &DailyPrice, at: Option<Stamp>) -> Page {
 
 impl List {
     async fn run(&self, global: &Global) -> Result<Page> {
-        date::check_range(&self.from, &self.to)?;
+        day_arg::check_range(&self.from, &self.to)?;
         let request = ListDailyPricesRequest {
             instrument: self.instrument.clone(),
             from_date: self.from.to_string(),

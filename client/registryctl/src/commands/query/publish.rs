@@ -7,8 +7,9 @@ use registry_client::proto::{
     ListSurrenderStatusRequest,
 };
 
-use crate::args::Global;
-use crate::date::{self, Day, DaySelector};
+use crate::date::Day;
+use crate::day_arg::{self, DaySelector};
+use crate::global::Global;
 use crate::later;
 use crate::output::Page;
 use crate::views::{publication, stamp};
@@ -105,7 +106,7 @@ impl Report {
 
 impl Index {
     async fn run(&self, global: &Global) -> Result<Page> {
-        date::check_range(&self.from, &self.to)?;
+        day_arg::check_range(&self.from, &self.to)?;
         let request = ListCompositeIndexRequest {
             from_date: self.from.to_string(),
             to_date: self.to.to_string(),

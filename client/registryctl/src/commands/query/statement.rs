@@ -8,10 +8,10 @@ use registry_client::PeriodStatement;
 use registry_client::proto::{GetOverviewRequest, GetPeriodStatementRequest};
 
 use super::{Account, moment};
-use crate::args::Global;
-use crate::commands::common::files;
 use crate::commands::common::files::output_file::{self, Audience};
+use crate::commands::common::files::{self};
 use crate::date::Day;
+use crate::global::Global;
 use crate::language::{self, titled};
 use crate::output::{Format, Page, Record};
 use crate::own;

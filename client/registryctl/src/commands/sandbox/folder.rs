@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::node::{self, Ports};
 use super::parties;
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::exit::Usage;
+use crate::support::errors::Usage;
 
 /// The file that holds the settings. Only a folder with this file is ever reset.
 const MARKER: &str = "sandbox.json";

@@ -20,10 +20,10 @@ use self::folder::{Folder, Settings};
 use self::node::{Node, Ports};
 use self::overview::Overview;
 use self::parties::Parties;
-use crate::args::Cli;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::interrupt::Signals;
 use crate::output::{self, Format, Page};
+use crate::support::errors::Usage;
 
 /// Run a one-node registry with sample data, for developing a program (Linux).
 ///
@@ -56,7 +56,7 @@ pub(crate) struct Sandbox {
 }
 
 impl Sandbox {
-    pub(crate) async fn run(&self, cli: &Cli) -> Result<Page> {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
         if cfg!(windows) {
             bail!(Usage(
                 "the sandbox needs registry-node, which runs only on Linux: run `registryctl \
@@ -75,7 +75,7 @@ impl Sandbox {
             biased;
             _ = signals.next() => Ok(()),
             failure = node.failure() => Err(failure),
-            Err(error) = Box::pin(self.serve(cli, &folder, settings)) => Err(error),
+            Err(error) = Box::pin(self.serve(global, &folder, settings)) => Err(error),
         };
         let stopped = node.stop().await;
         outcome.and(stopped)?;
@@ -109,7 +109,12 @@ impl Sandbox {
     }
 
     /// Loads the sample data if necessary, prints the overview, and then runs until it is dropped.
-    async fn serve(&self, cli: &Cli, folder: &Folder, settings: Settings) -> Result<Infallible> {
+    async fn serve(
+        &self,
+        global: &Global,
+        folder: &Folder,
+        settings: Settings,
+    ) -> Result<Infallible> {
         let parties = Parties::new(folder, &settings);
         let status = node::wait_until_responding(&parties.operator()?, folder, &settings).await?;
         if !settings.is_loaded {
@@ -121,9 +126,9 @@ impl Sandbox {
         let overview = Overview::read(officers.maker().reads()).await?;
         days::write_trade_files(folder, overview.next_day, overview.close_fen)?;
         shell::write_files(folder, &settings, &overview)?;
-        output::answer(overview.page(folder, &settings), cli)?;
+        output::answer(overview.page(folder, &settings), global.output_options(), false)?;
         output::note("the sandbox is running; press Ctrl-C to stop it");
-        if cli.global.output == Format::Table {
+        if global.output == Format::Table {
             // Tables wrap long lines, but a command must stay on one line to be copied.
             output::note("in another terminal, try:");
             output::tell(&format!("  {}", overview::next_commands(folder).join("\n  ")));

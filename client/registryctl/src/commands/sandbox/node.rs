@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use tokio::process::{Child, Command};
 
 use super::folder::{Folder, LEDGER, Settings};
-use crate::exit::{Advice, Usage};
+use crate::support::errors::{Advice, Usage};
 
 pub(super) const ID: u64 = 1;
 pub(super) const NAME: &str = "sandbox";

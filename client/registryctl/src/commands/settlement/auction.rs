@@ -8,11 +8,11 @@ use registry_client::proto::{
 };
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::compliance::Tonnes;
 use crate::commands::controls::control;
 use crate::commands::controls::parameter::typed;
 use crate::date::Day;
+use crate::global::Global;
 use crate::later;
 use crate::output::Page;
 use crate::views::parameter::Form;

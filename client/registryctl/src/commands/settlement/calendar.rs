@@ -10,7 +10,7 @@ const DAY_MS: i64 = 24 * 3_600 * 1_000;
 const DAYS_LIMIT: usize = 31;
 
 /// Warns that opening `date` leaves earlier trading days unsettled.
-pub(in crate::commands) async fn skipped_days(reads: &ReadClient, date: &str) -> Option<String> {
+pub(crate) async fn skipped_days(reads: &ReadClient, date: &str) -> Option<String> {
     let request =
         ListDaysRequest { before_date: date.to_owned(), page_size: 1, ..Default::default() };
     let last = parse(&reads.list_days(request).await.ok()?.days.first()?.date)?;
@@ -24,7 +24,7 @@ pub(in crate::commands) async fn skipped_days(reads: &ReadClient, date: &str) ->
 
 /// Returns a warning if a repo's return period contains no trading day, so that a party could not
 /// buy or sell allowances in time.
-pub(in crate::commands) async fn closed_return_period(
+pub(crate) async fn closed_return_period(
     reads: &ReadClient,
     return_date: &str,
     grace_ms: i64,

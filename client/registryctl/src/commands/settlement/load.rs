@@ -8,9 +8,9 @@ use registry_client::amount::{format_fen, parse_fen};
 use registry_client::sample::{DEFAULT_INSTRUMENT, Population};
 use registry_client::workflow::{LoadOptions, load_population, renumber_day};
 
-use crate::args::Global;
 use crate::commands::common::{dry_run, files, progress};
 use crate::commands::controls::control::Checker;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
 

@@ -9,12 +9,12 @@ use registry_client::proto::DayState;
 use registry_client::workflow::{DayPlan, SettleReport, TopUps, settle_day};
 use registry_client::{ExchangeClient, RegistryClient};
 
-use crate::args::Global;
 use crate::commands::common::progress::StageBars;
 use crate::commands::common::row::Cut;
 use crate::commands::common::{dry_run, files};
 use crate::date::Day;
 use crate::duration::{self, Period};
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::views::day;
 

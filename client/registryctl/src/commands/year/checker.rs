@@ -4,7 +4,7 @@ use registry_client::proto::{ComplianceStep, Consistency, FileApproval, FileStat
 use registry_client::{ClientError, ReadClient};
 
 use super::review::{self, Kind, Review};
-use crate::args::{Global, Origin};
+use crate::global::{Global, Origin};
 use crate::language::without_separators;
 use crate::words::grouped;
 

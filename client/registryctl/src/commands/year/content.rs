@@ -4,7 +4,7 @@ use prost::Message as _;
 use registry_client::proto::{FileRow, FirmRow};
 use sha2::{Digest as _, Sha256};
 
-use crate::date::narrow;
+use crate::support::text::narrow;
 
 const PART_ROWS_LIMIT: usize = 200;
 const PART_INSTALLATIONS_LIMIT: usize = 1_000;

@@ -15,13 +15,14 @@ use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use super::stored::FileRef;
-use crate::args::Global;
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::commands::common::{files, progress};
+use crate::commands::common::files::{self};
+use crate::commands::common::progress;
 use crate::commands::compliance::document::signed_text;
-use crate::exit::{self, Alarm, Usage};
+use crate::global::Global;
 use crate::output::{Page, Record};
-use crate::own;
+use crate::support::errors::{Alarm, Usage};
+use crate::{exit, own};
 
 const CONCURRENT_REQUESTS: usize = 8;
 

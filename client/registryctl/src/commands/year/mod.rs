@@ -22,7 +22,7 @@ mod workbook;
 use anyhow::Result;
 use clap::Subcommand;
 
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::Page;
 use crate::task::Task;
 

@@ -12,8 +12,8 @@ use registry_client::{ClientError, ReadClient};
 use super::approved::wait_until_applied;
 use super::content::Content;
 use super::step::Step;
-use crate::args::Global;
-use crate::exit::Usage;
+use crate::global::Global;
+use crate::support::errors::Usage;
 
 const FRESH: Consistency = Consistency::Linearizable;
 

@@ -12,8 +12,8 @@ use super::columns::{INSTALLATION, NAME, SURRENDER, USCC};
 use super::prefill::{self, Entry};
 use super::step::Step;
 use super::workbook::{number, text};
-use crate::args::Global;
 use crate::commands::common::files::{self, output_file};
+use crate::global::Global;
 use crate::language::{self, Language};
 use crate::output::{Page, Record};
 use crate::own;
@@ -35,7 +35,7 @@ pub(crate) struct Prepare {
 
 impl Prepare {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        files::must_be_new(&self.out)?;
+        output_file::must_be_new(&self.out)?;
         let province = own::province(self.province, global)?;
         let entries = prefill::entries(&global.reads()?, self.step, province, self.year).await?;
         let is_chinese = language::of_files(global.lang) == Language::Zh;

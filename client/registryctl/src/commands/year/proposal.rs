@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::review;
 use crate::output::Record;
-use crate::views::proposal;
+use crate::proposals::view;
 
 /// A proposal that waits for its checker.
 pub(super) struct OpenProposal {
@@ -47,7 +47,7 @@ pub(super) async fn open_proposals(reads: &ReadClient) -> Result<Vec<OpenProposa
     loop {
         let page = reads.list_proposals(request).await?;
         for found in page.proposals.iter().filter(|it| !it.expired) {
-            if let Some(Command::FileApproval(approval)) = proposal::command(found) {
+            if let Some(Command::FileApproval(approval)) = view::command(found) {
                 let (id, expires_at_ms) = (found.proposal_id, found.expires_at_ms);
                 let content_sha256 = hex(&Sha256::digest(&found.content));
                 open.push(OpenProposal { id, approval, content_sha256, expires_at_ms });

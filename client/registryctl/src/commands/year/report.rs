@@ -12,13 +12,13 @@ use registry_client::proto::{ComplianceReportRow, FirmIdentity, GetComplianceRep
 use registry_tables::Cell;
 
 use super::workbook::{self, Tab, number, text};
-use crate::args::Global;
-use crate::commands::cluster::drill::now_ms;
 use crate::commands::common::files;
 use crate::date::Day;
+use crate::global::Global;
 use crate::language::{self, say, titled};
 use crate::output::{Page, Record};
 use crate::own;
+use crate::support::clock::now_ms;
 
 /// A figure that is added up: its key, and how to read it from a firm's row.
 type Figure = (&'static str, fn(&ComplianceReportRow) -> i64);

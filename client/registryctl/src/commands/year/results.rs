@@ -8,7 +8,7 @@ use registry_tables::Cell;
 
 use super::review::{Finding, Kind, Review, ReviewedRow};
 use super::workbook::{self, Tab, number, text};
-use crate::args::{Global, Origin};
+use crate::global::{Global, Origin};
 use crate::language::{say, titled, worded};
 use crate::output::{Format, Page, Record};
 use crate::views::message::columns;

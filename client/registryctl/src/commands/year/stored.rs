@@ -10,15 +10,15 @@ use registry_client::proto::{ComplianceFile, DiscardFileRequest, FileState};
 use super::approved::POLL_INTERVAL;
 use super::results;
 use super::review::{self, Review};
-use crate::args::Global;
 use crate::commands::common::files;
 use crate::duration::Period;
-use crate::exit::{self, Alarm};
+use crate::global::Global;
 use crate::language::say;
 use crate::output::{Page, Record};
-use crate::own;
+use crate::support::errors::Alarm;
 use crate::views::stamp;
 use crate::words::grouped;
+use crate::{exit, own};
 
 #[derive(Debug, Args)]
 pub(crate) struct List {

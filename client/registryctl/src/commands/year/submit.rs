@@ -16,18 +16,13 @@ use super::proposal::{OpenProposal, open_proposals, propose_once};
 use super::review::{self, Kind, Review};
 use super::step::Step;
 use super::{prefill, read, results, upload};
-use crate::args::Global;
 use crate::commands::common::{files, notes};
-use crate::exit::{self, Alarm, Usage};
+use crate::global::Global;
 use crate::language::say;
 use crate::output::{Page, Record};
-use crate::own;
+use crate::support::errors::{Alarm, Usage};
 use crate::words::grouped;
-
-pub(crate) const RESUME_ADVICE: &str = "run the same command again: it continues where it stopped, \
-     and never proposes or applies a file twice";
-pub(crate) const NEEDS_NO_REQUEST_ID: &str =
-    "the registry recognises a file by its rows, and never applies it twice";
+use crate::{exit, own};
 
 const FRESH: Consistency = Consistency::Linearizable;
 

@@ -6,8 +6,8 @@ use std::path::Path;
 use anyhow::Result;
 use registry_tables::{Cell, Sheet, write_workbook};
 
-use crate::args::Global;
 use crate::commands::common::files::output_file::{self, Audience};
+use crate::global::Global;
 use crate::language::{self, say};
 use crate::output::{Record, title};
 

@@ -10,7 +10,8 @@ use serde::Serialize;
 use super::catalogue::{Input, Operation, Source, Unit};
 use crate::account_arg::AccountArg;
 use crate::console::parser;
-use crate::date::{Day, DaySelector};
+use crate::date::Day;
+use crate::day_arg::DaySelector;
 use crate::duration::Period;
 
 /// The type of a field's value, which selects the control that the page shows.

@@ -11,8 +11,8 @@ use super::fields::{self, Field, Kind};
 use super::lookups::{Arguments, Choice, Lookups, is_denied};
 use super::{values, wording};
 use crate::account_arg::own_account;
-use crate::exit::Usage;
 use crate::language::say;
+use crate::support::errors::Usage;
 
 /// The text in each field of a form, by flag.
 pub(super) type Entered = BTreeMap<String, String>;

@@ -13,11 +13,12 @@ use serde_json::Value;
 use super::catalogue::Lookup;
 use super::wording;
 use crate::account_arg::AccountArg;
-use crate::args::{Cli, Global};
-use crate::commands;
 use crate::console::parser;
-use crate::exit::{Usage, client_error};
-use crate::output::{Page, Record, plain};
+use crate::exit::client_error;
+use crate::global::Global;
+use crate::output::{Page, Record};
+use crate::support::errors::Usage;
+use crate::support::text::plain;
 
 /// The most pages of a list that a lookup reads.
 const MAX_PAGES: usize = 20;
@@ -59,7 +60,7 @@ impl<'a> Lookups<'a> {
             return Ok(page.clone());
         }
         let command = parser::parse(&line).map_err(|error| Usage(parser::cause(&error)))?;
-        let page = Box::pin(commands::run(&Cli { global: self.global.clone(), command })).await?;
+        let page = Box::pin(command.run(self.global)).await?;
         self.results.insert(line, page.clone());
         Ok(page)
     }

@@ -34,7 +34,7 @@ pub(crate) use self::catalogue::texts;
 pub(super) use self::routes::routes;
 use self::store::Store;
 use super::Site;
-use crate::args::Global;
+use crate::global::Global;
 
 /// The state of a console that has forms.
 pub(super) struct Forms {

@@ -59,7 +59,7 @@ mod tests {
     use registry_client::RejectedError;
 
     use super::*;
-    use crate::exit::{Alarm, Usage};
+    use crate::support::errors::{Alarm, Usage};
 
     fn rejected(reason: &str, is_in_log: bool) -> Result<Page> {
         let metadata =

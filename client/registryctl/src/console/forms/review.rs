@@ -18,14 +18,14 @@ use super::filling::{Entered, Filled, Filler};
 use super::lookups::{self, Lookups};
 use super::request::{DAY_MS, FORMAT, Request, State, Upload, sha256};
 use super::{Forms, sending, wording};
-use crate::args::{Cli, Global, Origin};
-use crate::commands;
-use crate::commands::cluster::drill::now_ms;
 use crate::commands::common::preview::Previewed;
 use crate::console::{Site, parser};
-use crate::exit::{Usage, client_error};
+use crate::exit::client_error;
+use crate::global::{Global, Origin};
 use crate::language::{self, say};
 use crate::output::Page;
+use crate::support::clock::now_ms;
+use crate::support::errors::Usage;
 use crate::task::Task;
 
 /// A form as the page submits it.
@@ -120,7 +120,7 @@ impl Review<'_> {
             let page = filler.lookups.run(self.request.line.clone()).await?;
             (self.request.state, self.request.result) = (State::Done, self.shown(&page));
         } else {
-            match self.preview(Task::of(&command), &mut filler.lookups).await? {
+            match self.preview(command.task(), &mut filler.lookups).await? {
                 Some(page) if page.alarm().is_some() => {
                     return Ok(Some(json!({ "problem": self.shown(&page) })));
                 }
@@ -240,8 +240,8 @@ impl Review<'_> {
         }
         let request_id = Some(self.request.id.clone());
         let global = Global { origin: Origin::FormPreview, request_id, ..self.site.global.clone() };
-        let cli = Cli { global, command: parser::parse(line)? };
-        match WriteTracker::until_first_write(Box::pin(commands::run(&cli))).await {
+        let command = parser::parse(line)?;
+        match WriteTracker::until_first_write(Box::pin(command.run(&global))).await {
             Some(Err(error)) => error.downcast::<Previewed>().map(|previewed| Some(previewed.0)),
             ended => ended.transpose(),
         }

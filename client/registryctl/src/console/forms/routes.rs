@@ -19,15 +19,15 @@ use super::catalogue::{self, GROUPS, Operation, PRINTABLE};
 use super::filling::{Filled, Filler};
 use super::lookups::Lookups;
 use super::request::{self, Request};
-use super::review::Submitted;
-use super::{Forms, review, sending, wording};
-use crate::commands::cluster::drill::now_ms;
+use super::review::{self, Submitted};
+use super::{Forms, sending, wording};
 use crate::commands::local::template::Import;
 use crate::console::Site;
 use crate::console::routes::{json, on_blocking_thread};
 use crate::console::views::QueryParams;
-use crate::exit::Usage;
 use crate::language;
+use crate::support::clock::now_ms;
+use crate::support::errors::Usage;
 
 /// The largest body of a request. The page allows uploads of 64 MiB, which Base64 makes larger.
 const MAX_BODY_BYTES: usize = 96 << 20;

@@ -13,13 +13,12 @@ use tokio::runtime::Handle;
 use super::request::{DAY_MS, MINUTE_MS, Request, State, sha256};
 use super::store::Store;
 use super::{Forms, catalogue, fields, outcome, review, wording};
-use crate::args::{Cli, Global};
-use crate::commands;
-use crate::commands::cluster::drill::now_ms;
 use crate::console::{Site, parser};
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::language;
 use crate::output::{self, Page};
+use crate::support::clock::now_ms;
+use crate::support::errors::Usage;
 use crate::task::Task;
 
 /// How long after a confirmation the console repeats a request by itself. Later, the person must ask
@@ -144,7 +143,7 @@ fn attempt(store: &Store, site: &Site, id: &str, runtime: &Handle) -> Result<Sta
 
     let operation =
         catalogue::find(&request.command, &site.holder.role).context(request.command.clone())?;
-    let (task, writes) = (Task::of(&parser::parse(&request.line)?), WriteTracker::default());
+    let (task, writes) = (parser::parse(&request.line)?.task(), WriteTracker::default());
     let (result, shown, fault) = language::reading(request.language, || {
         let result = runtime.block_on(writes.track(Box::pin(run(store, site, &request, task))));
         let reword = |text: &str| wording::keeping_entered(text, operation, &request.entered);
@@ -196,7 +195,7 @@ async fn run(store: &Store, site: &Site, request: &Request, task: Task) -> Resul
     let connector = site.global.connector()?.with_timeout(Duration::from_secs(site.global.timeout));
     let request_id = task.is_single_write().then(|| request.id.clone());
     let global = Global { request_id, ..site.global.holding(connector) };
-    commands::run(&Cli { global, command: parser::parse(&line)? }).await
+    parser::parse(&line)?.run(&global).await
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use registry_client::{Identity, new_request_id};
 use tempfile::NamedTempFile;
 
 use super::request::{DAY_MS, DRAFT_LIFETIME_MS, FORMAT, Request, State, sha256};
-use crate::exit::{Coded, Usage};
+use crate::support::errors::{Coded, Usage};
 
 const ID_PREFIX: &str = "console-";
 const REQUEST_FILE: &str = "request.json";

@@ -4,10 +4,11 @@ use registry_client::amount::{format_fen, parse_fen};
 
 use super::catalogue::Unit;
 use super::fields::Kind;
-use crate::date::{Day, narrow};
+use crate::date::Day;
 use crate::duration::Period;
 use crate::language::{self, say};
 use crate::output::{grouped, period};
+use crate::support::text::narrow;
 
 /// The value of a switch that is on.
 pub(super) const ON: &str = "on";

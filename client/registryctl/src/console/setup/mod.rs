@@ -21,9 +21,9 @@ use self::upload::{Field, Form};
 use super::guard::{self, Guard};
 use super::{Console, assets, browser, listen, told};
 use crate::advice::AdviceContext;
-use crate::args::{Cli, Global};
 use crate::commands::common::stop::stop_asked;
 use crate::context::{Connection, Contexts};
+use crate::global::Global;
 use crate::language::{self, Language};
 use crate::output::{self, Page};
 use crate::task::Task;
@@ -54,9 +54,9 @@ pub(super) fn is_wanted(console: &Console, global: &Global) -> bool {
 }
 
 /// Serves the setup page until a context is saved, and then the console with that context.
-pub(super) async fn run(console: &Console, cli: &Cli) -> Result<Page> {
+pub(super) async fn run(console: &Console, global: &Global) -> Result<Page> {
     Contexts::writable_path()?;
-    let connection = &cli.global.connection;
+    let connection = &global.connection;
     let (saved, mut changes) = watch::channel(None);
     let setup = Setup {
         defaults: defaults(connection)?,
@@ -65,14 +65,14 @@ pub(super) async fn run(console: &Console, cli: &Cli) -> Result<Page> {
         saved,
     };
     let frontend = console.on_loopback().await?;
-    frontend.print_link(cli)?;
+    frontend.print_link(global)?;
     output::note(
         "import your TLS certificate in the browser, and keep this window open; press Ctrl-C to \
          stop",
     );
     let _redirect = (!console.no_browser).then(|| browser::open(&frontend.link)).transpose()?;
     let is_chinese = language::chosen() == Language::Zh;
-    let language = cli.global.lang.or(is_chinese.then_some(Language::Zh));
+    let language = global.lang.or(is_chinese.then_some(Language::Zh));
     let router = router(Arc::new(setup), language, frontend.guard.clone().with_writes());
     let name = tokio::select! {
         never = listen::serve(&frontend.listener, None, router) => match never {},
@@ -80,8 +80,8 @@ pub(super) async fn run(console: &Console, cli: &Cli) -> Result<Page> {
         stopped = stop_asked() => return Ok(stopped.map(|()| Page::default())?),
     };
     output::note(&format!("context {name} is saved"));
-    let global = Global { connection: Connection::of_context(&name), ..cli.global.clone() };
-    Box::pin(console.serve(cli, &global, Some(frontend))).await
+    let global = Global { connection: Connection::of_context(&name), ..global.clone() };
+    Box::pin(console.serve(&global, Some(frontend))).await
 }
 
 fn defaults(connection: &Connection) -> Result<Value> {

@@ -13,9 +13,9 @@ use super::history::History;
 use super::outcome::{Outcome, SuspenseReason};
 use super::plan::Item;
 use super::statement::Entry;
-use crate::args::Global;
 use crate::commands::common::progress;
-use crate::output;
+use crate::global::Global;
+use crate::support::text;
 
 /// The ledger's limit for the description of a payment in suspense.
 const DESCRIPTION_LIMIT_BYTES: usize = 200;
@@ -141,7 +141,7 @@ impl Booker {
 pub(super) fn description(entry: &Entry) -> String {
     let parts = std::iter::once(&entry.counterparty).chain(&entry.texts);
     let words: Vec<&str> = parts.flat_map(|part| part.split_whitespace()).collect();
-    let line = output::plain(&words.join(" "));
+    let line = text::plain(&words.join(" "));
     match &line[..line.floor_char_boundary(DESCRIPTION_LIMIT_BYTES)] {
         "" => entry.reference.clone().unwrap_or_default(),
         line => line.to_owned(),

@@ -7,7 +7,8 @@ use anyhow::{Context as _, Result};
 
 use super::statement::{Position, Statement, check_entry_count};
 use super::{camt, table, xml};
-use crate::commands::common::files;
+use crate::support::reporter::Reporter;
+use crate::support::table_file;
 
 const FILE_LIMIT_MIB: u64 = 32;
 /// Maximum number of statements in one import: more than a year of daily statements.
@@ -15,13 +16,16 @@ const STATEMENT_LIMIT: usize = 500;
 
 /// Reads the statements of all files. Also returns any warnings about how CSV and xlsx files were
 /// read.
-pub(super) fn read_all(paths: &[PathBuf]) -> Result<(Vec<Statement>, Vec<String>)> {
+pub(super) fn read_all(
+    paths: &[PathBuf],
+    reporter: Reporter,
+) -> Result<(Vec<Statement>, Vec<String>)> {
     let (mut statements, mut notes, mut entries) = (Vec::new(), Vec::new(), 0);
     for path in paths {
         let mut bytes = Vec::new();
-        let mut input = files::open(path)?.take((FILE_LIMIT_MIB << 20) + 1);
+        let mut input = table_file::open(path)?.take((FILE_LIMIT_MIB << 20) + 1);
         input.read_to_end(&mut bytes).with_context(|| path.display().to_string())?;
-        for statement in parse(path, &bytes, &mut notes)? {
+        for statement in parse(path, &bytes, &mut notes, reporter)? {
             entries += statement.entries.len();
             check_entry_count(entries, &statement.position)?;
             if statements.len() == STATEMENT_LIMIT {
@@ -38,7 +42,12 @@ pub(super) fn read_all(paths: &[PathBuf]) -> Result<(Vec<Statement>, Vec<String>
 }
 
 /// Parses the content of one file.
-pub(super) fn parse(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Result<Vec<Statement>> {
+pub(super) fn parse(
+    path: &Path,
+    bytes: &[u8],
+    notes: &mut Vec<String>,
+    reporter: Reporter,
+) -> Result<Vec<Statement>> {
     let file = Position { file: path.display().to_string().into(), ..Position::default() };
     if bytes.len() as u64 > FILE_LIMIT_MIB << 20 {
         return Err(file.refuse(
@@ -48,7 +57,7 @@ pub(super) fn parse(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Resul
     }
     match xml::is_xml(bytes) {
         true => camt::read(&xml::parse(bytes, &file.file)?),
-        false => Ok(vec![table::read(path, bytes, notes)?]),
+        false => Ok(vec![table::read(path, bytes, notes, reporter)?]),
     }
 }
 

@@ -16,6 +16,8 @@ mod continuity;
 mod file;
 mod history;
 mod outcome;
+#[cfg(test)]
+mod output_tests;
 mod payee;
 mod plan;
 mod report;
@@ -34,17 +36,10 @@ use clap::Args;
 use self::booking::Booker;
 use self::history::History;
 pub(crate) use self::table::COLUMNS;
-use crate::args::Global;
+use crate::commands::common::notes::REPORTER;
+use crate::global::Global;
 use crate::output::Page;
 use crate::own;
-
-/// The advice that is printed when an import is interrupted or a write's outcome is unknown.
-pub(crate) const RESUME_ADVICE: &str = "run the same import again, which books only the missing \
-    payments. Do not book them by hand";
-
-/// Why the command refuses `--request-id`.
-pub(crate) const NEEDS_NO_REQUEST_ID: &str =
-    "an import needs no request id, because each payment is booked once under its bank reference";
 
 #[derive(Debug, Args)]
 pub(crate) struct Import {
@@ -67,11 +62,11 @@ pub(crate) struct Import {
 }
 
 impl Import {
-    pub(in crate::commands) async fn run(&self, global: &Global) -> Result<Page> {
-        let (mut statements, mut notes) = file::read_all(&self.files)?;
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let (mut statements, mut notes) = file::read_all(&self.files, REPORTER)?;
         continuity::sort(&mut statements);
         self.tolerate(continuity::gaps(&statements), &mut notes)?;
-        let mut items = plan::decide(&statements, &self.skip)?;
+        let mut items = plan::decide(&statements, &self.skip, REPORTER)?;
         if self.dry_run {
             return Ok(report::dry_run(&statements, &items, &notes));
         }

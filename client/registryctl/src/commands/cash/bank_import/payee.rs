@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use registry_client::sample::uscc;
 
 use super::statement::{Entry, normalise};
-use crate::date::narrow;
+use crate::support::text::narrow;
 
 /// Labels that precede an account number, in capitals. If one label starts with another, the longer
 /// label is listed first so that it matches first.

@@ -9,8 +9,8 @@ use time::Date;
 use super::outcome::{Outcome, ReviewReason, SuspenseReason};
 use super::payee::Payee;
 use super::statement::{CNY, Entry, Statement, mentions_reversal, normalise};
-use crate::exit::Usage;
-use crate::language::say;
+use crate::support::errors::Usage;
+use crate::support::reporter::Reporter;
 
 /// An entry and the decision about it.
 #[derive(Debug)]
@@ -26,7 +26,11 @@ pub(super) struct Item<'s> {
 }
 
 /// Returns one item for each entry. `skip` has the values of `--skip`.
-pub(super) fn decide<'s>(statements: &'s [Statement], skip: &[String]) -> Result<Vec<Item<'s>>> {
+pub(super) fn decide<'s>(
+    statements: &'s [Statement],
+    skip: &[String],
+    reporter: Reporter,
+) -> Result<Vec<Item<'s>>> {
     let mut items = Vec::new();
     for (statement, of_statement) in statements.iter().enumerate() {
         for entry in &of_statement.entries {
@@ -36,7 +40,7 @@ pub(super) fn decide<'s>(statements: &'s [Statement], skip: &[String]) -> Result
         }
     }
     apply_skips(&mut items, skip)?;
-    merge_duplicates(&mut items)?;
+    merge_duplicates(&mut items, reporter)?;
     prefer_transactions_to_totals(&mut items);
     hold_reversed_credits(&mut items);
     for item in items.iter_mut().filter(|item| item.outcome == Outcome::Deposit) {
@@ -87,7 +91,7 @@ fn apply_skips(items: &mut [Item<'_>], skip: &[String]) -> Result<()> {
 ///
 /// Returns an error if two different credits have the same reference, because the ledger would book
 /// only the first credit.
-fn merge_duplicates(items: &mut [Item<'_>]) -> Result<()> {
+fn merge_duplicates(items: &mut [Item<'_>], reporter: Reporter) -> Result<()> {
     let mut first_uses: HashMap<(&str, bool), usize> = HashMap::new();
     let mut used_in_statement = HashSet::new();
     for index in 0..items.len() {
@@ -106,7 +110,7 @@ fn merge_duplicates(items: &mut [Item<'_>]) -> Result<()> {
             items[index].outcome = Outcome::Duplicate;
         } else if !is_debit {
             let other = first.entry.position.place().0;
-            let other = say(&other);
+            let other = (reporter.translate)(&other);
             return Err(entry.position.refuse(
                 format!("the bank reference {reference} is also used by another credit ({other})"),
                 "each payment needs its own reference. Ask the bank, and use --skip to import the \

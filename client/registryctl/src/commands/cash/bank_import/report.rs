@@ -7,8 +7,9 @@ use super::outcome::Outcome;
 use super::plan::Item;
 use super::statement::Statement;
 use crate::commands::common::dry_run;
-use crate::exit::{Alarm, REJECTED};
+use crate::exit::REJECTED;
 use crate::output::{Page, Record};
+use crate::support::errors::Alarm;
 
 pub(super) fn dry_run(statements: &[Statement], items: &[Item<'_>], notes: &[String]) -> Page {
     let page = Page::default().with_headline(dry_run::HEADLINE.to_owned());

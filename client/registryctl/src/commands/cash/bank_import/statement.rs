@@ -6,10 +6,9 @@ use anyhow::{Error, Result};
 use registry_client::amount::parse_signed_fen;
 use time::Date;
 
-use crate::commands::common::files;
-use crate::date::narrow;
-use crate::exit::{Advice, Place};
-use crate::output;
+use crate::support::errors::{Advice, Place};
+use crate::support::table_file;
+use crate::support::text::{self, narrow};
 
 /// The only currency that the registry books.
 pub(super) const CNY: &str = "CNY";
@@ -41,7 +40,7 @@ pub(super) struct Position {
 
 impl Position {
     pub(super) fn place(&self) -> Place {
-        files::place(&self.file, self.line, &self.column)
+        table_file::place(&self.file, self.line, &self.column)
     }
 
     /// Builds an input error that names this position, the cause and the remedy.
@@ -164,7 +163,7 @@ pub(super) fn parse_reference(
     position: impl Fn() -> Position,
 ) -> Result<Option<String>> {
     let reference = normalise(text);
-    if reference.len() > REFERENCE_LIMIT_BYTES || output::plain(&reference) != reference {
+    if reference.len() > REFERENCE_LIMIT_BYTES || text::plain(&reference) != reference {
         return Err(position().refuse(
             format!("{:?} is not a valid bank reference", excerpt(text)),
             "a bank reference has at most 64 bytes and no invisible characters",

@@ -13,8 +13,9 @@ use super::statement::{
     CNY, ENTRY_LIMIT, Entry, Position, Statement, check_entry_count, excerpt, parse_amount,
     parse_reference,
 };
-use crate::commands::common::{files, notes};
 use crate::date::Day;
+use crate::support::reporter::Reporter;
+use crate::support::table_file;
 
 type Words = &'static [(&'static str, &'static [&'static str])];
 
@@ -145,7 +146,12 @@ const TEXT_COLUMNS: [&str; 4] = ["remittance", "purpose", "description", "remark
 const SPREADSHEET_DIGITS: usize = 15;
 
 /// Reads a CSV or xlsx statement. Appends any warnings about the file to `notes`.
-pub(super) fn read(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Result<Statement> {
+pub(super) fn read(
+    path: &Path,
+    bytes: &[u8],
+    notes: &mut Vec<String>,
+    reporter: Reporter,
+) -> Result<Statement> {
     let (mut headings, mut count) = (Vec::new(), 0);
     let table = registry_tables::read(bytes, COLUMNS, |row: &Row<'_>| {
         if headings.is_empty() {
@@ -157,7 +163,7 @@ pub(super) fn read(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Result
         let columns = COLUMNS.iter().filter(|_| count <= ENTRY_LIMIT);
         Ok(columns.map(|column| row.text(column.name).to_owned()).collect::<Vec<_>>())
     });
-    let mut table = files::rows(path, table)?;
+    let mut table = table_file::rows(path, table, reporter)?;
     notes.append(&mut table.notes);
     let file: Arc<str> = table.file.into();
     let position = |line| Position { file: Arc::clone(&file), line, column: String::new() };
@@ -195,7 +201,7 @@ pub(super) fn read(path: &Path, bytes: &[u8], notes: &mut Vec<String>) -> Result
             "the opening and closing balances of {file} cannot be determined, so missing entries \
              would not be noticed"
         );
-        notes::tell(&note);
+        (reporter.note)(&note);
         notes.push(note);
     }
     let balances = checked.balances;

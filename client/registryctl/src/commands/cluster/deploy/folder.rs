@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::Files;
 use super::topology::Topology;
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::exit::Usage;
+use crate::support::errors::Usage;
 
 const MANIFEST_NAME: &str = "manifest.json";
 const MANIFEST_VERSION: u32 = 1;

@@ -21,7 +21,7 @@ use clap::{Args, Subcommand};
 
 use self::folder::{Change, Plan};
 use self::topology::Topology;
-use crate::args::Global;
+use crate::global::Global;
 use crate::language::say;
 use crate::output::{Page, Record};
 

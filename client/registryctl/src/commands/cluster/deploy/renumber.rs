@@ -10,13 +10,14 @@ use registry_client::health::{Sickness, fitness};
 use registry_client::proto::{self, NodeRecord};
 
 use super::topology::{City, Topology, span};
-use crate::args::Global;
+use crate::commands::cluster::ensure_no_other_city_is_out;
 use crate::commands::cluster::health::Health;
-use crate::commands::cluster::{ensure_no_other_city_is_out, error_if_all_unreachable};
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::commands::proof::text;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::Usage;
+use crate::support::statuses::error_if_all_unreachable;
+use crate::support::text::read_text;
 
 #[derive(Debug, Args)]
 pub(crate) struct Renumber {
@@ -30,7 +31,7 @@ pub(crate) struct Renumber {
 
 impl Renumber {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
-        let (source, city) = (text::read(&self.topology)?, self.city.as_str());
+        let (source, city) = (read_text(&self.topology)?, self.city.as_str());
         let nodes = global.operator()?.statuses_of_all(0).await;
         if let Some(error) = error_if_all_unreachable(&nodes) {
             return Err(error);

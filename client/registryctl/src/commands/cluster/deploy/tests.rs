@@ -7,7 +7,7 @@ use tempfile::TempDir;
 use toml_edit::DocumentMut;
 
 use super::*;
-use crate::exit::{Place, Usage};
+use crate::support::errors::{Place, Usage};
 
 const EXAMPLE: &str = include_str!("../../../../../../deploy/packages/topology.toml");
 const LAST_HOST: &str = r#"dns = "wh-3.registry.example" },"#;

@@ -10,8 +10,8 @@ use serde::Deserialize;
 use toml_edit::{ImDocument, de};
 
 use super::network::Network;
-use crate::commands::proof::text;
-use crate::exit::{Advice, Place, Usage};
+use crate::support::errors::{Advice, Place, Usage};
+use crate::support::text::read_text;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -176,7 +176,7 @@ pub(super) struct Mistake {
 
 impl Topology {
     pub(super) fn read(path: &Path) -> Result<Self> {
-        Self::parse(&text::read(path)?, path)
+        Self::parse(&read_text(path)?, path)
     }
 
     pub(super) fn parse(source: &str, path: &Path) -> Result<Self> {

@@ -15,10 +15,10 @@ use zip::write::SimpleFileOptions;
 
 use super::Doctor;
 use super::survey::Survey;
-use crate::args::Global;
 use crate::commands::cluster;
 use crate::commands::cluster::health::Health;
 use crate::commands::common::files::output_file::{self, Audience};
+use crate::global::Global;
 use crate::output::{Page, Record};
 
 /// The version of the bundle's layout, which `docs/formats.md` describes.

@@ -21,10 +21,11 @@ use clap::Args;
 pub(crate) use self::bundle::SupportBundle;
 use self::finding::{Findings, Severity};
 use self::survey::Survey;
-use crate::args::Global;
 use crate::duration::Period;
-use crate::exit::{self, Alarm};
+use crate::exit;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::Alarm;
 
 const DEFAULT_MAX_FSYNC_MS: u64 = 20;
 

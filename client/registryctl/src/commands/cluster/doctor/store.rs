@@ -4,16 +4,17 @@ use std::path::Path;
 
 use super::finding::{Code, Findings};
 use super::survey::Survey;
-use crate::args::Global;
 use crate::commands::cluster::offsite::probe::{Access, Probe};
 use crate::exit;
+use crate::global::Global;
 
 /// S3 refuses a request whose time is off by 15 minutes, so a minute is an early warning.
 const MAX_CLOCK_OFFSET_MS: i64 = 60_000;
 
 /// Probes the bucket that a store file describes, and adds the findings.
 pub(super) async fn check(file: &Path, global: &Global, survey: &Survey, findings: &mut Findings) {
-    let Probe { cluster_id, clock_offset_ms, access } = match Probe::run(file, global).await {
+    let Probe { cluster_id, clock_offset_ms, access } = match Probe::run(file, global.timeout).await
+    {
         Ok(probe) => probe,
         Err(error) => return findings.add(Code::StoreFileInvalid.because(exit::message(&error))),
     };

@@ -17,7 +17,7 @@ use time::macros::format_description;
 use super::report::{DrillReport, Line};
 use super::{html, signature};
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::exit::{Coded, Place};
+use crate::support::errors::{Coded, Place};
 
 pub(super) const CHAIN: &str = "chain.jsonl";
 /// Maximum size of a report file. The report of a one-hour drill is about 13 MB.
@@ -281,7 +281,6 @@ mod tests {
     use super::*;
     use crate::commands::cluster::drill::conditions::Conditions;
     use crate::commands::cluster::drill::drills::Drill;
-    use crate::exit;
 
     fn kept(store: &mut ReportStore) -> StoredReport {
         let conditions = Conditions::here(1, store.newest());
@@ -328,7 +327,11 @@ mod tests {
         });
         fs::write(folder.join(CHAIN), line.to_string()).expect("written");
         let error = verify(folder, None, None).err().expect("it is refused");
-        assert_eq!(exit::code(&error), 7, "{error:#}");
+        assert_eq!(
+            error.downcast_ref::<Coded>().map(|it| it.reason),
+            Some("REPORT_BROKEN"),
+            "{error:#}"
+        );
         format!("{error:#}")
     }
 

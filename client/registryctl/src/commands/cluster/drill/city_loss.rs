@@ -8,8 +8,8 @@ use anyhow::{Result, ensure};
 use super::alerts::Situation;
 use super::course::Fault;
 use super::rehearsal::{PATIENCE, Rehearsal, names};
-use super::session::now_ms;
 use super::target::Node;
+use crate::support::clock::now_ms;
 
 /// How long the operators' commands wait for the new nodes to receive the ledger.
 const REBUILD_TIMEOUT_SECONDS: &str = "400";

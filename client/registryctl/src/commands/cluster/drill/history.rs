@@ -9,15 +9,15 @@ use super::{chain, signature};
 
 /// A drill whose report a node of the cluster has signed.
 #[derive(Clone, Debug)]
-pub(in crate::commands) struct PastDrill {
-    pub(in crate::commands) name: String,
-    pub(in crate::commands) began_at_ms: i64,
-    pub(in crate::commands) passed: bool,
+pub(crate) struct PastDrill {
+    pub(crate) name: String,
+    pub(crate) began_at_ms: i64,
+    pub(crate) passed: bool,
 }
 
 /// Returns the cluster's drills, oldest first. Unsigned reports and reports of other clusters, such
 /// as local ones, are skipped.
-pub(in crate::commands) fn of_cluster(
+pub(crate) fn of_cluster(
     folder: &Path,
     cluster_id: &str,
     authority: &PeerAuthority,

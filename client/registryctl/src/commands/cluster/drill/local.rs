@@ -9,8 +9,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use tokio::process::Command;
 
 use super::target::Target;
-use crate::exit::Usage;
-use crate::output::note;
+use crate::support::errors::Usage;
 
 const PROGRAM: &str = "demo";
 /// The environment variable that overrides the path of `demo`, for tests.
@@ -22,11 +21,17 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) struct Local {
     folder: PathBuf,
     stopped: bool,
+    note: fn(&str),
 }
 
 impl Local {
-    pub(super) async fn start(layout: &str, rtt_ms: u64, folder: &Path) -> Result<Self> {
-        let local = Self { folder: folder.to_owned(), stopped: false };
+    pub(super) async fn start(
+        layout: &str,
+        rtt_ms: u64,
+        folder: &Path,
+        note: fn(&str),
+    ) -> Result<Self> {
+        let local = Self { folder: folder.to_owned(), stopped: false, note };
         let rtt_ms = rtt_ms.to_string();
         local.told(&["cluster", "--layout", layout, "--rtt-ms", &rtt_ms], START_TIMEOUT).await?;
         Ok(local)
@@ -36,13 +41,13 @@ impl Local {
         Target::read(&self.folder.join("drill-target.toml"))
     }
 
-    /// Stops the cluster. A failure is only printed, because it does not affect the drill's
+    /// Stops the cluster. A failure is only reported, because it does not affect the drill's
     /// results.
     pub(super) async fn stop(mut self) {
         self.stopped = true;
         if let Err(error) = self.told(&["stop"], STOP_TIMEOUT).await {
             let folder = self.folder.display();
-            note(&format!("the local cluster in {folder} may still be running: {error:#}"));
+            (self.note)(&format!("the local cluster in {folder} may still be running: {error:#}"));
         }
     }
 
@@ -76,7 +81,10 @@ impl Drop for Local {
             .stdin(Stdio::null())
             .output();
         if !ended.is_ok_and(|ended| ended.status.success()) {
-            note(&format!("the local cluster in {} may still be running", self.folder.display()));
+            (self.note)(&format!(
+                "the local cluster in {} may still be running",
+                self.folder.display()
+            ));
         }
     }
 }

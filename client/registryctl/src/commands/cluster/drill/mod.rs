@@ -11,7 +11,7 @@ mod conditions;
 mod course;
 mod disks;
 mod drills;
-pub(in crate::commands) mod history;
+pub(crate) mod history;
 mod html;
 mod local;
 mod readiness;
@@ -23,7 +23,7 @@ mod running;
 mod session;
 mod settings;
 pub(crate) mod shown;
-pub(in crate::commands) mod signature;
+pub(crate) mod signature;
 mod svg;
 mod target;
 mod watch;
@@ -45,17 +45,14 @@ use self::local::Local;
 use self::readiness::{Evidence, ReadinessOptions};
 use self::report::DrillReport;
 use self::session::Session;
-pub(crate) use self::session::now_ms;
-use self::target::Target;
 pub(super) use self::target::is_target_command;
+use self::target::{LAYOUTS, Target};
 use crate::commands::common::stop::stop_asked;
 use crate::duration::Period;
-use crate::exit::{self, Alarm, Coded, Usage};
+use crate::exit;
 use crate::language::Language;
 use crate::output::{self, Page, Record};
-
-/// The layouts that can be drilled. A report's file name includes its layout.
-const LAYOUTS: [&str; 2] = ["dual-city", "witnessed"];
+use crate::support::errors::{Alarm, Coded, Usage};
 
 #[derive(Debug, Args)]
 pub(crate) struct DrillCommand {
@@ -296,13 +293,14 @@ impl DrillCommand {
                         conditions.runs,
                         &self.reports,
                         alerts,
+                        output::note,
                     )
                     .await
                 };
                 let (mut sessions, mut failures) = (Vec::new(), Vec::new());
                 note(session.await, &mut sessions, &mut failures);
                 let report = DrillReport::of(drill, conditions, sessions, failures);
-                Outcome::Rehearsed(Box::new(report.signed_at(target).await))
+                Outcome::Rehearsed(Box::new(report.signed_at(target, output::note).await))
             }
             Place::Local { layout } => {
                 conditions.target = signature::LOCAL.to_owned();
@@ -343,15 +341,22 @@ impl DrillCommand {
                 local.stop().await;
                 return Outcome::LeftOut(why);
             }
-            let session =
-                Session::rehearsed(drill, target.clone(), &run_id(), runs, &self.reports, alerts)
-                    .await;
+            let session = Session::rehearsed(
+                drill,
+                target.clone(),
+                &run_id(),
+                runs,
+                &self.reports,
+                alerts,
+                output::note,
+            )
+            .await;
             note(session, &mut sessions, &mut failures);
             last = Some((local, target));
         }
         let mut report = DrillReport::of(drill, conditions, sessions, failures);
         if let Some((local, target)) = last {
-            report = report.signed_at(&target).await;
+            report = report.signed_at(&target, output::note).await;
             local.stop().await;
         }
         Outcome::Rehearsed(Box::new(report))
@@ -359,7 +364,8 @@ impl DrillCommand {
 
     async fn local_cluster(&self, layout: &str) -> Result<(Local, Target)> {
         let local =
-            Local::start(layout, self.round_trip_ms(), &self.reports.join("cluster")).await?;
+            Local::start(layout, self.round_trip_ms(), &self.reports.join("cluster"), output::note)
+                .await?;
         let target = local.target()?;
         Ok((local, target))
     }

@@ -8,8 +8,8 @@ use registry_client::proto::Topology;
 use registry_client::{NodeStatus, comparable};
 
 use super::target::{Node, Target};
-use crate::commands::cluster::error_if_all_unreachable;
-use crate::exit::Coded;
+use crate::support::errors::Coded;
+use crate::support::statuses::error_if_all_unreachable;
 
 const HINT: &str = "correct the file to match `cluster record`, or restore the cluster to the state that the \
      file describes: `registryctl runbook drills`";

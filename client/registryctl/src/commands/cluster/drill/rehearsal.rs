@@ -16,7 +16,6 @@ use super::alerts::{AlertOptions, Recorder, Situation};
 use super::session::{Step, since};
 use super::target::{Node, Target};
 use super::watch::{Change, Watch, leader};
-use crate::output;
 
 /// Default timeout for any condition that a drill waits for.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
@@ -47,6 +46,8 @@ pub(super) struct Rehearsal {
     pub(super) beside: Vec<(Target, Vec<Change>)>,
     /// The prefix of every request id, unique to this run.
     pub(super) run_id: String,
+    /// Shows a step to the operator.
+    pub(super) print: fn(&str),
 }
 
 /// An event of a drill, such as a switchover, and the period in which its service interruption is
@@ -63,7 +64,12 @@ pub(super) struct Measured {
 
 impl Rehearsal {
     /// Starts the probes and monitors.
-    pub(super) async fn begin(target: Target, run_id: &str, alerts: &AlertOptions) -> Result<Self> {
+    pub(super) async fn begin(
+        target: Target,
+        run_id: &str,
+        alerts: &AlertOptions,
+        print: fn(&str),
+    ) -> Result<Self> {
         let recorder = Recorder::start(&target, alerts).await;
         // A local cluster stores its data in the target file's directory. For a remote cluster,
         // that directory may be read-only.
@@ -95,6 +101,7 @@ impl Rehearsal {
             measured: vec![],
             beside: vec![],
             run_id: run_id.to_owned(),
+            print,
         })
     }
 
@@ -102,7 +109,7 @@ impl Rehearsal {
     pub(super) fn note(&mut self, what: impl Into<String>) {
         let (at_ms, what) = (since(self.began, Instant::now()), what.into());
         let since = Duration::from_millis(at_ms).as_secs_f64();
-        output::note(&format!("  {since:8.3} s  {what}"));
+        (self.print)(&format!("  {since:8.3} s  {what}"));
         self.steps.send_modify(|steps| steps.push(Step { at_ms, what }));
     }
 

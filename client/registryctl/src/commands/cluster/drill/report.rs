@@ -6,10 +6,10 @@ use serde::Serialize;
 
 use super::conditions::{Conditions, Load, Versions, date_and_time};
 use super::drills::{Drill, limits};
-use super::session::{Interruption, NodeDigest, ProbeLine, Session, now_ms};
+use super::session::{Interruption, NodeDigest, ProbeLine, Session};
 use super::signature::Signature;
 use super::target::Target;
-use crate::output;
+use crate::support::clock::now_ms;
 
 /// The version of the report format.
 pub(super) const FORMAT: u32 = 1;
@@ -122,14 +122,14 @@ impl DrillReport {
     }
 
     /// Asks a node of the drilled cluster to sign the report. Records the reason if that fails.
-    pub(super) async fn signed_at(mut self, target: &Target) -> Self {
+    pub(super) async fn signed_at(mut self, target: &Target, note: fn(&str)) -> Self {
         let digests = self.sessions.last().and_then(|session| session.digests.first());
         let log_index = digests.map_or(0, |of| of.log_index);
         match Signature::ask(&self, target, log_index).await {
             Ok(signature) => self.signature = Some(signature),
             Err(error) => {
                 let why = format!("{error:#}");
-                output::note(&format!("  the report is not signed: {why}"));
+                note(&format!("  the report is not signed: {why}"));
                 self.not_signed_because = Some(why);
             }
         }

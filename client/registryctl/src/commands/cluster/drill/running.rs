@@ -10,8 +10,9 @@ use tokio::task::JoinHandle;
 
 use super::drills::Drill;
 use super::rehearsal::Rehearsal;
-use super::session::{BUCKET_MS, NodeLine, StateChange, Step, now_ms, since};
+use super::session::{BUCKET_MS, NodeLine, StateChange, Step, since};
 use super::watch::{Statuses, state};
+use crate::support::clock::now_ms;
 
 pub(super) const FILE: &str = "running.json";
 /// The number of polls between two writes of the file.

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use registry_client::probe::{ContestLog, ProbeLog, Sample, Stalls, impatient};
@@ -18,7 +18,7 @@ use super::running::Running;
 use super::settings;
 use super::target::{Node, Target};
 use super::watch::Change;
-use crate::output;
+use crate::support::clock::now_ms;
 
 /// The width of the time buckets in which samples are counted.
 pub(super) const BUCKET_MS: u64 = 100;
@@ -138,13 +138,14 @@ impl Session {
         runs: u32,
         reports: &Path,
         alerts: &AlertOptions,
+        note: fn(&str),
     ) -> Result<Self> {
         let before = InitialReadings {
             began_at_ms: now_ms(),
             load_average: load_average(),
             last_log_index: last_log_index(&target).await?,
         };
-        let mut rehearsal = Rehearsal::begin(target, run_id, alerts).await?;
+        let mut rehearsal = Rehearsal::begin(target, run_id, alerts, note).await?;
         let settings_before = rehearsal.record().await?;
         let _running = Running::start(drill, &rehearsal, reports);
         let mut failures = Vec::new();
@@ -194,6 +195,7 @@ impl Session {
             beside,
             recorder,
             run_id,
+            print,
         } = rehearsal;
         let contest = contest.stop().await;
         let (load_averages, stalls) = ([before.load_average, load_average()], machine.stalls());
@@ -245,7 +247,7 @@ impl Session {
         // during a measurement.
         let alerts = alerts.evaluate(recorder, reports, &run_id, &mut failures).await;
         if let Some(what) = alerts.warning() {
-            output::note(&format!("  {what}"));
+            print(&format!("  {what}"));
             steps.send_modify(|steps| steps.push(Step { at_ms: ms(lasted), what }));
         }
         let logs: Vec<&ProbeLog> = logs.iter().map(|(_, log)| log).collect();
@@ -422,9 +424,4 @@ pub(super) fn since(began: Instant, at: Instant) -> u64 {
 
 fn ms(of: Duration) -> u64 {
     u64::try_from(of.as_millis()).unwrap_or(u64::MAX)
-}
-
-pub(crate) fn now_ms() -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }

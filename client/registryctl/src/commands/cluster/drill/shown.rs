@@ -6,10 +6,10 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::drills::Drill;
-use super::session::now_ms;
 use super::{chain, running};
-use crate::exit::Usage;
 use crate::language::say;
+use crate::support::clock::now_ms;
+use crate::support::errors::Usage;
 
 /// A drill that has not updated its progress file for this long is considered killed.
 const PROGRESS_TIMEOUT_MS: i64 = 5_000;

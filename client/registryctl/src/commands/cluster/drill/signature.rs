@@ -20,7 +20,7 @@ use super::target::Target;
 /// The JSON key of the signature in a report. All other keys are signed.
 const KEY: &str = "signature";
 /// The target name of temporary local clusters, whose CA is deleted after the drill.
-pub(in crate::commands) const LOCAL: &str = "local";
+pub(crate) const LOCAL: &str = "local";
 /// Timeout for one node to sign.
 const SIGNING_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -92,10 +92,7 @@ impl Signature {
 ///
 /// With `authority`, the report must be signed by a node that this CA has certified. Without it, the
 /// CA included in the report is used.
-pub(in crate::commands) fn check(
-    report: &Value,
-    authority: Option<&PeerAuthority>,
-) -> Result<bool> {
+pub(crate) fn check(report: &Value, authority: Option<&PeerAuthority>) -> Result<bool> {
     let Some(told) = report.get(KEY) else {
         ensure!(authority.is_none(), "no node has signed this report");
         return Ok(false);
@@ -198,7 +195,7 @@ pub(super) mod tests {
         let schemes = [SignatureScheme::ECDSA_NISTP256_SHA256, SignatureScheme::ED25519];
         let signer = key.choose_scheme(&schemes).expect("a scheme");
         let certificate = CertificateDer::from_pem_file(node.join("peer.pem")).expect("one");
-        let signed_at_ms = crate::commands::cluster::drill::session::now_ms();
+        let signed_at_ms = crate::support::clock::now_ms();
         let mut bytes = b"twin-city-registry/attestation/v1\n".to_vec();
         bytes.extend(signed_at_ms.to_be_bytes());
         bytes.extend(&content);

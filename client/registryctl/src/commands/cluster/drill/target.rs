@@ -11,10 +11,9 @@ use registry_client::probe::ProbeAccount;
 use registry_client::{Cluster, Identity, OperatorClient};
 use serde::Deserialize;
 
-use super::LAYOUTS;
 use super::course::TargetChanges;
 use super::drills::Drill;
-use crate::exit::Usage;
+use crate::support::errors::Usage;
 
 /// The accounts that a drill needs: one for each city's probe, and one for the split-brain test.
 const ACCOUNTS: usize = 3;
@@ -391,3 +390,6 @@ pub(super) mod tests {
         assert_eq!(target.cities(), ["shanghai", "wuhan"]);
     }
 }
+
+/// The layouts that can be drilled. A report's file name includes its layout.
+pub(super) const LAYOUTS: [&str; 2] = ["dual-city", "witnessed"];

@@ -4,9 +4,9 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::recovery::{Branch, Comparison, SplitError};
 
-use crate::args::Global;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::Usage;
 use crate::views;
 
 #[derive(Debug, Args)]

@@ -5,23 +5,22 @@ mod compare;
 mod proof;
 mod rebuild;
 mod recover;
-pub(in crate::commands) mod report;
+pub(crate) mod report;
 mod resumption;
-pub(in crate::commands) mod sealed;
+pub(crate) mod sealed;
 mod switchover;
-
-pub(in crate::commands) use switchover::{check_lines, failed_checks, looked};
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{CityLeave, CityReturn, PreferCityRequest, RecoveryRight};
 
-use crate::args::Global;
 use crate::commands::cluster::health::Health;
 use crate::commands::cluster::node;
-use crate::commands::controls::control;
+use crate::global::Global;
 use crate::output::Page;
+use crate::proposals;
+pub(crate) use switchover::{check_lines, failed_checks};
 
 /// Switchover and failover between the cities (operator).
 #[derive(Debug, Subcommand)]
@@ -130,11 +129,19 @@ impl FailoverCommand {
             Self::Prefer(prefer) => prefer.run(global).await,
             Self::Leave(of) => {
                 let (city, document) = order(of);
-                control::propose(global, Command::CityLeave(CityLeave { city, document })).await
+                proposals::cluster::propose(
+                    global,
+                    Command::CityLeave(CityLeave { city, document }),
+                )
+                .await
             }
             Self::Return(of) => {
                 let (city, document) = order(of);
-                control::propose(global, Command::CityReturn(CityReturn { city, document })).await
+                proposals::cluster::propose(
+                    global,
+                    Command::CityReturn(CityReturn { city, document }),
+                )
+                .await
             }
             Self::Override(sealed) => sealed.run(global).await,
             Self::Rebuild(rebuild) => Box::pin(rebuild.run(global)).await,
@@ -150,7 +157,7 @@ impl FailoverCommand {
             Self::Right(of) => {
                 let (city, document) = order(of);
                 let right = RecoveryRight { city, document };
-                control::propose(global, Command::RecoveryRight(right)).await
+                proposals::cluster::propose(global, Command::RecoveryRight(right)).await
             }
         }
     }

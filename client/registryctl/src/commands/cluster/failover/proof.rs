@@ -10,7 +10,7 @@ use registry_client::recovery::Proof;
 use serde_json::{Value, json};
 
 use super::resumption::RecoveryOutcome;
-use crate::exit::Usage;
+use crate::support::errors::Usage;
 
 /// Returns the term, leader and index of an archive's last entry. Fails unless the archive belongs
 /// to the cluster and the recovery epoch from which the plan recovers.

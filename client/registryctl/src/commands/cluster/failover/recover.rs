@@ -15,11 +15,12 @@ use super::proof::{self, may_be_lost, rpo_entries};
 use super::report;
 use super::resumption::{RecoveryOutcome, serving};
 use super::sealed::SealedFile;
-use crate::args::Global;
 use crate::commands::common::awaited::awaited;
 use crate::commands::common::confirmation;
-use crate::exit::{self, Alarm, Coded, Usage};
+use crate::exit;
+use crate::global::Global;
 use crate::output::{self, Page, Record};
+use crate::support::errors::{Alarm, Coded, Usage};
 
 /// Timeout for the second operator's approval.
 const APPROVAL_TIMEOUT: Duration = Duration::from_secs(600);

@@ -15,11 +15,11 @@ use serde_json::{Value, json};
 
 use super::proof::{self, may_be_lost, rpo_entries};
 use super::resumption::{RecoveryOutcome, serving};
-use crate::args::Global;
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::language::titled;
 use crate::output::{Page, Record};
+use crate::support::errors::Usage;
 
 /// The JSON keys that the report file repeats outside its signed statements. Their values must
 /// match the signed values.
@@ -29,10 +29,10 @@ const REPEATED: [&str; 4] =
 #[derive(Debug, Args)]
 pub(crate) struct VerifyReport {
     /// File that `failover recover --report` or `failover report` wrote.
-    pub(in crate::commands) file: PathBuf,
+    pub(crate) file: PathBuf,
     /// PEM file of the peer CA, which is `tls.peer_ca` in the nodes' configuration.
     #[arg(long, value_name = "FILE")]
-    pub(in crate::commands) peer_ca: PathBuf,
+    pub(crate) peer_ca: PathBuf,
 }
 
 /// Writes the report of the last recovery, with fresh signatures from its survivors.
@@ -109,7 +109,7 @@ pub(super) fn write(
 }
 
 impl VerifyReport {
-    pub(in crate::commands) fn run(&self) -> Result<Page> {
+    pub(crate) fn run(&self) -> Result<Page> {
         let authority = PeerAuthority::from_file(&self.peer_ca);
         let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
         let text = std::fs::read_to_string(&self.file)

@@ -15,12 +15,12 @@ use registry_client::{hex, unhex};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use crate::args::Global;
 use crate::commands::cluster::health::Health;
 use crate::commands::common::files::output_file::{self, Audience};
-use crate::commands::controls::control::{self, OpenProposals};
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::output::{self, Page, Record};
+use crate::proposals::{self, OpenProposals};
+use crate::support::errors::Usage;
 
 const SECRET_BYTES: usize = 32;
 
@@ -49,10 +49,10 @@ pub(crate) struct Seal {
 #[derive(Debug, Args)]
 pub(crate) struct VerifyOverride {
     /// Override file that was signed with `failover seal`.
-    pub(in crate::commands) file: PathBuf,
+    pub(crate) file: PathBuf,
     /// PEM file of the peer CA, which is `tls.peer_ca` in the nodes' configuration.
     #[arg(long, value_name = "FILE")]
-    pub(in crate::commands) peer_ca: PathBuf,
+    pub(crate) peer_ca: PathBuf,
 }
 
 impl Override {
@@ -61,7 +61,7 @@ impl Override {
         let nodes = global.operator()?.statuses_of_all(0).await;
         let newest = Health::new(&nodes).newest().context("no node responds")?;
         let (order, open) = (self.order(newest)?, OpenProposals::read(global).await?);
-        let page = control::propose_unless_open(global, order, &open).await?;
+        let page = proposals::cluster::propose_unless_open(global, order, &open).await?;
         let file = output::word(&self.out.display().to_string());
         let headline = format!(
             "{file} is not usable yet: another operator must approve the proposal, then \
@@ -181,7 +181,7 @@ impl Seal {
 }
 
 impl VerifyOverride {
-    pub(in crate::commands) fn run(&self) -> Result<Page> {
+    pub(crate) fn run(&self) -> Result<Page> {
         let authority = PeerAuthority::from_file(&self.peer_ca);
         let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
         let verified = verify_file(&self.file, &authority)?;
@@ -204,10 +204,7 @@ impl VerifyOverride {
 }
 
 /// Checks that nodes of this CA signed the override in `file`, and that its secret is intact.
-pub(in crate::commands) fn verify_file(
-    file: &Path,
-    authority: &PeerAuthority,
-) -> Result<VerifiedOverride> {
+pub(crate) fn verify_file(file: &Path, authority: &PeerAuthority) -> Result<VerifiedOverride> {
     let sealed = SealedFile::read(file)?;
     let opened = sealed.opened()?;
     let verified = verify_override(&opened.statements, authority)?;

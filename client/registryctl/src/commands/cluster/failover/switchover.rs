@@ -9,9 +9,10 @@ use registry_client::proto::{HandOverReply, PreferCityRequest};
 use registry_client::{ClientError, OperatorClient};
 use tokio::time::Instant;
 
-use crate::args::Global;
-use crate::exit::{self, Alarm};
+use crate::exit;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::Alarm;
 
 const HINT: &str = "see `registryctl runbook switchover`";
 /// Maximum time to wait for a transient condition to clear, such as an election or a lagging node.
@@ -104,14 +105,11 @@ async fn retry_while_transient<T>(
 }
 
 /// Queries every node and runs the preflight checks for the planned action.
-pub(in crate::commands) async fn looked(
-    operator: &OperatorClient,
-    planned: Planned<'_>,
-) -> Vec<Check> {
+async fn looked(operator: &OperatorClient, planned: Planned<'_>) -> Vec<Check> {
     operator.observe(None).await.preflight(planned)
 }
 
-pub(in crate::commands) fn check_lines(checks: &[Check]) -> Vec<Record> {
+pub(crate) fn check_lines(checks: &[Check]) -> Vec<Record> {
     let line = |check: &Check| {
         Record::default()
             .with("check", check.what)
@@ -122,11 +120,7 @@ pub(in crate::commands) fn check_lines(checks: &[Check]) -> Vec<Record> {
 }
 
 /// Returns an alarm that lists the failed checks and sets the exit code, or `None` if all passed.
-pub(in crate::commands) fn failed_checks(
-    checks: &[Check],
-    told: &str,
-    hint: &str,
-) -> Option<Alarm> {
+pub(crate) fn failed_checks(checks: &[Check], told: &str, hint: &str) -> Option<Alarm> {
     let failed = checks.iter().filter(|check| !check.passed);
     let found: Vec<String> =
         failed.map(|check| format!("{}: {}", check.what, check.found)).collect();

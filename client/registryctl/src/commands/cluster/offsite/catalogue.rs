@@ -14,7 +14,7 @@ use super::Store;
 use super::bucket::{CONCURRENT_REQUESTS, Listed};
 use super::record::{Content, SUFFIX};
 use super::times::Times;
-use crate::exit::Coded;
+use crate::support::errors::Coded;
 
 pub(super) const FOLDER: &str = "backups";
 /// The record that makes a backup complete, within the backup's folder. No file of a manifest can

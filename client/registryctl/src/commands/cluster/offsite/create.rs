@@ -12,12 +12,12 @@ use super::catalogue::{backup_name, completion_record, file_object};
 use super::keys::Recipients;
 use super::record::{Content, RecordWriter, members};
 use super::stop::Stop;
-use super::times::now_ms;
 use super::{Store, transfer};
-use crate::args::Global;
 use crate::commands::cluster::backup::{MB, manifest_record};
 use crate::commands::common::progress::bar;
+use crate::global::Global;
 use crate::output::Page;
+use crate::support::clock::now_ms;
 
 /// Backs up the node at `endpoint`.
 pub(in crate::commands::cluster) async fn run(
@@ -26,7 +26,7 @@ pub(in crate::commands::cluster) async fn run(
     endpoint: impl Future<Output = Result<String>>,
     limit_bytes_per_s: u64,
 ) -> Result<Page> {
-    let store = Store::open(store_file, global)?;
+    let store = Store::open(store_file, global.timeout)?;
     let recipients = store.recipients()?;
     members(&global.operator()?, Some(&store.cluster_id)).await?;
     let session = BackupSession::new(BackupClient::new(global.connector()?), endpoint.await?)?;

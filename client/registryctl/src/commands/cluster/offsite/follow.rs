@@ -22,9 +22,10 @@ use super::log::{self, Span, Tail};
 use super::record::{Content, RecordWriter};
 use super::stop::Stop;
 use super::{Store, transfer};
-use crate::args::Global;
-use crate::exit::{self, Advice, Coded};
+use crate::exit;
+use crate::global::Global;
 use crate::output::{self, Page, Record};
+use crate::support::errors::{Advice, Coded};
 
 /// Longest time for which a received write waits for its upload.
 const UPLOAD_DELAY: Duration = Duration::from_secs(5);
@@ -41,7 +42,7 @@ pub(in crate::commands::cluster) async fn run(
     store_file: &Path,
     once: bool,
 ) -> Result<Page> {
-    let store = Store::open(store_file, global)?;
+    let store = Store::open(store_file, global.timeout)?;
     let stop = Stop::listen()?;
     let mut archiver = Archiver {
         recipients: store.recipients()?,

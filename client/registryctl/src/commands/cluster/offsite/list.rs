@@ -7,9 +7,10 @@ use clap::Args;
 
 use super::Store;
 use super::catalogue::{Backup, Catalogue, Folder};
-use crate::args::Global;
-use crate::exit::{self, Alarm};
+use crate::exit;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::Alarm;
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
@@ -20,7 +21,7 @@ pub(crate) struct List {
 
 impl List {
     pub(in crate::commands::cluster) async fn run(&self, global: &Global) -> Result<Page> {
-        let catalogue = Catalogue::read(&Store::open(&self.store, global)?).await?;
+        let catalogue = Catalogue::read(&Store::open(&self.store, global.timeout)?).await?;
         let named = |folder: &Folder| Record::default().with("backup", folder.name.as_str());
         let incomplete = catalogue.incomplete.iter();
         let incomplete = incomplete.map(|it| named(it).with("modified_at_ms", it.modified_at_ms));

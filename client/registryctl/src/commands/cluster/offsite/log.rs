@@ -14,7 +14,7 @@ use super::bucket::CONCURRENT_REQUESTS;
 use super::catalogue::Backup;
 use super::record::{Content, SUFFIX, Signed};
 use super::transfer::Object;
-use crate::exit::Advice;
+use crate::support::errors::Advice;
 
 pub(super) const FOLDER: &str = "log";
 /// The head record that the release `bbe6f6ea` replaced every minute, within an epoch's folder.

@@ -31,7 +31,6 @@ use registry_client::signed::PeerAuthority;
 use self::bucket::Bucket;
 use self::keys::Recipients;
 use self::settings::Settings;
-use crate::args::Global;
 
 /// The part of a bucket that belongs to one cluster, as a store file describes it.
 struct Store {
@@ -44,10 +43,10 @@ struct Store {
 
 impl Store {
     /// Reads a store file. The server is not contacted yet.
-    fn open(file: &Path, global: &Global) -> Result<Self> {
+    fn open(file: &Path, timeout_s: u64) -> Result<Self> {
         let settings = Settings::read(file)?;
         Ok(Self {
-            bucket: Bucket::connect(&settings, global.timeout)?,
+            bucket: Bucket::connect(&settings, timeout_s)?,
             cluster_id: settings.cluster_id.clone(),
             authority: settings.authority()?,
             settings,

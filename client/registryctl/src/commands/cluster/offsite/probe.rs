@@ -10,7 +10,6 @@ use serde::Deserialize;
 use super::bucket::{Bucket, failed};
 use super::catalogue::Catalogue;
 use super::{Store, transfer};
-use crate::args::Global;
 
 /// The folder of the probes' objects. `backup prune` removes those that a lock had protected.
 pub(super) const FOLDER: &str = "probes";
@@ -38,8 +37,8 @@ pub(in crate::commands::cluster) struct Access {
 
 impl Probe {
     /// Fails only if the store file or a file that it names is invalid.
-    pub(in crate::commands::cluster) async fn run(file: &Path, global: &Global) -> Result<Self> {
-        let store = Store::open(file, global)?;
+    pub(in crate::commands::cluster) async fn run(file: &Path, timeout_s: u64) -> Result<Self> {
+        let store = Store::open(file, timeout_s)?;
         // The store file of a host that only restores needs no recipients.
         if !store.settings.recipients.is_empty() {
             store.recipients()?;

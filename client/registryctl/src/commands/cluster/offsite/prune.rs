@@ -12,9 +12,9 @@ use super::record::SUFFIX;
 use super::restore::Selection;
 use super::times::{DAY_MS, Times};
 use super::{Store, list, probe, retention, transfer};
-use crate::args::Global;
-use crate::exit::Advice;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::Advice;
 
 #[derive(Debug, Args)]
 pub(crate) struct Prune {
@@ -40,7 +40,7 @@ pub(crate) struct Prune {
 
 impl Prune {
     pub(in crate::commands::cluster) async fn run(&self, global: &Global) -> Result<Page> {
-        let store = Store::open(&self.store, global)?;
+        let store = Store::open(&self.store, global.timeout)?;
         let Catalogue { complete, mut incomplete, mut invalid } = Catalogue::read(&store).await?;
         // An invalid record may only mean a wrong CA. Its backup would still need its segments.
         if let Some((_, error)) = invalid.pop() {

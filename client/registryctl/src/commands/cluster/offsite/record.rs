@@ -12,8 +12,9 @@ use sha2::{Digest as _, Sha256};
 
 use super::Store;
 use super::bucket::failed;
-use super::times::{Times, median, now_ms};
+use super::times::{Times, median};
 use super::transfer::{self, Object};
+use crate::support::clock::now_ms;
 
 pub(super) const SUFFIX: &str = ".record";
 const FORMAT: u32 = 1;
@@ -181,7 +182,7 @@ pub(super) async fn members(
     match failure {
         _ if !members.is_empty() => Ok(members),
         Some(error) if other_cluster.is_empty() => Err(error.into()),
-        _ => bail!(crate::exit::Usage(format!(
+        _ => bail!(crate::support::errors::Usage(format!(
             "the nodes belong to the cluster {other_cluster}, but the backups belong to {}; \
              correct `cluster_id` in the store file, or use other endpoints",
             cluster_id.unwrap_or_default()

@@ -21,11 +21,11 @@ use super::keys::PrivateKeys;
 use super::log::Continuation;
 use super::stop::Stop;
 use super::transfer::{self, Checksum, Decryption, Object};
-use crate::args::Global;
 use crate::commands::cluster::backup::MB;
 use crate::commands::common::progress::bar;
-use crate::exit::Advice;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::Advice;
 use crate::words::moment;
 
 /// The flags that select a backup in object storage.
@@ -71,7 +71,7 @@ impl Source {
         global: &Global,
         store_file: &Path,
     ) -> Result<Page> {
-        let selection = self.select(Store::open(store_file, global)?, None).await?;
+        let selection = self.select(Store::open(store_file, global.timeout)?, None).await?;
         selection.read(None).await?;
         let headline = format!(
             "the backup and its archive are intact, and contain every write until {} Beijing \
@@ -100,7 +100,8 @@ impl Source {
         expect_until_ms: Option<i64>,
         work_dir: &Path,
     ) -> Result<(Value, Record)> {
-        let selection = self.select(Store::open(store_file, global)?, options.to_position).await?;
+        let selection =
+            self.select(Store::open(store_file, global.timeout)?, options.to_position).await?;
         if let Some(expected_ms) = expect_until_ms {
             selection.require_writes_until(expected_ms)?;
         }

@@ -17,9 +17,10 @@ use super::record::{Content, RecordWriter, members};
 use super::restore::{Source, work_folder};
 use super::stop::Stop;
 use super::times::{self, Times};
-use crate::args::Global;
 use crate::duration::Period;
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::clock;
 
 /// The configuration of a node that is never started, without its cluster id and data folder.
 const NODE: &str = include_str!("restore_test.toml");
@@ -96,7 +97,7 @@ impl TestRestore {
             members(&global.operator()?, Some(&cluster_id)).await?;
             return Ok((restore(&options).await?, Record::default()));
         };
-        let selection = self.source.select(Store::open(store_file, global)?, None).await?;
+        let selection = self.source.select(Store::open(store_file, global.timeout)?, None).await?;
         let now_ms = agreed_now_ms(global, &selection.store).await?;
         selection.require_writes_until(now_ms.saturating_sub(self.max_age.ms()))?;
         // Stop at the anchor, because a node has signed the state digest at that index.
@@ -118,7 +119,7 @@ impl TestRestore {
 async fn agreed_now_ms(global: &Global, store: &Store) -> Result<i64> {
     let members = members(&global.operator()?, Some(&store.cluster_id)).await?;
     let node = times::median(members.iter().map(|(_, status)| status.clock_ms));
-    let local_ms = times::now_ms();
+    let local_ms = clock::now_ms();
     let store = store.bucket.clock_offset_ms().map(|offset_ms| local_ms + offset_ms);
     Ok(Times { node, writer: Some(local_ms), store }.agreed_ms())
 }

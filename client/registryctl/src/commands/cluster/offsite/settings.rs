@@ -8,7 +8,8 @@ use registry_client::signed::PeerAuthority;
 use reqwest::Url;
 use serde::Deserialize;
 
-use crate::exit::{Place, Usage};
+use crate::support::errors::{Place, Usage};
+use crate::support::text::decode_text;
 
 const KEY_ID: &str = "AWS_ACCESS_KEY_ID";
 const SECRET_KEY: &str = "AWS_SECRET_ACCESS_KEY";
@@ -61,7 +62,7 @@ pub(super) struct Credentials {
 /// Reads a text file as editors on any system save it.
 pub(super) fn read_text(path: &Path) -> Result<String> {
     let bytes = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
-    Ok(crate::commands::proof::text::decoded(&bytes).replace("\r\n", "\n").replace('\r', "\n"))
+    Ok(decode_text(&bytes).replace("\r\n", "\n").replace('\r', "\n"))
 }
 
 /// Returns a usage error for one line of a file. The line is not quoted, because it may be secret.

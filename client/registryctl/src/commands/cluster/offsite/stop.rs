@@ -5,8 +5,8 @@ use std::time::Duration;
 use anyhow::Result;
 use tokio::sync::watch;
 
-use crate::exit::Coded;
 use crate::interrupt::Signals;
+use crate::support::errors::Coded;
 
 const STOPPED: &str = "STOPPED";
 /// How long a command may take to clean up after a signal.

@@ -1,7 +1,5 @@
 //! The time of an event by three clocks, so that no decision depends on a single clock.
 
-pub(super) use crate::commands::cluster::drill::now_ms;
-
 pub(super) const DAY_MS: i64 = 86_400_000;
 
 /// Returns the middle value, or the lower of the two middle values.

@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 
 use super::bucket::{Bucket, failed, is_refused};
 use super::keys::{PrivateKeys, Recipients};
-use crate::exit::Coded;
+use crate::support::errors::Coded;
 
 /// Size of one part of an upload. A smaller object is uploaded with a single request.
 const PART_BYTES: u64 = 8 << 20;

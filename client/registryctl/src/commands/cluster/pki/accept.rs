@@ -10,11 +10,11 @@ use super::files::{self, HolderFolder, LOG_KEY, Readers, authority_file};
 use super::reply::{self, Reply};
 use super::trust::{PORTS, Trust};
 use super::{holders, request};
-use crate::args::Global;
 use crate::commands::local::context;
 use crate::context::{Contexts, Settings};
-use crate::exit::{Place, Usage};
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::{Place, Usage};
 
 #[derive(Debug, Args)]
 pub(crate) struct Accept {

@@ -8,7 +8,7 @@ use registry_client::pki::{self, Applicant, AuthorityOf, Certificates, SigningRe
 
 use super::holders::Approval;
 use super::{files, request};
-use crate::exit::Place;
+use crate::support::errors::Place;
 
 /// A request that matches its approval.
 pub(super) struct Approved {

@@ -37,7 +37,7 @@ impl<'a> HolderFolder<'a> {
     pub(super) fn locate(dir: Option<&Path>, holder: &Applicant) -> Result<PathBuf> {
         match (dir, holder.node_id()) {
             (Some(dir), _) => Ok(dir.to_owned()),
-            (None, Some(_)) => Err(crate::exit::Usage(
+            (None, Some(_)) => Err(crate::support::errors::Usage(
                 "a node needs --dir, the folder of its keys, such as /etc/registry/tls".to_owned(),
             )
             .into()),

@@ -7,7 +7,7 @@ use clap::ValueEnum as _;
 use registry_client::pki::Applicant;
 
 use super::{IssueRole, files};
-use crate::exit::{Place, Usage};
+use crate::support::errors::{Place, Usage};
 
 /// A holder whose request may be signed.
 pub(super) struct Approval {

@@ -25,10 +25,10 @@ use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand, ValueEnum};
 use registry_client::pki::{self, AuthorityOf, LaterRole, Layout, Renewal, Role};
 
-use crate::args::Global;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::language::titled;
 use crate::output::{Page, Record};
+use crate::support::errors::Usage;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PkiCommand {

@@ -9,7 +9,7 @@ use registry_client::proof::SecretKey;
 use serde::{Deserialize, Serialize};
 
 use super::files;
-use crate::exit::Place;
+use crate::support::errors::Place;
 
 pub(super) const FORMAT: u32 = 1;
 

@@ -14,11 +14,11 @@ use super::holders::{self, Approval};
 use super::reply::{self, EncryptedLogKey, Reply};
 use super::trust::{PORTS, Trust};
 use super::{IssueRole, request};
-use crate::args::Global;
 use crate::context::Source;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::language::worded;
 use crate::output::{Page, Record};
+use crate::support::errors::Usage;
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("approval").required(true).args(["holders", "role"])))]

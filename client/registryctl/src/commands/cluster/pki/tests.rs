@@ -2,12 +2,10 @@
 
 use std::fs;
 
-use clap::Parser as _;
 use serde_json::Value;
 
 use super::reply::Reply;
 use super::*;
-use crate::args::{Cli, Command};
 
 const HOLDERS: &str = "node sh-1 11\nnode sh-2 12 # spare\n\nfirm 17\noperator 1\n";
 const SIGN: &str = "sign @requests --dir @pki --holders @holders.txt --out @replies";
@@ -74,9 +72,13 @@ impl Scene {
     }
 
     fn run(&self, line: &str) -> Result<Value> {
-        let cli = Cli::try_parse_from(self.words(&format!("registryctl pki {line}")))?;
-        let Command::Pki(command) = &cli.command else { panic!("not a pki command") };
-        Ok(command.run(&cli.global)?.json())
+        #[derive(clap::Args)]
+        struct Line {
+            #[command(subcommand)]
+            command: PkiCommand,
+        }
+        let (Line { command }, global) = crate::global::parse_with(self.words(line))?;
+        Ok(command.run(&global)?.json())
     }
 
     #[track_caller]

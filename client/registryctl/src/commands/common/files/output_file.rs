@@ -17,7 +17,7 @@ use anyhow::{Context as _, Result, bail};
 use registry_client::backup::inherit_access;
 use tempfile::TempPath;
 
-use crate::exit::Coded;
+use crate::support::errors::Coded;
 
 /// Maximum number of symbolic links to follow in a path. Linux has the same limit.
 const LINKS_LIMIT: usize = 40;

@@ -11,15 +11,13 @@ use registry_client::proto::{
 
 use super::{MAX_ITEMS_PER_PROPOSAL, READERS, file};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
-use crate::commands::common::files;
-use crate::commands::common::preview;
-use crate::commands::controls::control;
-use crate::exit::{self, Alarm, Place, Usage};
+use crate::commands::common::{files, preview};
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::{Page, Record};
+use crate::support::errors::{Alarm, Place, Usage};
 use crate::views::{carry_over, stamp};
-use crate::{later, own};
+use crate::{exit, later, own, proposals};
 
 #[derive(Debug, Args)]
 pub(crate) struct Limit {
@@ -171,7 +169,7 @@ impl FixLimits {
                 document: self.document.clone(),
             })
         };
-        control::propose_each(
+        proposals::propose_each(
             global,
             page,
             firms.chunks(MAX_ITEMS_PER_PROPOSAL).map(order).collect(),

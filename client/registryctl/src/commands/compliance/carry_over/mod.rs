@@ -15,17 +15,17 @@ use registry_client::proto::{
 
 pub(crate) use self::file::COLUMNS;
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::paging::{Paging, paged};
 use crate::commands::controls::control;
 use crate::commands::controls::officer_order::propose_if_needed;
 use crate::date::Day;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::output::Page;
+use crate::support::errors::Usage;
 use crate::views::{carry_over, stamp};
 use crate::words::moment;
-use crate::{later, own};
+use crate::{later, own, proposals};
 
 /// Maximum number of firms or applications in one proposal.
 const MAX_ITEMS_PER_PROPOSAL: usize = 500;
@@ -203,7 +203,7 @@ impl Process {
             1..=MAX_ITEMS_PER_PROPOSAL => control::propose(global, order(&numbers)).await,
             _ => {
                 let orders = numbers.chunks(MAX_ITEMS_PER_PROPOSAL).map(order).collect();
-                control::propose_each(global, Page::default(), orders).await
+                proposals::propose_each(global, Page::default(), orders).await
             }
         }
     }

@@ -21,14 +21,13 @@ use registry_client::proto::{
 use registry_client::signed::PeerAuthority;
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
-use crate::exit::{Coded, Usage};
-use crate::later;
+use crate::global::Global;
 use crate::output::{Page, Record};
-use crate::own;
+use crate::support::errors::{Coded, Usage};
 use crate::views::message::columns;
 use crate::views::{compliance, stamp};
-pub(in crate::commands) use text::BEGIN;
+use crate::{later, own};
+pub(crate) use text::BEGIN;
 use text::Fulfilment;
 
 #[derive(Debug, Args)]
@@ -50,19 +49,19 @@ pub(crate) struct Save {
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
     /// File that `compliance notice` or `compliance certificate` made.
-    pub(in crate::commands) file: PathBuf,
+    pub(crate) file: PathBuf,
     /// PEM file of the CA that issues the nodes' certificates (the peer CA). Get it from the
     /// registry, never from the person who gave you the document.
     #[arg(long, value_name = "FILE")]
-    pub(in crate::commands) peer_ca: PathBuf,
+    pub(crate) peer_ca: PathBuf,
 }
 
 impl Save {
-    pub(in crate::commands) async fn notice(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn notice(&self, global: &Global) -> Result<Page> {
         self.run(global, Kind::Notice).await
     }
 
-    pub(in crate::commands) async fn certificate(&self, global: &Global) -> Result<Page> {
+    pub(crate) async fn certificate(&self, global: &Global) -> Result<Page> {
         self.run(global, Kind::Certificate).await
     }
 
@@ -85,7 +84,7 @@ impl Save {
 }
 
 /// Returns a document's signed content, and the text of its file. `kind` is the requested kind.
-pub(in crate::commands) fn signed_text(
+pub(crate) fn signed_text(
     document: &SignedDocument,
     kind: i32,
 ) -> Result<(ComplianceStatement, String)> {
@@ -101,7 +100,7 @@ pub(in crate::commands) fn signed_text(
 }
 
 impl Verify {
-    pub(in crate::commands) fn run(&self) -> Result<Page> {
+    pub(crate) fn run(&self) -> Result<Page> {
         let authority = PeerAuthority::from_file(&self.peer_ca);
         let authority = authority.map_err(|error| Usage(format!("--peer-ca: {error}")))?;
         let (mut bytes, path) = (Vec::new(), self.file.display());

@@ -10,9 +10,9 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::file::InvalidDocument;
 use super::*;
-use crate::commands::cluster::drill::now_ms;
 use crate::exit;
 use crate::language::{self, Language};
+use crate::support::clock::now_ms;
 
 /// 2026-12-25 10:00:00 in Beijing.
 const SIGNED_AT_MS: i64 = 1_798_164_000_000;
@@ -231,10 +231,4 @@ fn a_saved_file_stays_and_verifying_it_tells_what_is_signed() {
         (&"CERTIFICATE".into(), &"MET_IN_TIME".into())
     );
     assert_eq!(told["surrendered"][1]["quantity_tco2e"], "65450");
-
-    let (file, peer_ca) = (verify.file.display(), verify.peer_ca.display());
-    let line = format!("r verify {file} --peer-ca {peer_ca}");
-    let cli = crate::help::parse(line.split(' ')).expect("a command");
-    let crate::args::Command::Verify(general) = cli.command else { panic!("not `verify`") };
-    assert_eq!(general.run().expect("genuine").json(), told);
 }

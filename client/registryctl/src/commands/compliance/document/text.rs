@@ -7,10 +7,10 @@
 
 use registry_client::proto::{ComplianceDocumentKind as Kind, ComplianceStatement};
 
-use crate::output::plain;
+use crate::support::text::plain;
 use crate::words::{grouped, moment};
 
-pub(in crate::commands) const BEGIN: &str = "-----BEGIN COMPLIANCE DOCUMENT-----";
+pub(crate) const BEGIN: &str = "-----BEGIN COMPLIANCE DOCUMENT-----";
 pub(super) const END: &str = "-----END COMPLIANCE DOCUMENT-----";
 
 /// Widths in columns of a row's Chinese title and of its English title.

@@ -5,8 +5,9 @@ use registry_client::proto::{
 };
 use registry_client::{ClientError, ReadClient};
 
-use super::{EffectLookup, Effects, named};
-use crate::args::Global;
+use super::{EffectLookup, named};
+use crate::global::Global;
+use crate::proposals::view::Effects;
 use crate::views::word;
 
 impl EffectLookup<'_> {
@@ -70,7 +71,7 @@ async fn trade(reads: &ReadClient, date: &str, trade_number: u64) -> Result<Trad
 }
 
 /// Describes the effect of voiding a trade.
-pub(in crate::commands) async fn voided(
+pub(crate) async fn voided(
     global: &Global,
     date: &str,
     number: u64,

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use registry_client::proto::{Factor, ListFactorsRequest};
 
-use super::{EffectLookup, Effects};
+use super::EffectLookup;
+use crate::proposals::view::Effects;
 
 impl EffectLookup<'_> {
     pub(super) async fn factor(&self, factor: &Factor) -> Effects {

@@ -7,7 +7,8 @@ use registry_client::proto::{
 };
 
 use super::goods::holding;
-use super::{EffectLookup, Effects, named};
+use super::{EffectLookup, named};
+use crate::proposals::view::Effects;
 
 impl EffectLookup<'_> {
     pub(super) async fn freeze(&self, order: &FreezeOrder) -> Effects {

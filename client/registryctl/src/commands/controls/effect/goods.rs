@@ -11,9 +11,10 @@ use registry_client::proto::{
     ListInstrumentsRequest, NonTradeTransfer, Obligation, Posting, RecallOrder,
 };
 
-use super::{EffectLookup, Effects, named};
-use crate::args::Global;
-use crate::date::narrow;
+use super::{EffectLookup, named};
+use crate::global::Global;
+use crate::proposals::view::Effects;
+use crate::support::text::narrow;
 
 impl EffectLookup<'_> {
     pub(super) async fn issuance(&self, order: &Issuance) -> Effects {
@@ -136,7 +137,7 @@ fn transferred(order: &NonTradeTransfer, from: &Account, to: &Account) -> Vec<St
 }
 
 /// Describes the allowances that a cancellation removes, and the holder's open obligations.
-pub(in crate::commands) async fn cancelled(
+pub(crate) async fn cancelled(
     global: &Global,
     account_id: u64,
     instrument: &str,

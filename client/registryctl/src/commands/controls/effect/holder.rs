@@ -4,7 +4,8 @@ use registry_client::proto::{
     Account, AccountClosure, AccountLimits, AccountRestriction, RestrictionLifting,
 };
 
-use super::{EffectLookup, Effects, named};
+use super::{EffectLookup, named};
+use crate::proposals::view::Effects;
 use crate::views::holder::restricted;
 use crate::words::grouped;
 

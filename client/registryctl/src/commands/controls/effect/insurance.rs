@@ -5,8 +5,8 @@ use registry_client::amount::parse_fen;
 use registry_client::proto::{Pledge, TakeOverClaimRequest, WaiveClaimRequest};
 use registry_client::{ClientError, ReadClient};
 
-use super::Effects;
 use super::order::refused;
+use crate::proposals::view::Effects;
 use crate::views::green_finance::outstanding_yuan;
 use crate::words::grouped;
 
@@ -34,10 +34,7 @@ async fn claim(
     })
 }
 
-pub(in crate::commands) async fn claim_taken_over(
-    reads: &ReadClient,
-    order: &TakeOverClaimRequest,
-) -> Effects {
+pub(crate) async fn claim_taken_over(reads: &ReadClient, order: &TakeOverClaimRequest) -> Effects {
     let (insurer, id) = (order.account_id, order.pledge_id);
     let claim = match claim(reads, insurer, id).await? {
         Ok(claim) => claim,
@@ -61,10 +58,7 @@ pub(in crate::commands) async fn claim_taken_over(
     ])
 }
 
-pub(in crate::commands) async fn claim_waived(
-    reads: &ReadClient,
-    order: &WaiveClaimRequest,
-) -> Effects {
+pub(crate) async fn claim_waived(reads: &ReadClient, order: &WaiveClaimRequest) -> Effects {
     let (insurer, id) = (order.account_id, order.pledge_id);
     let claim = match claim(reads, insurer, id).await? {
         Ok(claim) => claim,

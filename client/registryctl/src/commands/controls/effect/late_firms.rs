@@ -7,7 +7,8 @@ use registry_client::proto::{
     SurrenderState,
 };
 
-use super::{EffectLookup, Effects};
+use super::EffectLookup;
+use crate::proposals::view::Effects;
 use crate::words::moment;
 
 const PAGE_SIZE: u32 = 1_000;

@@ -5,7 +5,8 @@ use registry_client::proto::{
     CarryOverState, ListCarryOverApplicationsRequest,
 };
 
-use super::{EffectLookup, Effects, named};
+use super::{EffectLookup, named};
+use crate::proposals::view::Effects;
 use crate::words::grouped;
 
 /// Lists the figures of a carry-over proposal that the registry cannot verify: imported holdings

@@ -4,7 +4,6 @@
 //! allowances. The maker and the checker therefore see each holder's name, the assets that it would
 //! lose, and any reason why the command would be rejected.
 
-mod cluster;
 mod day;
 mod factor;
 mod freeze;
@@ -16,9 +15,7 @@ mod market;
 mod order;
 mod parameter;
 mod pledge;
-mod rules;
 mod surrender;
-mod time_setback;
 
 use registry_client::proto::controlled_command::Command;
 use registry_client::proto::officer_order::Order;
@@ -26,67 +23,36 @@ use registry_client::proto::{
     Account, AccountSectors, GetAccountRequest, OfficerOrder, PendingRecall, Reversal,
     SecurityTaking,
 };
-use registry_client::{ClientError, OperatorClient, ReadClient};
+use registry_client::{ClientError, ReadClient};
 
-use crate::args::Global;
 use crate::commands::settlement::calendar::skipped_days;
 use crate::commands::year::checker;
-use crate::output::{Page, Record};
-
-pub(in crate::commands) use day::voided;
-pub(in crate::commands) use goods::cancelled;
-pub(in crate::commands) use insurance::{claim_taken_over, claim_waived};
-pub(in crate::commands) use pledge::defaulted;
-pub(in crate::commands) use rules::changes_for_callers;
-pub(in crate::commands) use surrender::{helped, surrendered};
-
-/// One sentence for each effect, or the error that prevented the lookup.
-type Effects = Result<Vec<String>, ClientError>;
+use crate::global::Global;
+use crate::output::Page;
+use crate::proposals::cluster;
+use crate::proposals::view::{Effects, with_looked_up};
+pub(crate) use day::voided;
+pub(crate) use goods::cancelled;
+pub(crate) use insurance::{claim_taken_over, claim_waived};
+pub(crate) use pledge::defaulted;
+pub(crate) use surrender::{helped, surrendered};
 
 /// Looks up the effects of a command, with the caller's own permissions.
 struct EffectLookup<'a> {
     global: &'a Global,
     reads: ReadClient,
-    operator: OperatorClient,
 }
 
 /// Adds the effects of a proposed command to the page. Adds nothing if the command's content is
 /// self-explanatory, or if the caller may not read the affected records.
-pub(in crate::commands) async fn with_effects(
-    page: Page,
-    global: &Global,
-    command: &Command,
-) -> Page {
-    let (Ok(reads), Ok(operator)) = (global.reads(), global.operator()) else { return page };
-    let effects = match Box::pin(EffectLookup { global, reads, operator }.effects(command)).await {
-        Ok(effects) => effects,
-        Err(ClientError::Denied { .. }) => Vec::new(),
-        Err(ClientError::Rejected(refused)) => {
-            let why = refused.message;
-            vec![format!("as things stand this would be refused: {why}")]
-        }
-        Err(error) => vec![format!("the effects cannot be looked up now: {error}")],
-    };
-    listing(page, effects)
-}
-
-/// Adds the list of effects to the page, unless the list is empty.
-pub(in crate::commands) fn listing(page: Page, effects: Vec<String>) -> Page {
-    match effects.is_empty() {
-        true => page,
-        false => {
-            let line = |effect| Record::default().with("effect", effect);
-            page.many("effects", effects.into_iter().map(line).collect())
-        }
-    }
+pub(crate) async fn with_effects(page: Page, global: &Global, command: &Command) -> Page {
+    let Ok(reads) = global.reads() else { return page };
+    with_looked_up(page, Box::pin(EffectLookup { global, reads }.effects(command)).await)
 }
 
 /// Returns the holder's current name if `command` changes an account's name or credit code, and the
 /// caller may read that account.
-pub(in crate::commands) async fn present_name(
-    global: &Global,
-    command: &Command,
-) -> Option<String> {
+pub(crate) async fn present_name(global: &Global, command: &Command) -> Option<String> {
     let Command::AccountChange(change) = command else { return None };
     let request =
         GetAccountRequest { account_id: change.account_id, consistency: global.consistency() };
@@ -120,15 +86,16 @@ impl EffectLookup<'_> {
             Command::Suspension(order) => self.suspension(&order.date).await,
             Command::Resumption(order) => self.resumption(&order.date).await,
             Command::ReserveUse(order) => self.reserve_use(order).await,
-            Command::CityLeave(order) => self.city_leave(&order.city).await,
-            Command::CityReturn(order) => self.city_return(&order.city).await,
-            Command::RecoveryRight(order) => self.recovery_right(&order.city).await,
             Command::CarryOverLimits(order) => Ok(market::limits(order)),
             Command::CarryOverProcessing(order) => self.processing(order).await,
             Command::AuthorityAuction(order) => self.authority_auction(order).await,
-            Command::RulesActivation(order) => Ok(changes_for_callers(order.rules_version)),
             Command::FileApproval(of) => checker::effects(&self.reads, of, self.global).await,
-            Command::TimeSetback(order) => self.time_setback(order).await,
+            Command::CityLeave(_)
+            | Command::CityReturn(_)
+            | Command::RecoveryRight(_)
+            | Command::RecoveryOverride(_)
+            | Command::RulesActivation(_)
+            | Command::TimeSetback(_) => cluster::effects(self.global, command).await,
             Command::OfficerOrder(order) => self.officer_order(order).await,
             Command::Reversal(Reversal { account_id, .. })
             | Command::SecurityTaking(SecurityTaking { account_id, .. })
@@ -149,7 +116,6 @@ impl EffectLookup<'_> {
             | Command::MaxSecuredAmount(_)
             | Command::PersonRegistration(_)
             | Command::InclusiveQuota(_)
-            | Command::RecoveryOverride(_)
             | Command::PolicyChange(_)
             | Command::SigningKeyRegistration(_)
             | Command::SigningKeyRevocation(_)

@@ -5,7 +5,8 @@ use registry_client::ClientError;
 use registry_client::proto::firm_order::Order;
 use registry_client::proto::{FirmOrder, ListReposRequest, RepoTerms};
 
-use super::{EffectLookup, Effects, cancelled, claim_taken_over, claim_waived, helped, named};
+use super::{EffectLookup, cancelled, claim_taken_over, claim_waived, helped, named};
+use crate::proposals::view::Effects;
 use crate::words::grouped;
 
 impl EffectLookup<'_> {

@@ -6,7 +6,8 @@ use registry_client::proto::{
     ListParametersReply, ListParametersRequest, Parameter, ParameterChange, ParameterName,
 };
 
-use super::{EffectLookup, Effects};
+use super::EffectLookup;
+use crate::proposals::view::Effects;
 use crate::views::parameter::{meaning, measured, scope};
 
 impl EffectLookup<'_> {

@@ -3,8 +3,9 @@
 use registry_client::ClientError;
 use registry_client::proto::{VerifyPledgeReply, VerifyPledgeRequest};
 
-use super::{EffectLookup, Effects};
-use crate::args::Global;
+use super::EffectLookup;
+use crate::global::Global;
+use crate::proposals::view::Effects;
 
 /// The details of a pledge, formatted for use in sentences.
 struct Pledged {
@@ -78,7 +79,7 @@ impl EffectLookup<'_> {
 
 /// Describes a bank's declaration of default. The claim is the amount that the bank may recover
 /// from selling the collateral.
-pub(in crate::commands) async fn defaulted(
+pub(crate) async fn defaulted(
     global: &Global,
     pledge_id: u64,
     claim_yuan: &str,

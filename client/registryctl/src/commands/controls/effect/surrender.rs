@@ -8,8 +8,9 @@ use registry_client::proto::{
 };
 
 use super::goods::{holding, still_owed};
-use super::{EffectLookup, Effects, named};
-use crate::args::Global;
+use super::{EffectLookup, named};
+use crate::global::Global;
+use crate::proposals::view::Effects;
 
 impl EffectLookup<'_> {
     pub(super) async fn entrusted(&self, order: &EntrustedSurrender) -> Effects {
@@ -69,7 +70,7 @@ fn entrusted(
 }
 
 /// Describes the allowances that a province's approval takes from a firm or from its helper.
-pub(in crate::commands) async fn surrendered(
+pub(crate) async fn surrendered(
     global: &Global,
     province: u32,
     surrender_id: u64,
@@ -94,7 +95,7 @@ fn approved(surrender: &Surrender) -> Option<String> {
 
 /// Describes the effects of providing allowances for another firm's surrender, and returns the
 /// requested quantity too. Returns `None` if that request is not waiting for `helper`.
-pub(in crate::commands) async fn helped(
+pub(crate) async fn helped(
     global: &Global,
     helper: u64,
     surrender_id: u64,

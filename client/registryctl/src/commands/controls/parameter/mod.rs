@@ -1,6 +1,6 @@
 //! `parameter`: the dated market parameters that the regulators set.
 
-pub(in crate::commands) mod typed;
+pub(crate) mod typed;
 
 use anyhow::Result;
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
@@ -9,8 +9,8 @@ use registry_client::proto::controlled_command::Command;
 use registry_client::proto::{ListParametersRequest, ParameterChange, ParameterName};
 
 use super::control;
-use crate::args::Global;
 use crate::date::Day;
+use crate::global::Global;
 use crate::instrument_arg::instrument;
 use crate::later;
 use crate::output::{Page, Record};

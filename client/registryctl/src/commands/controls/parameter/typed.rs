@@ -2,7 +2,8 @@
 //! unambiguous input is rewritten. Other input is sent as it is, and the node's rejection states
 //! the correct format.
 
-use crate::date::{Day, narrow};
+use crate::date::Day;
+use crate::support::text::narrow;
 use crate::views::parameter::Form;
 
 /// The range separators that are accepted in addition to a hyphen.
@@ -10,7 +11,7 @@ const UNTIL: [char; 5] = ['~', '〜', '–', '—', '至'];
 
 /// Returns the value in the format that nodes accept. `year` is the value of `--year`, or 0 without
 /// that flag.
-pub(in crate::commands) fn value(form: Form, typed: &str, year: u32) -> String {
+pub(crate) fn value(form: Form, typed: &str, year: u32) -> String {
     let text: String = typed.chars().map(narrow).collect();
     let text = text.trim().to_ascii_lowercase();
     let certain = match form {

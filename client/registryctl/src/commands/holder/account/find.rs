@@ -7,10 +7,9 @@ use clap::Args;
 use registry_client::proto::{FindAccountsReply, FindAccountsRequest, GetAccountRequest};
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
+use crate::global::Global;
 use crate::later;
-use crate::output::word;
-use crate::output::{Page, Record};
+use crate::output::{Page, Record, word};
 use crate::views::{account, stamp};
 
 #[derive(Debug, Args)]

@@ -9,7 +9,7 @@ use registry_client::proto::{
 };
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
+use crate::global::Global;
 use crate::later;
 use crate::output::Page;
 use crate::views::{holder, next, stamp};

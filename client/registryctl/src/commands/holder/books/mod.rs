@@ -14,11 +14,11 @@ use registry_client::{ClientError, RejectedError, is_valid_request_id};
 
 pub(crate) use self::file::COLUMNS;
 use self::file::{Account, Books};
-use crate::args::Global;
 use crate::commands::common::{dry_run, files, progress};
 use crate::commands::controls::control::Checker;
-use crate::exit::{Place, Usage};
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::{Place, Usage};
 use crate::views::word;
 
 /// Maximum number of accounts in one request.

@@ -19,12 +19,13 @@ use super::compare::{Differences, Part};
 use super::dates::of_another_day;
 use super::look;
 use super::sums::Sums;
-use crate::args::Global;
-use crate::commands::common::files::{self, Rows};
-use crate::date;
-use crate::exit::{self, Alarm, Usage};
+use crate::commands::common::files;
+use crate::global::Global;
 use crate::output::Page;
+use crate::support::errors::{Alarm, Usage};
+use crate::support::table_file::Rows;
 use crate::views::day;
+use crate::{date, exit};
 
 #[derive(Debug, Args)]
 pub(crate) struct Confirm {

@@ -3,9 +3,9 @@
 use anyhow::Result;
 use clap::Args;
 
-use crate::args::Global;
 use crate::commands::common::progress;
 use crate::date::Day;
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::views::{day, stamp};
 

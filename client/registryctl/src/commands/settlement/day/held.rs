@@ -6,8 +6,8 @@ use registry_client::proto::{HeldTradesRequest, TradeResult, TradeResultsReply, 
 
 use super::QueryDate;
 use super::short::Holders;
-use crate::args::Global;
 use crate::date::Day;
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::views::{day, stamp};
 

@@ -4,8 +4,8 @@ use anyhow::Result;
 use clap::Args;
 use registry_client::proto::ListDaysRequest;
 
-use crate::args::Global;
 use crate::date::Day;
+use crate::global::Global;
 use crate::later;
 use crate::output::{Page, Record};
 use crate::views::{day, stamp};

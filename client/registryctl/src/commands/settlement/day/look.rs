@@ -7,11 +7,11 @@ use serde_json::Value;
 
 use super::compare::{Comparison, Difference, Differences, Kind, Part};
 use super::sums::Sums;
-use crate::args::Global;
-use crate::commands::common::files::Rows;
 use crate::commands::common::progress;
-use crate::exit::{Advice, Place};
+use crate::global::Global;
 use crate::output::Record;
+use crate::support::errors::{Advice, Place};
+use crate::support::table_file::Rows;
 
 const PAGE_SIZE: u32 = 1_000;
 

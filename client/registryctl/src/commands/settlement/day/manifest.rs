@@ -20,10 +20,11 @@ use super::compare::{Differences, Kind, Part};
 use super::dates::of_another_day;
 use super::look::{self, RejectionDetails};
 use super::sums::Sums;
-use crate::args::Global;
-use crate::commands::common::files::{self, Rows};
+use crate::commands::common::files;
 use crate::date::Day;
+use crate::global::Global;
 use crate::output::Page;
+use crate::support::table_file::Rows;
 use crate::views::day;
 
 #[derive(Debug, Args)]

@@ -18,9 +18,10 @@ mod trade;
 use anyhow::Result;
 use clap::{Args, Subcommand};
 
-use crate::args::Global;
 use crate::commands::controls::correction;
-use crate::date::{Day, DaySelector};
+use crate::date::Day;
+use crate::day_arg::DaySelector;
+use crate::global::Global;
 use crate::output::Page;
 
 /// The settlement day, step by step.

@@ -5,8 +5,8 @@ use clap::{Args, Subcommand};
 use registry_client::proto::{RaiseObjectionRequest, ResolveObjectionRequest};
 
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::date::Day;
+use crate::global::Global;
 use crate::output::Page;
 use crate::views::day;
 

@@ -10,7 +10,7 @@ use registry_client::proto::{Account, GetAccountRequest, Holding, Trade, TradeRe
 use registry_client::{ClientError, ReadClient};
 use serde_json::{Value, json};
 
-use crate::args::Global;
+use crate::global::Global;
 use crate::output::Record;
 use crate::words::grouped;
 

@@ -11,17 +11,18 @@ use registry_client::proto::{
 
 use super::{Date, QueryDate};
 use crate::account_arg::AccountArg;
-use crate::args::Global;
 use crate::commands::common::preview;
 use crate::commands::controls::control;
-use crate::commands::controls::effect;
 use crate::commands::controls::officer_order::propose_if_needed;
 use crate::commands::settlement::calendar::skipped_days;
-use crate::date::{Day, DaySelector};
+use crate::date::Day;
+use crate::day_arg::DaySelector;
 use crate::duration::{self, Period};
+use crate::global::Global;
 use crate::lists::item;
 use crate::output::{Page, Record};
 use crate::own;
+use crate::proposals::view;
 use crate::views::{day, stamp};
 
 #[derive(Debug, Args)]
@@ -66,7 +67,7 @@ impl Open {
         };
         if preview::is_wanted(global) {
             let warning = skipped_days(&global.reads()?, &self.date).await;
-            return preview::end_with(effect::listing(Page::default(), Vec::from_iter(warning)));
+            return preview::end_with(view::listing(Page::default(), Vec::from_iter(warning)));
         }
         let reply = global.registry()?.open_day(request.clone()).await;
         if let Some(page) =

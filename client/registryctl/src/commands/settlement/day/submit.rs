@@ -10,13 +10,13 @@ use registry_client::{ClientError, RejectedError, SubmitOptions};
 use super::compare::{Differences, Part};
 use super::dates::of_another_day;
 use super::look::{self, RejectionDetails};
-use crate::args::Global;
-use crate::commands::common::files::Rows;
 use crate::commands::common::row::Cut;
 use crate::commands::common::{dry_run, files, progress};
 use crate::date;
-use crate::exit::{Advice, Place};
+use crate::global::Global;
 use crate::output::{Page, Record};
+use crate::support::errors::{Advice, Place};
+use crate::support::table_file::Rows;
 
 #[derive(Debug, Args)]
 pub(crate) struct Submit {

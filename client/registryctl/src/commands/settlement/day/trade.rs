@@ -8,11 +8,11 @@ use registry_client::proto::{
     AmendTradeRequest, ListTradesRequest, SettleTradeRequest, TradeStatus,
 };
 
-use crate::args::Global;
-use crate::commands::common::confirmation;
-use crate::commands::common::{files, preview};
+use crate::commands::common::{confirmation, dry_run, files};
 use crate::commands::controls::effect;
-use crate::date::{Day, DaySelector};
+use crate::date::Day;
+use crate::day_arg::DaySelector;
+use crate::global::Global;
 use crate::output::{Page, Record};
 use crate::views::{day, stamp};
 
@@ -114,7 +114,7 @@ impl Amend {
     pub(super) async fn run(&self, global: &Global) -> Result<Page> {
         let replacement = self.replacement.as_deref().map(files::single_trade).transpose()?;
         if let Some(file) = &self.replacement {
-            preview::end_with_trade(global, file, &self.date)?;
+            dry_run::end_with_trade(global, file, &self.date)?;
         }
         // Only voiding needs confirmation: a replaced trade can be replaced again, but a voided
         // trade cannot be restored.
@@ -146,7 +146,7 @@ impl Settle {
             date: self.date.to_string(),
             trade: Some(files::single_trade(&self.trade)?),
         };
-        preview::end_with_trade(global, &self.trade, &self.date)?;
+        dry_run::end_with_trade(global, &self.trade, &self.date)?;
         let reply = global.exchange()?.settle_trade(request).await?;
         Ok(Page::default()
             .one(day::result(&reply.result.unwrap_or_default()))

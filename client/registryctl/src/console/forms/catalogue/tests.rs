@@ -122,7 +122,7 @@ fn a_form_needs_a_confirmation_exactly_if_its_command_writes() {
             })
         });
         let command = with_one_more.chain(with_two_more).find_map(|line| parser::parse(&line).ok());
-        let task = Task::of(&command.expect(operation.command));
+        let task = command.expect(operation.command).task();
         assert_eq!(task.is_read(), operation.is_read(), "{}", operation.command);
         // The sender knows how to repeat only these kinds of command.
         let is_repeatable =
@@ -142,7 +142,7 @@ fn the_commands_of_the_pages_exist() {
 fn lookups_only_read_and_use_only_earlier_fields() {
     let assert_reads = |template: &str, earlier: &[Field]| {
         let line = lookups::line(template, &examples(earlier)).expect(template);
-        let is_read = Task::of(&parser::parse(&line).expect(template)).is_read();
+        let is_read = parser::parse(&line).expect(template).task().is_read();
         assert!(is_read || line.iter().any(|word| word == "--dry-run"), "{template}");
     };
     each_form(|operation, fields| {

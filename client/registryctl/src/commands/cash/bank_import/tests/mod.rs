@@ -12,8 +12,9 @@ use anyhow::{Error, Result};
 use registry_client::amount::format_fen;
 
 use super::statement::Statement;
-use crate::exit::{Advice, Place};
 use crate::language::Language;
+use crate::support::errors::{Advice, Place};
+use crate::support::reporter::Reporter;
 
 const STATEMENT_02: &str = include_str!("../testdata/camt.053.001.02.xml");
 const STATEMENT_08: &str = include_str!("../testdata/camt.053.001.08.xml");
@@ -21,7 +22,7 @@ const NOTIFICATION_02: &str = include_str!("../testdata/camt.054.001.02.xml");
 const NOTIFICATION_08: &str = include_str!("../testdata/camt.054.001.08.xml");
 
 fn try_read(content: impl AsRef<[u8]>) -> Result<Vec<Statement>> {
-    super::file::parse(Path::new("f"), content.as_ref(), &mut Vec::new())
+    super::file::parse(Path::new("f"), content.as_ref(), &mut Vec::new(), Reporter::SILENT)
 }
 
 fn read(content: impl AsRef<[u8]>) -> Statement {
@@ -36,7 +37,7 @@ fn edited(content: &str, from: &str, to: &str) -> String {
 
 /// One line for each entry: its reference, amount, result, and the reason or the account.
 fn planned(statements: &[Statement]) -> Vec<String> {
-    let items = super::plan::decide(statements, &[]).expect("a plan");
+    let items = super::plan::decide(statements, &[], Reporter::SILENT).expect("a plan");
     let line = |item: &super::plan::Item<'_>| {
         let reason = item.outcome.reason().map(|(code, _)| code.to_owned());
         let account = item.account.map(|number| number.to_string());

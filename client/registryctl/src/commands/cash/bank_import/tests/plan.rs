@@ -1,6 +1,5 @@
 use super::super::outcome::{Outcome, ReviewReason};
 use super::super::plan::decide;
-use super::super::{booking, report};
 use super::*;
 
 fn table(rows: &str) -> Statement {
@@ -25,9 +24,10 @@ fn two_different_credits_with_one_reference_are_refused() {
         (vec![table(first), table("2021-12-17,A,1,,\n")], "line 2 of f"),
     ];
     for (statements, place) in cases {
-        let error = decide(&statements, &[]).expect_err("a conflict");
+        let error = decide(&statements, &[], Reporter::SILENT).expect_err("a conflict");
         assert_refusal(&error, place, "also used by another credit (line 2 of f)");
-        let skipped = decide(&statements, &["a".to_owned()]).expect("no conflict");
+        let skipped =
+            decide(&statements, &["a".to_owned()], Reporter::SILENT).expect("no conflict");
         assert!(skipped.iter().all(|item| item.outcome == Outcome::Skipped));
     }
 }
@@ -35,8 +35,9 @@ fn two_different_credits_with_one_reference_are_refused() {
 #[test]
 fn a_mistyped_skip_is_a_usage_error() {
     let statements = [table("2021-12-16,A,1,,\n")];
-    let error = decide(&statements, &["B".to_owned()]).expect_err("no such entry");
-    assert_eq!(crate::exit::code(&error), 2);
+    let error =
+        decide(&statements, &["B".to_owned()], Reporter::SILENT).expect_err("no such entry");
+    assert!(error.is::<crate::support::errors::Usage>());
 }
 
 #[test]
@@ -61,23 +62,6 @@ fn a_credit_that_a_reversal_may_cancel_is_withheld() {
     assert_eq!(withheld("2021-12-16,R,,5,冲正\n"), "AB");
     assert_eq!(withheld("2021-12-15,C,6,,已冲正\n"), "C");
     assert_eq!(withheld("2021-12-16,R,,5,出金\n"), "");
-}
-
-#[test]
-fn a_suspense_description_fits_the_ledgers_limits() {
-    let description =
-        |text: &str| booking::description(&table(&format!("2021-12-16,A,1,,{text}\n")).entries[0]);
-    assert_eq!(description(""), "A");
-    assert_eq!(description(&"款".repeat(100)), "款".repeat(66));
-    assert_eq!(description("a\u{202e}b"), r"a\u{202e}b");
-}
-
-#[test]
-fn a_payers_text_stays_text_in_csv_output() {
-    let statements = [table("2021-12-16,000123,1,,=1+1\n")];
-    let items = decide(&statements, &[]).expect("a plan");
-    let sheet = report::dry_run(&statements, &items, &[]).into_sheet(Some("entries")).expect("CSV");
-    assert!(sheet.contains(",'000123,1.00,") && sheet.contains(",'=1+1,"), "{sheet}");
 }
 
 #[test]

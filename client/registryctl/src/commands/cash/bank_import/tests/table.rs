@@ -62,7 +62,8 @@ fn balances_are_not_guessed_when_both_orders_add_up() {
     let rows = "2021-12-16,A,100,100,\n2021-12-16,B,-100,0,\n";
     let mut notes = Vec::new();
     let content = format!("{header}{rows}");
-    let read_back = super::super::file::parse(Path::new("f"), content.as_bytes(), &mut notes);
+    let read_back =
+        super::super::file::parse(Path::new("f"), content.as_bytes(), &mut notes, Reporter::SILENT);
     assert_eq!(read_back.expect("entries")[0].balances, None);
     assert!(notes.iter().any(|note| note.contains("cannot be determined")), "{notes:?}");
     let with_opening = read(format!("{header},,,0,期初余额\n{rows}"));

@@ -13,8 +13,8 @@ use hyper::header::HOST;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 
-use crate::commands::cluster::drill::session::now_ms;
 use crate::commands::cluster::drill::target::Target;
+use crate::support::clock::now_ms;
 
 const SCRAPE_TIMEOUT: Duration = Duration::from_secs(4);
 const RESPONSE_BYTES_LIMIT: usize = 4 << 20;

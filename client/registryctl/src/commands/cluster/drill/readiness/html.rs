@@ -5,6 +5,7 @@ use super::summary::{Kind, Outcome, Summary};
 use crate::commands::cluster::drill::html::escaped;
 use crate::language::{self, say};
 use crate::output;
+use crate::support::text;
 
 const FRAME: &str = include_str!("page.html");
 /// The content of a cell that has no value.
@@ -194,7 +195,7 @@ fn verification(summary: &Summary) -> String {
 
 /// Escapes a text that came from a report or from the user.
 fn text(value: &str) -> String {
-    escaped(&output::plain(value))
+    escaped(&text::plain(value))
 }
 
 /// Translates and escapes a sentence.

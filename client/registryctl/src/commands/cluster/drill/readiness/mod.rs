@@ -16,12 +16,13 @@ use registry_client::signed::PeerAuthority;
 
 use self::source::Source;
 use self::summary::Summary;
-use super::{chain, now_ms};
+use super::chain;
 use crate::commands::common::files::output_file::{self, Audience};
 use crate::date::Day;
-use crate::exit::Usage;
 use crate::language::{self, Language};
 use crate::output::{Page, Record};
+use crate::support::clock::now_ms;
+use crate::support::errors::Usage;
 
 #[derive(Debug, Default, Args)]
 pub(super) struct ReadinessOptions {

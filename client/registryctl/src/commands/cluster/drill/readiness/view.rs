@@ -2,8 +2,9 @@
 
 use super::source::{Measure, Source};
 use super::summary::{Kind, Outcome, Summary};
-use crate::exit::{self, Alarm};
+use crate::exit;
 use crate::output::{Page, Record};
+use crate::support::errors::Alarm;
 
 pub(super) fn page(summary: &Summary) -> Page {
     let kinds = summary.kinds();

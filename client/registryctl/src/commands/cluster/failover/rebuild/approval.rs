@@ -7,14 +7,14 @@ use registry_client::{OperatorClient, new_request_id};
 use super::proposals::{self, Candidate};
 use super::state::ClusterState;
 use super::{RESUME, unfinished};
-use crate::args::Global;
 use crate::commands::cluster::failover::CityAndDocument;
 use crate::commands::common::awaited::awaited;
 use crate::commands::common::confirmation;
-use crate::exit::Usage;
+use crate::global::Global;
 use crate::interrupt;
 use crate::output::Page;
-use crate::views::proposal;
+use crate::proposals::view;
+use crate::support::errors::Usage;
 
 pub(in crate::commands::cluster::failover) async fn approve(
     global: &Global,
@@ -47,7 +47,7 @@ pub(in crate::commands::cluster::failover) async fn approve(
         let request = ApproveRequest { request_id: new_request_id()?, proposal_id, content_sha256 };
         registry.approve(request).await?;
     }
-    let lines = chosen.iter().map(|it| proposal::line(&it.proposal)).collect();
+    let lines = chosen.iter().map(|it| view::line(&it.proposal)).collect();
     let headline = format!("approved: the first operator's command completes the return of {city}");
     Ok(Page::default().with_headline(headline).many("proposals", lines))
 }

@@ -20,13 +20,14 @@ use self::proposals::Candidate;
 use self::state::ClusterState;
 use super::CityAndDocument;
 use super::sealed::{Override, Seal, SealedFile};
-use crate::args::Global;
 use crate::commands::common::awaited::awaited;
-use crate::commands::controls::control::{self, OpenProposals};
-use crate::exit::{self, Alarm, Usage};
-use crate::interrupt;
+use crate::global::Global;
 use crate::lists::item;
 use crate::output::{self, Page, Record};
+use crate::proposals::OpenProposals;
+use crate::proposals::cluster::propose_unless_open;
+use crate::support::errors::{Alarm, Usage};
+use crate::{exit, interrupt};
 
 const RESUME: &str = "run the same command again: it continues where it stopped";
 
@@ -77,7 +78,7 @@ impl Rebuild {
         }
         let open = OpenProposals::read(global).await?;
         for order in orders {
-            control::propose_unless_open(global, order, &open).await?;
+            propose_unless_open(global, order, &open).await?;
         }
         let has_file = !matches!(step, OverrideStep::Nothing);
         let is_back = awaited(global, "the city to rejoin the quorum", async || {

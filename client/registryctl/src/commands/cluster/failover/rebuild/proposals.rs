@@ -5,9 +5,8 @@ use registry_client::proto::Proposal;
 use registry_client::proto::controlled_command::Command;
 
 use super::state::ClusterState;
-use crate::args::Global;
-use crate::commands::controls::control;
-use crate::views::proposal;
+use crate::global::Global;
+use crate::proposals::{self, view};
 
 /// An open proposal for a step that the return still needs.
 pub(super) struct Candidate {
@@ -28,9 +27,9 @@ impl Candidate {
 /// A proposal that would replace an issued override is not among them, because its approval would
 /// invalidate a file that is already stored offline.
 pub(super) async fn read(global: &Global, state: &ClusterState) -> Result<Vec<Candidate>> {
-    let (open, _) = control::unexpired_proposals(global).await?;
+    let (open, _) = proposals::unexpired_proposals(global).await?;
     let candidate = |proposal: Proposal| {
-        let (document, secret_sha256) = match proposal::command(&proposal)? {
+        let (document, secret_sha256) = match view::command(&proposal)? {
             Command::CityReturn(of) if of.city == state.city && state.awaits_proposal() => {
                 (of.document, None)
             }

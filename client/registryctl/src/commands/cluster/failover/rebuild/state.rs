@@ -6,7 +6,7 @@ use registry_client::health::Observation;
 use registry_client::proto::{GetStatusReply, NodeRecord, Topology};
 
 use crate::commands::cluster::{ensure_no_other_city_is_out, observe};
-use crate::exit::Usage;
+use crate::support::errors::Usage;
 
 /// The cluster's topology and health, with regard to the city that returns.
 pub(super) struct ClusterState {

@@ -11,7 +11,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::{Bucket, STORE_FAILED};
-use crate::exit::Coded;
+use crate::support::errors::Coded;
 
 /// Number of names in a page, which is also the most that S3 allows.
 pub(super) const PAGE_NAMES: usize = 1_000;

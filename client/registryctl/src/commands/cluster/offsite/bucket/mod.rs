@@ -26,7 +26,7 @@ use reqwest::Url;
 use self::refusal::{Refusal, describe};
 use self::transport::{Backoff, Transport};
 use super::settings::{ChecksumKind, Credentials, Settings};
-use crate::exit::Advice;
+use crate::support::errors::Advice;
 
 /// The reason code of a request that the object store refused or did not respond to.
 pub(super) const STORE_FAILED: &str = "STORE_FAILED";

@@ -6,7 +6,7 @@ use object_store::RetryError;
 use serde::Deserialize;
 
 use super::STORE_FAILED;
-use crate::exit::Coded;
+use crate::support::errors::Coded;
 
 /// The body of an S3 error response.
 #[derive(Default, Deserialize)]

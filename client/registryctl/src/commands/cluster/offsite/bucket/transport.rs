@@ -22,8 +22,8 @@ use time::format_description::well_known::Rfc2822;
 use tokio::time::{Instant, sleep_until};
 
 use super::super::settings::{ChecksumKind, Settings};
-use super::super::times::now_ms;
 use super::refusal::Refusal;
+use crate::support::clock::now_ms;
 
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(100);
 const LONGEST_RETRY_DELAY: Duration = Duration::from_secs(5);

@@ -2,8 +2,9 @@
 
 use registry_client::proto::{ListProposalsRequest, TimeSetback};
 
-use super::{EffectLookup, Effects};
-use crate::commands::cluster::drill::now_ms;
+use super::Lookup;
+use crate::proposals::view::Effects;
+use crate::support::clock::now_ms;
 use crate::words::moment;
 
 const MINUTE_MS: i64 = 60_000;
@@ -11,7 +12,7 @@ const HOUR_MS: i64 = 60 * MINUTE_MS;
 /// The ledger keeps a request's response for this long.
 const RESPONSES_KEPT_MS: i64 = 30 * 24 * HOUR_MS;
 
-impl EffectLookup<'_> {
+impl Lookup {
     pub(super) async fn time_setback(&self, order: &TimeSetback) -> Effects {
         let any_read = ListProposalsRequest { page_size: 1, ..Default::default() };
         let stamp = self.reads.list_proposals(any_read).await?.stamp.unwrap_or_default();

@@ -3,15 +3,14 @@
 use std::collections::BTreeSet;
 
 use registry_client::ClientError;
-use registry_client::health::most_specific_error;
+use registry_client::health::{Health, most_specific_error};
 use registry_client::preflight::Planned;
 use registry_client::proto::Topology;
 
-use super::{EffectLookup, Effects};
-use crate::commands::cluster::failover::looked;
-use crate::commands::cluster::health::Health;
+use super::Lookup;
+use crate::proposals::view::Effects;
 
-impl EffectLookup<'_> {
+impl Lookup {
     /// Returns the cluster topology and the ids of the responding nodes.
     async fn cluster(&self) -> Result<(Topology, BTreeSet<u64>), ClientError> {
         let nodes = self.operator.statuses_of_all(0).await;
@@ -35,7 +34,7 @@ impl EffectLookup<'_> {
             "after the approval, acknowledged writes are no longer guaranteed to be stored in \
              {city}: if the other city is then lost, those writes are lost too"
         )];
-        let checks = looked(&self.operator, Planned::Leave(city)).await;
+        let checks = self.operator.observe(None).await.preflight(Planned::Leave(city));
         effects.extend(checks.into_iter().filter(|check| !check.passed).map(|check| {
             let (what, found) = (check.what, check.found);
             format!("this check currently fails: {what}: {found}")
