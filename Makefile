@@ -6,7 +6,7 @@ BIN := $(CARGO_TARGET_DIR)/release
 CARGO := . $(REGISTRY_CACHE)/build.env && cargo
 QUICK_BIN := $(CARGO_TARGET_DIR)/debug
 QUICK := . $(REGISTRY_CACHE)/quick.env &&
-CONSOLE := client/registryctl/console
+CONSOLE := client/browser
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help setup setup-quick build demo demo-year demo-stop drill test coverage test-release test-rules transcript test-released-changes test-proofs test-hardware-keys test-offsite test-console console-vendor examples test-conformance chaos soak simulate traces planted planted-controls planted-model planted-nodes upgrade fuzz nightly bench bench-national bench-persons bench-readers bench-snapshot bench-parts bench-guard compare alerts dashboards test-dashboards dist test-dist test-desktop test-kubernetes test-install test-installation lint lint-scripts lint-rust lint-api-docs fmt fmt-check deny clean

@@ -24,7 +24,7 @@ from carbon_registry.proof import (
 )
 
 CLIENT = Path(__file__).parents[2]
-RECORDED = json.loads((CLIENT / "registryctl/console/verifier/tests/vectors.json").read_bytes())
+RECORDED = json.loads((CLIENT / "browser/verifier/tests/vectors.json").read_bytes())
 POLICIES = {policy["name"]: policy for policy in RECORDED["policies"]}
 VECTORS = {vector["name"]: vector for vector in RECORDED["vectors"]}
 

@@ -2,21 +2,21 @@
 
 use anyhow::Result;
 use clap::{Parser, Subcommand};
+use registry_command_context::context::command::ContextCommand;
+use registry_command_context::context::whoami;
+use registry_command_context::global::Global;
+use registry_command_context::notes;
+use registry_command_context::task::Task;
+use registry_console::Console;
+use registry_market_commands::command::MarketCommand;
+use registry_market_commands::proof::verify::Verify;
+use registry_operator_commands::command::OperatorCommand;
+use registry_operator_commands::verify::verify_document;
+use registry_presentation::output::Page;
 
-use crate::commands::common::notes;
-use crate::commands::local::completion::Completion;
-use crate::commands::local::context::ContextCommand;
-use crate::commands::local::explain::Explain;
-use crate::commands::local::man::Man;
-use crate::commands::local::whoami;
-use crate::commands::market::MarketCommand;
-use crate::commands::operator::OperatorCommand;
-use crate::commands::proof::node_signed;
-use crate::commands::proof::verify::Verify;
-use crate::console::Console;
-use crate::global::Global;
-use crate::output::Page;
-use crate::task::Task;
+use crate::commands::completion::Completion;
+use crate::commands::explain::Explain;
+use crate::commands::man::Man;
 
 /// Command-line client for the two-city carbon registry.
 #[derive(Debug, Parser)]
@@ -72,7 +72,7 @@ impl Command {
             Self::Context(command) => command.run(global),
             Self::Whoami => whoami::run(global),
             Self::Console(command) => Box::pin(command.run(global)).await,
-            Self::Verify(command) => node_signed::verify(command),
+            Self::Verify(command) => command.run(verify_document),
             Self::Explain(command) => command.run(),
             Self::Completion(command) => command.run(),
             Self::Man(command) => command.run(),

@@ -3,8 +3,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use registry_presentation::pages;
+
 use crate::help;
-use crate::pages;
 
 const PRINTS_A_PAGE: &str = "registryctl runbook ";
 

@@ -1,53 +1,32 @@
 //! `registryctl`: the registry's command line, see `docs/guides/registryctl.md`.
+//!
+//! This crate has only the command tree and its help. `ARCHITECTURE.md` lists the libraries that
+//! implement the commands.
 
-#![warn(
-    clippy::print_stderr,
-    reason = "it ends the program where nobody reads standard error; use output::note"
-)]
+#![warn(clippy::print_stderr, reason = "it panics on a closed pipe; use output::note")]
 
-mod account_arg;
-mod advice;
+#[cfg(test)]
+mod across_libraries_tests;
 mod args;
 mod commands;
-mod console;
-mod context;
-mod date;
-mod day_arg;
-mod duration;
-mod exit;
-mod global;
 mod help;
 #[cfg(test)]
 mod hints_tests;
-mod instrument_arg;
-mod interrupt;
-mod language;
-mod later;
-mod lists;
-mod output;
-mod own;
-mod pages;
-mod proposals;
-mod reasons;
 #[cfg(test)]
-mod shared_flags_tests;
-mod support;
-mod task;
-mod views;
-mod warnings;
+mod layers_tests;
+#[cfg(test)]
+mod texts;
 #[cfg(windows)]
 mod windows;
-mod words;
-mod write_outcome;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
 
 use registry_client::WriteTracker;
+use registry_command_context::advice::AdviceContext;
+use registry_command_context::task::Task;
 
-use crate::advice::AdviceContext;
 use crate::args::Cli;
-use crate::task::Task;
 
 #[cfg(unix)]
 fn main() -> ExitCode {
@@ -61,13 +40,15 @@ fn main() -> ExitCode {
 
 /// Runs a command line, and reports its result or error.
 fn execute(arguments: Vec<OsString>) -> ExitCode {
-    language::choose(global::language_of_arguments(arguments.iter().cloned()));
+    registry_presentation::language::choose(
+        registry_command_context::global::language_of_arguments(arguments.iter().cloned()),
+    );
     let mut cli = match help::parse(arguments) {
         Ok(cli) => cli,
         Err(refusal) => return refusal.report(),
     };
-    output::begin(cli.global.output_options());
-    warnings::begin(cli.global.output);
+    registry_presentation::output::begin(cli.global.output_options());
+    registry_presentation::warnings::begin(cli.global.output);
     let mut filter = tracing_subscriber::EnvFilter::from_env("REGISTRYCTL_LOG");
     // This library logs each refused certificate of an object store, which the error reports too.
     if let Ok(silent) = "rustls_platform_verifier=off".parse() {
@@ -75,7 +56,7 @@ fn execute(arguments: Vec<OsString>) -> ExitCode {
     }
     tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_ansi(output::may_colour_notes())
+        .with_ansi(registry_presentation::output::may_colour_notes())
         .with_writer(std::io::stderr)
         // Turn off the logger's own error reports. If a write to standard error failed, it would
         // report that on standard error again.
@@ -92,14 +73,19 @@ fn execute(arguments: Vec<OsString>) -> ExitCode {
     let writes = WriteTracker::default();
     match run(&cli, &asked, &writes) {
         Ok(()) => {
-            warnings::flush();
+            registry_presentation::warnings::flush();
             ExitCode::SUCCESS
         }
         Err(error) => {
             let error = cli.global.explain_cluster_mismatch(error);
             let request_id = cli.global.request_id.as_deref();
-            let error = write_outcome::annotate(error, task, request_id, &writes.summary());
-            exit::report(&error, cli.global.output, &asked)
+            let error = registry_command_context::write_outcome::annotate(
+                error,
+                task,
+                request_id,
+                &writes.summary(),
+            );
+            registry_command_context::exit::report(&error, cli.global.output, &asked)
         }
     }
 }
@@ -107,17 +93,18 @@ fn execute(arguments: Vec<OsString>) -> ExitCode {
 fn run(cli: &Cli, asked: &AdviceContext, writes: &WriteTracker) -> anyhow::Result<()> {
     asked.task.check(&cli.global)?;
     let (options, only_looks) = (cli.global.output_options(), cli.command.only_looks());
-    output::check(options, only_looks)?;
+    registry_presentation::output::check(options, only_looks)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     if !cli.command.changes_cluster() {
-        return output::answer(
+        return registry_presentation::output::answer(
             runtime.block_on(cli.command.run(&cli.global))?,
             options,
             only_looks,
         );
     }
-    let _reporter = interrupt::report_signals(&runtime, &cli.global, asked, writes)?;
-    output::answer(
+    let _reporter =
+        registry_command_context::interrupt::report_signals(&runtime, &cli.global, asked, writes)?;
+    registry_presentation::output::answer(
         runtime.block_on(writes.track(cli.command.run(&cli.global)))?,
         options,
         only_looks,

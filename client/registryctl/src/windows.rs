@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 
-use crate::output;
+use registry_presentation::output;
 
 /// The size of the main thread's stack on Linux. Windows gives that thread only 1 or 2 MiB.
 const STACK_BYTES: usize = 8 << 20;

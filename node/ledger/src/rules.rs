@@ -31,7 +31,7 @@
 //!    give the same state no matter at which entry a node restarts.
 //! 6. **Docs.** Add any new reason to `docs/reference/errors.md`, and a section for the version to
 //!    `docs/internals/decisions/0010-changing-a-rule.md`. Describe the effect on callers in
-//!    `client/registryctl/src/commands/controls/effect/rules.rs`.
+//!    `client/command-context/src/proposals/cluster/rules.rs`.
 //!
 //! To rehearse an upgrade, run `registry-node --rules-up-to N`. The node then behaves like a
 //! release that knows only N versions.

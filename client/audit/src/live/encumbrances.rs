@@ -16,7 +16,7 @@ use registry_core::amount::format_fen;
 macro_rules! same_fields {
     ($what:expr, $expected:expr, $found:expr; $($field:ident)+) => {
         $(same(
-            format!("{} of {}", stringify!($field), $what),
+            format!(concat!(stringify!($field), " of {}"), $what),
             format!("{:?}", $expected.$field),
             format!("{:?}", $found.$field),
         )?;)+

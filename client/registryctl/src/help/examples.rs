@@ -10,8 +10,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use clap::builder::{StyledStr, Styles};
-
-use crate::language::say;
+use registry_presentation::language::say;
 
 const FILE: &str = include_str!("examples.txt");
 const PROGRAM: &str = "registryctl";

@@ -105,7 +105,7 @@ fn days_prices_instruments_and_credit_codes_are_such_as_the_market_has() {
                 prices += 1;
             }
             if flag == "--instrument" {
-                let value = crate::instrument_arg::on_wire(value);
+                let value = registry_command_context::instrument_arg::on_wire(value);
                 let vintage = value.strip_prefix("CEA-").and_then(|year| year.parse().ok());
                 let is_known = vintage.is_some_and(|year: u32| (2019..2030).contains(&year));
                 assert!(is_known || value == "CCER", "{command}: {value}");

@@ -19,10 +19,9 @@ use std::ffi::OsString;
 use clap::builder::Resettable;
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, Command, CommandFactory as _, FromArgMatches as _};
+use registry_presentation::language::{self, Language};
 
 use crate::args::Cli;
-use crate::language::{self, Language};
-
 pub(crate) use refusal::Refusal;
 
 /// The maximum width of help in columns, even on a wider terminal.

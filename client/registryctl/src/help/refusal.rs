@@ -10,16 +10,17 @@ use std::process::ExitCode;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command, ValueEnum as _};
 use registry_client::{ClientError, RejectedError};
+use registry_command_context::advice::AdviceContext;
+use registry_command_context::exit;
+use registry_command_context::task::Task;
+use registry_operator_commands::cluster::ClusterCommand;
+use registry_operator_commands::command::OperatorCommand;
+use registry_presentation::output::Format;
+use registry_support::errors::{Advice, Malformed, Usage};
 
 use super::line::Line;
 use super::{command, examples, meant, told};
-use crate::advice::AdviceContext;
-use crate::commands::cluster::ClusterCommand;
-use crate::commands::operator::OperatorCommand;
-use crate::output::Format;
-use crate::support::errors::{Advice, Malformed, Usage};
-use crate::task::Task;
-use crate::{args, exit};
+use crate::args;
 
 /// The reason why a command line is not executed.
 #[derive(Debug)]

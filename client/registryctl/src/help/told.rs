@@ -5,8 +5,7 @@ use std::io::{self, Write as _};
 
 use clap::builder::StyledStr;
 use clap::{Arg, Command};
-
-use crate::language::{self, Language};
+use registry_presentation::language::{self, Language};
 
 /// The default help template of clap, with a Chinese label for the usage.
 const TEMPLATE: &str = "{before-help}{about-with-newline}\n用法：{usage}\n\n{all-args}{after-help}";

@@ -35,7 +35,7 @@ import registry.v1.PledgeOuterClass.PledgeStatus;
 /** Compares the verifier with the verdicts that were recorded from {@code registryctl verify}. */
 public final class ProofTest {
   private static final Path VECTORS =
-      Path.of("client/registryctl/console/verifier/tests/vectors.json");
+      Path.of("client/browser/verifier/tests/vectors.json");
 
   /** Java refuses this vector's unreduced public key, which no key generator produces. */
   private static final String UNREDUCED_KEY = "keys of small order";

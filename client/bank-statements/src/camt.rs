@@ -1,0 +1,342 @@
+//! Reads ISO 20022 statements (camt.053) and notifications (camt.054), versions 02 and 08.
+//!
+//! The versions differ in only a few paths, so one reader accepts the paths of both.
+
+use std::collections::HashMap;
+
+use anyhow::Result;
+use registry_client::amount::format_fen;
+use registry_client::sample::BEIJING;
+use time::format_description::well_known::Rfc3339;
+use time::macros::format_description;
+use time::{Date, OffsetDateTime};
+
+use crate::statement::{
+    Balances, CNY, Entry, Statement, check_entry_count, excerpt, mentions_reversal, normalise,
+    parse_amount, parse_reference,
+};
+use crate::xml::{ASK_FOR_NEW_FILE, ASK_FOR_SUPPORTED_FORMAT, Element};
+
+const NAMESPACE_PREFIX: &str = "urn:iso:std:iso:20022:tech:xsd:";
+
+/// Reads every statement of a file.
+pub(crate) fn read(root: &Element) -> Result<Vec<Statement>> {
+    let mut documents = Vec::new();
+    find_documents(root, &mut documents);
+    if documents.is_empty() {
+        documents.push(root);
+    }
+    let mut statements = Vec::new();
+    for document in documents {
+        let (message, path) = match document.qualifier.strip_prefix(NAMESPACE_PREFIX) {
+            Some("camt.053.001.02" | "camt.053.001.08") => ("BkToCstmrStmt", "Stmt"),
+            Some("camt.054.001.02" | "camt.054.001.08") => ("BkToCstmrDbtCdtNtfctn", "Ntfctn"),
+            other => {
+                let kind = excerpt(other.unwrap_or(&document.name));
+                let cause = format!("{kind:?} is not a supported kind of statement");
+                return Err(document.position().refuse(cause, ASK_FOR_SUPPORTED_FORMAT));
+            }
+        };
+        let message = document.required(message)?;
+        let elements = message.all(path);
+        if elements.is_empty() {
+            return Err(message.missing(path));
+        }
+        for element in elements {
+            statements.push(statement(element, message)?);
+        }
+    }
+    Ok(statements)
+}
+
+/// Collects the `Document` elements at any depth, because banks may wrap them in an envelope that
+/// has its own header.
+fn find_documents<'e>(element: &'e Element, found: &mut Vec<&'e Element>) {
+    match element.name.as_str() {
+        "Document" => found.push(element),
+        _ => element.children.iter().for_each(|child| find_documents(child, found)),
+    }
+}
+
+fn statement(element: &Element, message: &Element) -> Result<Statement> {
+    let mut entries = Vec::new();
+    for entry in element.all("Ntry") {
+        entries.extend(split(entry, message)?);
+        check_entry_count(entries.len(), &entry.position())?;
+    }
+    let last_page = element.optional("StmtPgntn/LastPgInd")?;
+    let last_page = last_page.or(message.optional("GrpHdr/MsgPgntn/LastPgInd")?);
+    let is_partial = last_page.map(boolean).transpose()? == Some(false);
+    let balances = (element.name == "Stmt").then(|| balances(element, &entries, is_partial));
+    let account = element.first_of(&["Acct/Id/IBAN", "Acct/Id/Othr/Id"])?;
+    Ok(Statement {
+        position: element.position(),
+        bank_account: account.map(|account| normalise(account.text())),
+        issuer: issuer(element)?,
+        sequence: element.optional("ElctrncSeqNb")?.map(number).transpose()?,
+        balances: balances.transpose()?,
+        entries,
+    })
+}
+
+/// Returns the issuing bank's code, which is the first three digits of its 12-digit CNAPS code
+/// (联行号).
+fn issuer(statement: &Element) -> Result<Option<u32>> {
+    let member = statement.optional("Acct/Svcr/FinInstnId/ClrSysMmbId/MmbId")?.map(Element::text);
+    let is_cnaps = |code: &&str| code.len() == 12 && code.bytes().all(|b| b.is_ascii_digit());
+    Ok(member.filter(is_cnaps).and_then(|code| code[..3].parse().ok()))
+}
+
+/// Reads the opening and closing balances, and checks that the entries account for their
+/// difference.
+fn balances(statement: &Element, entries: &[Entry], is_partial: bool) -> Result<Balances> {
+    let missing = || {
+        let cause = "the statement needs an opening balance (OPBD or PRCD) and a closing balance \
+                     (CLBD)";
+        statement.position().refuse(cause, ASK_FOR_NEW_FILE)
+    };
+    let closing = balance(statement, "CLBD")?.ok_or_else(missing)?;
+    let (opening, first_day) = match balance(statement, "OPBD")? {
+        Some(opening) => (opening, Some(opening.date)),
+        None => {
+            let previous = balance(statement, "PRCD")?.ok_or_else(missing)?;
+            (previous, previous.date.next_day())
+        }
+    };
+    let expected = opening.fen + entries.iter().map(Entry::movement_fen).sum::<i64>();
+    if expected != closing.fen {
+        let [expected, stated] = [expected, closing.fen].map(format_fen);
+        let cause = format!(
+            "the opening balance and the booked entries add up to {expected} yuan, but the \
+             closing balance is {stated} yuan"
+        );
+        return Err(closing.element.position().refuse(cause, ASK_FOR_NEW_FILE));
+    }
+    let subtype = closing.element.optional("Tp/SubTp/Cd")?.map(Element::text);
+    Ok(Balances {
+        from: first_day.unwrap_or(closing.date).min(closing.date),
+        to: closing.date,
+        opening_fen: opening.fen,
+        closing_fen: closing.fen,
+        is_partial: is_partial || subtype == Some("INTM"),
+    })
+}
+
+#[derive(Clone, Copy)]
+struct Balance<'e> {
+    element: &'e Element,
+    date: Date,
+    fen: i64,
+}
+
+fn balance<'e>(statement: &'e Element, code: &str) -> Result<Option<Balance<'e>>> {
+    let mut found = None;
+    for element in statement.all("Bal") {
+        if element.optional("Tp/CdOrPrtry/Cd")?.map(Element::text) != Some(code) {
+            continue;
+        }
+        if found.is_some() {
+            let cause = format!("the statement has more than one balance of the type {code}");
+            return Err(element.position().refuse(cause, ASK_FOR_NEW_FILE));
+        }
+        let amount = element.required("Amt")?;
+        let currency = currency(amount)?;
+        if currency != CNY {
+            return Err(amount.position().refuse(
+                format!("the bank account is kept in {currency}, not in CNY"),
+                "import only statements of the registry's settlement account at one bank",
+            ));
+        }
+        let fen = sign(element.required("CdtDbtInd")?)? * unsigned_fen(amount)?;
+        let date = element.first_of(&["Dt/Dt", "Dt/DtTm"])?.ok_or_else(|| element.missing("Dt"))?;
+        found = Some(Balance { element, date: day(date)?, fen });
+    }
+    Ok(found)
+}
+
+/// Converts one `Ntry` element to entries. A booked batch yields one entry for each of its
+/// transactions. Any other element yields a single entry.
+fn split(element: &Element, message: &Element) -> Result<Vec<Entry>> {
+    let mut whole = entry(element, message)?;
+    let transactions = element.all("NtryDtls/TxDtls");
+    let mut announced = 0_u64;
+    for count in element.all("NtryDtls/Btch/NbOfTxs") {
+        announced = announced.saturating_add(number(count)?);
+    }
+    let listed = transactions.len();
+    let has_details_elsewhere = listed == 0 && element.optional("AddtlInfInd")?.is_some();
+    // If a batch announces several transactions but lists at most one, treat it as a total without
+    // details. A single listed transaction then only repeats that total.
+    whole.is_unsplit_batch = (announced > 1 && listed <= 1) || has_details_elsewhere;
+    if let [only] = transactions[..] {
+        describe(&mut whole, only)?;
+        let own = reference(only, "Refs/AcctSvcrRef")?;
+        match &whole.reference {
+            None => whole.reference = own,
+            entry => whole.related_reference = own.filter(|own| Some(own) != entry.as_ref()),
+        }
+    }
+    if listed <= 1 || !whole.is_final {
+        whole.texts.extend(texts(element, "AddtlNtryInf"));
+        return Ok(vec![whole]);
+    }
+    check_entry_count(listed, &whole.position)?;
+    if announced > 0 && announced != listed as u64 {
+        let cause = format!("the batch announces {announced} transactions but lists {listed}");
+        return Err(whole.position.refuse(cause, ASK_FOR_NEW_FILE));
+    }
+    // The batch's own text is not copied to its transactions, because it may name an account that
+    // is right for only some of them.
+    whole.is_reversal |= texts(element, "AddtlNtryInf").any(|text| mentions_reversal(&text));
+    let parts = transactions.into_iter().map(|transaction| part(&whole, element, transaction));
+    let mut parts = parts.collect::<Result<Vec<_>>>()?;
+    let sum: i64 = parts.iter().map(|part| part.fen).sum();
+    if sum != whole.fen {
+        let [sum, total] = [sum, whole.fen].map(format_fen);
+        let cause = format!("the transactions add up to {sum}, but the batch's total is {total}");
+        return Err(whole.position.refuse(cause, ASK_FOR_NEW_FILE));
+    }
+    drop_shared_references(&mut parts);
+    Ok(parts)
+}
+
+fn entry(element: &Element, message: &Element) -> Result<Entry> {
+    let amount = element.required("Amt")?;
+    let status = element.first_of(&["Sts/Cd", "Sts/Prtry", "Sts"])?;
+    let is_final = status.ok_or_else(|| element.missing("Sts"))?.text() == "BOOK";
+    let date = element.first_of(&["BookgDt/Dt", "BookgDt/DtTm", "ValDt/Dt", "ValDt/DtTm"])?;
+    let date = match date {
+        Some(date) => day(date)?,
+        // A pending entry has no booking date yet.
+        None if !is_final => day(message.required("GrpHdr/CreDtTm")?)?,
+        None => return Err(element.missing("BookgDt")),
+    };
+    let is_returned = texts(element, "BkTxCd/Domn/Fmly/SubFmlyCd").any(|code| code == "RRTN");
+    let is_reversed = element.optional("RvslInd")?.map(boolean).transpose()? == Some(true);
+    Ok(Entry {
+        position: element.position(),
+        date,
+        fen: sign(element.required("CdtDbtInd")?)? * unsigned_fen(amount)?,
+        currency: currency(amount)?.to_owned(),
+        is_final,
+        is_reversal: is_reversed || is_returned,
+        is_unsplit_batch: false,
+        reference: reference(element, "AcctSvcrRef")?,
+        related_reference: None,
+        counterparty: String::new(),
+        account: String::new(),
+        texts: Vec::new(),
+    })
+}
+
+/// Reads one transaction of the batch `whole`.
+fn part(whole: &Entry, batch: &Element, transaction: &Element) -> Result<Entry> {
+    let amount = transaction.first_of(&["Amt", "AmtDtls/TxAmt/Amt"])?;
+    let amount = amount.ok_or_else(|| transaction.missing("Amt"))?;
+    let (own, expected) = (currency(amount)?, &whole.currency);
+    if own != expected {
+        let cause = format!("the transaction is in {own}, but its batch is in {expected}");
+        return Err(amount.position().refuse(cause, ASK_FOR_NEW_FILE));
+    }
+    let direction = transaction.optional("CdtDbtInd")?;
+    let direction = direction.map_or_else(|| batch.required("CdtDbtInd"), Ok)?;
+    let mut part = Entry {
+        position: transaction.position(),
+        fen: sign(direction)? * unsigned_fen(amount)?,
+        reference: reference(transaction, "Refs/AcctSvcrRef")?,
+        related_reference: whole.reference.clone(),
+        ..whole.clone()
+    };
+    describe(&mut part, transaction)?;
+    Ok(part)
+}
+
+/// Removes a transaction's bank reference if the batch or another transaction has the same
+/// reference, because it then identifies no single payment.
+fn drop_shared_references(parts: &mut [Entry]) {
+    let mut uses: HashMap<String, usize> = HashMap::new();
+    for reference in parts.iter().filter_map(|part| part.reference.clone()) {
+        *uses.entry(reference).or_default() += 1;
+    }
+    for part in parts {
+        let batch = part.related_reference.as_ref();
+        part.reference.take_if(|own| uses[own] > 1 || Some(&*own) == batch);
+    }
+}
+
+/// Adds a transaction's counterparty and remittance information to its entry.
+fn describe(entry: &mut Entry, transaction: &Element) -> Result<()> {
+    let party = match entry.fen < 0 {
+        true => ["RltdPties/Cdtr/Nm", "RltdPties/Cdtr/Pty/Nm"],
+        false => ["RltdPties/Dbtr/Nm", "RltdPties/Dbtr/Pty/Nm"],
+    };
+    entry.counterparty = transaction.first_of(&party)?.map_or("", Element::text).to_owned();
+    entry.is_reversal |= transaction.optional("RtrInf")?.is_some();
+    // Join the lines with a space. If a bank broke a line inside an account number, the number then
+    // reads as ambiguous, and its first digits are not mistaken for a whole account number.
+    let lines = texts(transaction, "RmtInf/Ustrd").collect::<Vec<_>>().join(" ");
+    entry.texts.extend((!lines.is_empty()).then_some(lines));
+    for path in ["RmtInf/Strd/CdtrRefInf/Ref", "RmtInf/Strd/AddtlRmtInf", "AddtlTxInf"] {
+        entry.texts.extend(texts(transaction, path));
+    }
+    Ok(())
+}
+
+fn texts(parent: &Element, path: &str) -> impl Iterator<Item = String> {
+    let texts = parent.all(path).into_iter().map(Element::text);
+    texts.filter(|text| !text.is_empty()).map(str::to_owned)
+}
+
+fn reference(parent: &Element, path: &str) -> Result<Option<String>> {
+    match parent.optional(path)? {
+        Some(element) => parse_reference(element.text(), || element.position()),
+        None => Ok(None),
+    }
+}
+
+fn unsigned_fen(amount: &Element) -> Result<i64> {
+    let fen = parse_amount(amount.text(), || amount.position())?;
+    if fen < 0 { Err(amount.invalid()) } else { Ok(fen) }
+}
+
+fn currency(amount: &Element) -> Result<&str> {
+    match amount.qualifier.trim() {
+        "" => Err(amount.position().refuse("the amount has no currency (Ccy)", ASK_FOR_NEW_FILE)),
+        currency => Ok(currency),
+    }
+}
+
+fn sign(indicator: &Element) -> Result<i64> {
+    match indicator.text() {
+        "CRDT" => Ok(1),
+        "DBIT" => Ok(-1),
+        _ => Err(indicator.invalid()),
+    }
+}
+
+fn boolean(element: &Element) -> Result<bool> {
+    match element.text() {
+        "true" | "1" => Ok(true),
+        "false" | "0" => Ok(false),
+        _ => Err(element.invalid()),
+    }
+}
+
+fn number(element: &Element) -> Result<u64> {
+    element.text().parse().map_err(|_| element.invalid())
+}
+
+/// Returns the day in Beijing. A time without a zone is Beijing time.
+fn day(element: &Element) -> Result<Date> {
+    let text = element.text();
+    let day = match OffsetDateTime::parse(text, &Rfc3339) {
+        Ok(moment) => moment.checked_to_offset(BEIJING).map(OffsetDateTime::date),
+        Err(_) => text
+            .split_at_checked(10)
+            .filter(|(_, rest)| rest.is_empty() || rest.starts_with(['T', 'Z', '+', '-']))
+            .and_then(|(day, _)| {
+                Date::parse(day, format_description!("[year]-[month]-[day]")).ok()
+            }),
+    };
+    day.ok_or_else(|| element.invalid())
+}

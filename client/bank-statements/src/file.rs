@@ -1,0 +1,73 @@
+//! Opens statement files and chooses the reader by their content.
+
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use registry_support::reporter::Reporter;
+use registry_support::table_file;
+
+use crate::statement::{Position, Statement, check_entry_count};
+use crate::{camt, table, xml};
+
+const FILE_LIMIT_MIB: u64 = 32;
+/// Maximum number of statements in one import: more than a year of daily statements.
+const STATEMENT_LIMIT: usize = 500;
+
+/// Reads the statements of all files. Also returns any warnings about how CSV and xlsx files were
+/// read.
+pub fn read_all(paths: &[PathBuf], reporter: Reporter) -> Result<(Vec<Statement>, Vec<String>)> {
+    let (mut statements, mut notes, mut entries) = (Vec::new(), Vec::new(), 0);
+    for path in paths {
+        let mut bytes = Vec::new();
+        let mut input = table_file::open(path)?.take((FILE_LIMIT_MIB << 20) + 1);
+        input.read_to_end(&mut bytes).with_context(|| path.display().to_string())?;
+        for statement in parse(path, &bytes, &mut notes, reporter)? {
+            entries += statement.entries.len();
+            check_entry_count(entries, &statement.position)?;
+            if statements.len() == STATEMENT_LIMIT {
+                return Err(statement.position.refuse(
+                    format!("one import can have at most {STATEMENT_LIMIT} statements"),
+                    "import fewer files at a time, or export a shorter period",
+                ));
+            }
+            statements.push(statement);
+        }
+    }
+    check_one_account(&statements)?;
+    Ok((statements, notes))
+}
+
+/// Parses the content of one file.
+pub fn parse(
+    path: &Path,
+    bytes: &[u8],
+    notes: &mut Vec<String>,
+    reporter: Reporter,
+) -> Result<Vec<Statement>> {
+    let file = Position { file: path.display().to_string().into(), ..Position::default() };
+    if bytes.len() as u64 > FILE_LIMIT_MIB << 20 {
+        return Err(file.refuse(
+            format!("a statement file can have at most {FILE_LIMIT_MIB} MiB"),
+            "import fewer files at a time, or export a shorter period",
+        ));
+    }
+    match xml::is_xml(bytes) {
+        true => camt::read(&xml::parse(bytes, &file.file)?),
+        false => Ok(vec![table::read(path, bytes, notes, reporter)?]),
+    }
+}
+
+/// Rejects statements of different bank accounts, because the registry stores one balance for each
+/// bank.
+fn check_one_account(statements: &[Statement]) -> Result<()> {
+    let mut accounts = statements.iter().filter_map(|of| Some((of, of.bank_account.as_ref()?)));
+    let Some((_, first)) = accounts.next() else { return Ok(()) };
+    match accounts.find(|(_, account)| *account != first) {
+        None => Ok(()),
+        Some((statement, other)) => Err(statement.position.refuse(
+            format!("the statements are for different bank accounts, {first} and {other}"),
+            "import only statements of the registry's settlement account at one bank",
+        )),
+    }
+}

@@ -1,0 +1,160 @@
+//! The operations that the console offers as forms.
+//!
+//! An operation is a `registryctl` command. The command's own definition decides which fields
+//! exist, their types, their choices and which of them are required, and its parser validates them.
+//! This catalogue adds only what a form needs: titles, units, the values that the registry already
+//! knows, and a sentence about the effect. The Chinese is in `zh/forms.po`.
+
+mod accounts;
+mod compliance;
+mod controls;
+mod documents;
+mod emissions;
+mod green_finance;
+mod input;
+mod money;
+mod pledges;
+mod settlement;
+#[cfg(test)]
+mod tests;
+mod year;
+
+use std::collections::BTreeSet;
+
+pub(super) use self::input::{Input, Lookup, Source, Unit};
+
+const FIRM: &str = "firm";
+const BANK: &str = "bank";
+const PROVINCE: &str = "province";
+const OFFICER: &str = "registry";
+const EXCHANGE: &str = "exchange";
+const AUDITOR: &str = "auditor";
+const CLEARING_HOUSE: &str = "clearing";
+
+/// The name of the output file that the console can show for printing.
+pub(super) const PRINTABLE: &str = "certificate.html";
+
+/// A command that has a form.
+pub(super) struct Operation {
+    /// The words of the command, such as `pledge propose`.
+    pub command: &'static str,
+    /// The roles that see the form. The nodes decide what a role may do.
+    pub(super) roles: &'static [&'static str],
+    pub(super) title: &'static str,
+    /// The fields, in the order in which the form shows them. A lookup may use only earlier fields.
+    pub(super) inputs: &'static [Input],
+    /// What confirming the form does. A flag's name in braces stands for its value. It is empty for
+    /// a command that only reads, which needs no confirmation.
+    pub(super) effect: &'static str,
+    /// Read-only commands whose results are shown before the confirmation.
+    pub context: &'static [&'static str],
+    /// The argument of `registryctl template` for the table that the form uploads.
+    pub template: Option<&'static str>,
+    pub(super) under_strict: UnderStrict,
+}
+
+/// How strict controls change an operation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum UnderStrict {
+    Unchanged,
+    /// An officer's request becomes a proposal.
+    SecondOfficer,
+    /// Only the bank may do it. Under basic controls, only an officer may.
+    BankOnly,
+}
+
+/// Starts the description of an operation.
+const fn form(
+    command: &'static str,
+    roles: &'static [&'static str],
+    title: &'static str,
+) -> Operation {
+    Operation {
+        command,
+        roles,
+        title,
+        inputs: &[],
+        effect: "",
+        context: &[],
+        template: None,
+        under_strict: UnderStrict::Unchanged,
+    }
+}
+
+impl Operation {
+    const fn inputs(self, inputs: &'static [Input]) -> Self {
+        Self { inputs, ..self }
+    }
+
+    const fn effect(self, effect: &'static str) -> Self {
+        Self { effect, ..self }
+    }
+
+    const fn showing(self, context: &'static [&'static str]) -> Self {
+        Self { context, ..self }
+    }
+
+    const fn template(self, template: &'static str) -> Self {
+        Self { template: Some(template), ..self }
+    }
+
+    const fn under_strict(self, under_strict: UnderStrict) -> Self {
+        Self { under_strict, ..self }
+    }
+
+    pub(super) fn is_read(&self) -> bool {
+        self.effect.is_empty()
+    }
+
+    /// Returns the fields that this role's form has.
+    pub(super) fn inputs_of(&self, role: &str) -> impl Iterator<Item = &'static Input> {
+        self.inputs.iter().filter(move |input| input.roles.is_none_or(|only| only.contains(&role)))
+    }
+}
+
+/// The operations under their headings, in the order of the console's list.
+pub(super) const GROUPS: [(&str, &[Operation]); 13] = [
+    ("Accounts and allowances", accounts::OPERATIONS),
+    ("Money", money::OPERATIONS),
+    ("Pledges", pledges::PLEDGES),
+    ("Repos and locks", pledges::REPOS_AND_LOCKS),
+    ("Green finance", green_finance::OPERATIONS),
+    ("Compliance", compliance::OPERATIONS),
+    ("Compliance year from files", year::OPERATIONS),
+    ("Emissions and factors", emissions::OPERATIONS),
+    ("Settlement day", settlement::OPERATIONS),
+    ("Proposals", controls::PROPOSALS),
+    ("Court orders", controls::COURT_ORDERS),
+    ("Corrections and parameters", controls::CORRECTIONS),
+    ("Certificates and statements", documents::OPERATIONS),
+];
+
+/// The console's pages, each with the read-only commands whose results it shows.
+pub(super) const PAGES: [(&str, &[&str]); 9] = [
+    ("the Settlement page", &["day show", "day list", "day held", "day trades", "day clearing"]),
+    ("the Bank page", &["cash reconciliation", "cash withdrawals", "bank list"]),
+    ("the Pledges page", &["pledge list", "pledge show", "pledge verify"]),
+    ("the Account page", &["query overview", "account get"]),
+    ("the Compliance page", &["compliance obligation", "compliance surrenders"]),
+    ("the Emissions page", &["emissions forecast", "emissions declarations", "emissions factors"]),
+    ("the Approvals page", &["control list", "control show"]),
+    ("the Events page", &["events list"]),
+    ("the Prices page", &["query instruments"]),
+];
+
+pub(super) fn all() -> impl Iterator<Item = &'static Operation> {
+    GROUPS.iter().flat_map(|(_, operations)| operations.iter())
+}
+
+/// Returns the operation with these command words, if the role has its form.
+pub(super) fn find(command: &str, role: &str) -> Option<&'static Operation> {
+    all().find(|operation| operation.command == command && operation.roles.contains(&role))
+}
+
+/// Returns every text of the catalogue that needs a translation.
+pub fn texts() -> BTreeSet<&'static str> {
+    let of_inputs = all().flat_map(|of| of.inputs).flat_map(|input| [input.label, input.hint]);
+    let of_forms = all().flat_map(|of| [of.title, of.effect]);
+    let texts = GROUPS.iter().map(|(title, _)| *title).chain(of_forms).chain(of_inputs);
+    texts.chain(PAGES.map(|(page, _)| page)).filter(|text| !text.is_empty()).collect()
+}

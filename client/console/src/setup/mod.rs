@@ -1,0 +1,158 @@
+//! The console's first page, which imports the user's TLS certificate and the registry's addresses.
+//! When they are saved as a context, the console takes over the page's port and access key.
+
+mod import;
+mod upload;
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use axum::Router;
+use axum::body::Bytes;
+use axum::extract::{Request, State};
+use axum::http::{StatusCode, header};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::routing::get;
+use registry_command_context::advice::AdviceContext;
+use registry_command_context::context::{Connection, Contexts};
+use registry_command_context::exit;
+use registry_command_context::global::Global;
+use registry_command_context::stop::stop_asked;
+use registry_command_context::task::Task;
+use registry_presentation::language::{self, Language};
+use registry_presentation::output::{self, Page};
+use registry_presentation::words;
+use serde_json::{Value, json};
+use tokio::sync::{Mutex, watch};
+
+use self::upload::{Field, Form};
+use crate::guard::{self, Guard};
+use crate::{Console, assets, browser, listen, told};
+
+/// The state that all requests share.
+struct Setup {
+    /// The values with which the form starts.
+    defaults: Value,
+    /// Whether the saved context becomes the current context.
+    makes_current: bool,
+    /// Held during an import, so that a double click imports only once.
+    import_lock: Mutex<()>,
+    /// The name of the context, once it is saved.
+    saved: watch::Sender<Option<String>>,
+}
+
+/// Returns whether the console starts with the setup page. Without `--setup`, it does so only if a
+/// browser will show the page, so that a script without settings still fails immediately.
+pub(super) fn is_wanted(console: &Console, global: &Global) -> bool {
+    let opens_browser =
+        !console.no_browser && console.wall.shown().is_none() && browser::is_available();
+    console.setup
+        || (opens_browser
+            && !console.read_only
+            && global.connection.is_empty()
+            && Contexts::writable_path().is_ok())
+}
+
+/// Serves the setup page until a context is saved, and then the console with that context.
+pub(super) async fn run(console: &Console, global: &Global) -> Result<Page> {
+    Contexts::writable_path()?;
+    let connection = &global.connection;
+    let (saved, mut changes) = watch::channel(None);
+    let setup = Setup {
+        defaults: defaults(connection)?,
+        makes_current: !connection.names_context(),
+        import_lock: Mutex::new(()),
+        saved,
+    };
+    let frontend = console.on_loopback().await?;
+    frontend.print_link(global)?;
+    output::note(
+        "import your TLS certificate in the browser, and keep this window open; press Ctrl-C to \
+         stop",
+    );
+    let _redirect = (!console.no_browser).then(|| browser::open(&frontend.link)).transpose()?;
+    let is_chinese = language::chosen() == Language::Zh;
+    let language = global.lang.or(is_chinese.then_some(Language::Zh));
+    let router = router(Arc::new(setup), language, frontend.guard.clone().with_writes());
+    let name = tokio::select! {
+        never = listen::serve(&frontend.listener, None, router) => match never {},
+        name = changes.wait_for(Option::is_some) => name?.clone().unwrap_or_default(),
+        stopped = stop_asked() => return Ok(stopped.map(|()| Page::default())?),
+    };
+    output::note(&format!("context {name} is saved"));
+    let global = Global { connection: Connection::of_context(&name), ..global.clone() };
+    Box::pin(console.serve(&global, Some(frontend))).await
+}
+
+fn defaults(connection: &Connection) -> Result<Value> {
+    let names: Vec<&str> = connection.contexts()?.all().map(|(name, _)| name).collect();
+    Ok(json!({
+        "name": connection.context()?.map_or("registry", |(name, _)| name),
+        "endpoints": connection.endpoints()?.map(|(_, endpoints)| endpoints).unwrap_or_default(),
+        "contexts": names,
+    }))
+}
+
+fn router(setup: Arc<Setup>, language: Option<Language>, guard: Guard) -> Router {
+    let defaults = async |State(setup): State<Arc<Setup>>| json_response(&setup.defaults);
+    let mut router = Router::new().route("/api/setup", get(defaults).post(submit));
+    for (path, kind, bytes) in assets::of_setup(language) {
+        let file = move || std::future::ready(([(header::CONTENT_TYPE, kind)], bytes.clone()));
+        router = router.route(&path, get(file));
+    }
+    router
+        .with_state(Arc::clone(&setup))
+        .layer(from_fn_with_state(setup, leave_when_saved))
+        .layer(from_fn_with_state(Arc::new(guard), guard::check))
+}
+
+/// A browser keeps its connections to the setup page open. Once the context is saved, this makes
+/// the browser repeat each request on a new connection, which the console accepts.
+async fn leave_when_saved(
+    State(setup): State<Arc<Setup>>,
+    request: Request,
+    next: Next,
+) -> Response {
+    if setup.saved.borrow().is_none() {
+        return next.run(request).await;
+    }
+    let target = request.uri().path_and_query().map_or("/", |target| target.as_str());
+    // A browser would take the start of `//host/path` for another site's name.
+    let target = format!("/{}", target.trim_start_matches(['/', '\\']));
+    ([(header::CONNECTION, "close")], Redirect::temporary(&target)).into_response()
+}
+
+async fn submit(State(setup): State<Arc<Setup>>, body: Bytes) -> Response {
+    let Ok(form) = serde_json::from_slice::<Form>(&body) else {
+        return StatusCode::BAD_REQUEST.into_response();
+    };
+    let _import = setup.import_lock.lock().await;
+    if setup.saved.borrow().is_none() {
+        match Box::pin(import::run(&form, setup.makes_current)).await {
+            Ok(name) => drop(setup.saved.send_replace(Some(name))),
+            Err(error) => {
+                let language = Language::of_locale(&form.language);
+                return json_response(&language::reading(language, || describe(error)));
+            }
+        }
+    }
+    json_response(&json!({ "saved": *setup.saved.borrow() }))
+}
+
+/// Describes an error, and names the form's field that caused it. The usual remedy is left out,
+/// because it refers to command-line flags.
+fn describe(error: anyhow::Error) -> Value {
+    let (field, error) = match error.downcast::<upload::InvalidField>() {
+        Ok(invalid) => (Some::<Field>(invalid.field), invalid.cause),
+        Err(error) => (None, error),
+    };
+    let report = exit::as_json(&error, &AdviceContext { task: Task::Read, role: String::new() });
+    let message = words::with_readable_times(report["message"].as_str().unwrap_or_default());
+    let error = json!({ "field": field, "reason": report["reason"], "message": message });
+    told::for_people(json!({ "error": error }))
+}
+
+fn json_response(value: &Value) -> Response {
+    ([(header::CONTENT_TYPE, "application/json")], value.to_string()).into_response()
+}

@@ -1,0 +1,100 @@
+//! `bank import`: books the incoming payments of bank statements.
+//!
+//! The command works in four steps, and only the last step writes:
+//!
+//! 1. `file` reads each file into the types of `statement`, through `table` or `camt`.
+//! 2. `continuity` checks the balances, and `plan` decides what to do with each entry.
+//! 3. `history` compares the plan with the bank's events in the journal.
+//! 4. `booking` sends the deposits and the closing balance.
+//!
+//! The ledger books a bank reference only once. That makes every write idempotent, so the command
+//! stores no progress and needs no stable request ids. See `docs/market/bank-statements.md`.
+
+mod booking;
+mod history;
+#[cfg(test)]
+mod output_tests;
+mod report;
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::Args;
+use registry_command_context::global::Global;
+use registry_command_context::notes::REPORTER;
+use registry_command_context::own;
+use registry_presentation::output::Page;
+
+use self::booking::Booker;
+use self::history::History;
+
+#[derive(Debug, Args)]
+pub struct Import {
+    /// Statements of one bank, in any order: CSV, xlsx or camt XML.
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Three-digit code of the bank that issued the statements. Default for a bank: its own code.
+    #[arg(long)]
+    bank: Option<u32>,
+    /// Leave out the entry with this bank reference, such as an interbank settlement. Repeatable.
+    #[arg(long, value_name = "BANK_REFERENCE")]
+    skip: Vec<String>,
+    /// Import a statement even if its opening balance does not match the previous statement or the
+    /// bank's last reported balance.
+    #[arg(long)]
+    accept_gap: bool,
+    /// Only show how the file is parsed; nothing is sent.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+impl Import {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        let (mut statements, mut notes) =
+            registry_bank_statements::file::read_all(&self.files, REPORTER)?;
+        registry_bank_statements::continuity::sort(&mut statements);
+        self.tolerate(registry_bank_statements::continuity::gaps(&statements), &mut notes)?;
+        let mut items = registry_bank_statements::plan::decide(&statements, &self.skip, REPORTER)?;
+        if self.dry_run {
+            return Ok(report::dry_run(&statements, &items, &notes));
+        }
+
+        let bank = own::bank(self.bank, global)?;
+        statements.iter().try_for_each(|statement| statement.check_issuer(bank))?;
+        let mut history = History::read(global.reads()?, bank, &items).await?;
+        let gap =
+            registry_bank_statements::continuity::gap_after_report(&statements, history.reported);
+        self.tolerate(gap, &mut notes)?;
+        history.apply(&mut items);
+
+        let mut booker = Booker::new(global, bank)?;
+        booker.book(&mut items, &mut history).await?;
+        let is_the_bank = global.holder()?.is_some_and(|holder| holder.role == "bank");
+        let balance = match registry_bank_statements::continuity::closing_to_report(
+            &statements,
+            history.reported,
+        ) {
+            Some(closing) if is_the_bank => Some(booker.report(closing).await?),
+            _ => None,
+        };
+        let page = report::imported(bank, &statements, &items, balance.as_ref(), &notes);
+        Ok(page.stamp(registry_presentation::views::stamp(booker.stamp.or(history.stamp))))
+    }
+
+    /// Returns an error for the first gap between statements. With `--accept-gap`, prints each gap
+    /// as a note instead.
+    fn tolerate(
+        &self,
+        gaps: impl IntoIterator<Item = registry_bank_statements::continuity::Gap>,
+        notes: &mut Vec<String>,
+    ) -> Result<()> {
+        for gap in gaps {
+            if !self.accept_gap {
+                return Err(gap.into_error());
+            }
+            registry_command_context::notes::tell(&gap.cause);
+            notes.push(gap.cause);
+        }
+        Ok(())
+    }
+}

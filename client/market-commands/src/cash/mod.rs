@@ -1,0 +1,8 @@
+//! Commands for settlement banks and money.
+
+pub(crate) mod bank;
+pub(crate) mod bank_import;
+pub(crate) mod flows;
+pub(crate) mod instructions;
+pub(super) mod trading_fees;
+pub(crate) mod view;

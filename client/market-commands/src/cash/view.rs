@@ -1,0 +1,59 @@
+//! Withdrawals, control accounts and reconciliations.
+
+use registry_client::proto::{BankPots, Reconciliation, ReserveClaim, Withdrawal};
+use registry_presentation::output::Record;
+use registry_presentation::views::message::columns;
+
+pub(crate) fn withdrawal(withdrawal: &Withdrawal) -> Record {
+    columns(
+        withdrawal,
+        &["withdrawal_id", "account_id", "bank_id", "amount_yuan", "requested_at_ms"],
+    )
+}
+
+/// Returns the sentence that says which bank must confirm a withdrawal.
+pub(crate) fn set_aside(bank: u32) -> String {
+    format!(
+        "set aside, and not paid out yet: bank {bank} confirms the payment with `cash \
+         confirm-withdrawal`"
+    )
+}
+
+pub(crate) fn pots(pots: &BankPots) -> Record {
+    columns(pots, &["bank_id", "fees_yuan", "reserve_yuan", "suspense_yuan", "withdrawn_yuan"])
+}
+
+pub(crate) fn reconciliation(bank: &Reconciliation) -> Record {
+    columns(
+        bank,
+        &[
+            "bank_id",
+            "name",
+            "sub_ledgers_yuan",
+            "fees_yuan",
+            "reserve_yuan",
+            "suspense_yuan",
+            "proceeds_yuan",
+            "expected_yuan",
+            "reported_yuan",
+            "reported_as_of_date",
+            "reported_at_ms",
+            "difference_yuan",
+            "expected_as_reported_yuan",
+            "reported_by",
+        ],
+    )
+    .narrowed_to(&[
+        "bank_id",
+        "name",
+        "expected_yuan",
+        "reported_yuan",
+        "reported_as_of_date",
+        "reported_by",
+        "difference_yuan",
+    ])
+}
+
+pub(crate) fn claim(claim: &ReserveClaim) -> Record {
+    columns(claim, &["account_id", "bank_id", "claim_yuan", "security_tco2e", "repay_by_date"])
+}

@@ -1,0 +1,111 @@
+//! The effects of a parameter change: the value that it replaces, and the entries that override it.
+
+use std::collections::BTreeSet;
+
+use registry_client::proto::{
+    ListParametersReply, ListParametersRequest, Parameter, ParameterChange, ParameterName,
+};
+use registry_command_context::proposals::display::Effects;
+
+use super::EffectLookup;
+use crate::parameters::view::{meaning, measured, scope};
+
+impl EffectLookup<'_> {
+    pub(super) async fn parameter_change(&self, change: &ParameterChange) -> Effects {
+        let date = match change.name() {
+            // Query the last day of the changed year, because a node returns the closed days
+            // (holidays) of the year that contains the queried date.
+            ParameterName::ClosedDays => format!("{}-12-31", change.year),
+            _ => change.valid_from_date.clone(),
+        };
+        let request = ListParametersRequest {
+            date,
+            instrument: change.instrument.clone(),
+            year: change.year,
+            consistency: self.global.consistency(),
+        };
+        let now = self.reads.list_parameters(request).await?;
+        let mut effects = replaced(change, &now);
+        match (change.name(), change.value.as_str()) {
+            (ParameterName::SurrenderDeadline, deadline) => {
+                effects.extend(self.late_firms(change.year, deadline, &now.date).await?);
+            }
+            (ParameterName::Controls, "strict") => effects.push(
+                "under strict controls, only banks can book deposits, firms need two \
+                 representatives, and payments from the reserve are limited"
+                    .to_owned(),
+            ),
+            (ParameterName::Controls, _) => effects.push(
+                "under basic controls, which apply from tomorrow at the earliest, one officer \
+                 can book money without a second person"
+                    .to_owned(),
+            ),
+            _ => {}
+        }
+        Ok(effects)
+    }
+}
+
+fn replaced(change: &ParameterChange, now: &ListParametersReply) -> Vec<String> {
+    let scope_of = |row: &Parameter| scope(&row.instrument, row.year);
+    let (what, own_scope) = (meaning(change.name()), scope(&change.instrument, change.year));
+    let mut effects = Vec::new();
+    if let Some(stands) = now.in_force.iter().find(|row| row.name == change.name) {
+        let (before, after) = (&stands.value, &change.value);
+        let [before, after] = [before, after].map(|value| measured(change.name(), value));
+        effects.push(format!("{what} changes from {before} to {after}"));
+    }
+    let rows = || now.rows.iter().filter(|row| row.name == change.name);
+    let begins =
+        if change.valid_from_date.is_empty() { &now.date } else { &change.valid_from_date };
+    let later = rows().filter(|row| scope_of(row) == own_scope && row.valid_from_date > *begins);
+    if let Some(day) = later.map(|row| &row.valid_from_date).min() {
+        effects.push(format!(
+            "another value is already scheduled for {day}, and replaces this value from that \
+             day on"
+        ));
+    }
+    let apart: BTreeSet<String> = rows().filter_map(scope_of).collect();
+    if own_scope.is_none() && !apart.is_empty() {
+        let apart = Vec::from_iter(apart).join(", ");
+        effects.push(format!(
+            "this value does not apply to these instruments or years, which have their own \
+             values: {apart}"
+        ));
+    }
+    effects
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_for_all_says_what_it_replaces_and_what_goes_before_it() {
+        let name = ParameterName::ListedBand.into();
+        let row = |instrument: &str, value: &str, from: &str| Parameter {
+            name,
+            instrument: instrument.to_owned(),
+            value: value.to_owned(),
+            valid_from_date: from.to_owned(),
+            ..Default::default()
+        };
+        let now = ListParametersReply {
+            date: "2026-12-01".to_owned(),
+            in_force: vec![row("", "10", "")],
+            rows: vec![row("CCER", "20", "2026-01-05"), row("", "5", "2027-01-04")],
+            ..Default::default()
+        };
+        let change = ParameterChange { name, value: "7.5".to_owned(), ..Default::default() };
+        let expected = [
+            "the price band of listed trades changes from 10% to 7.5%",
+            "another value is already scheduled for 2027-01-04, and replaces this value from \
+                 that day on",
+            "this value does not apply to these instruments or years, which have their own \
+             values: CCER",
+        ];
+        assert_eq!(replaced(&change, &now), expected);
+        let of_one = ParameterChange { instrument: "CCER".to_owned(), ..change };
+        assert_eq!(replaced(&of_one, &now).len(), 1);
+    }
+}

@@ -1,0 +1,13 @@
+//! Commands for approvals, corrections, parameters and audits.
+
+pub(crate) mod approval_view;
+pub(crate) mod audit;
+pub(crate) mod control;
+pub(crate) mod correction;
+pub(crate) mod correction_view;
+pub(super) mod effect;
+pub(crate) mod exceptions;
+pub(crate) mod exceptions_view;
+pub(super) mod officer_order;
+pub(crate) mod proposal_view;
+pub(crate) mod proposal_words;

@@ -1,0 +1,144 @@
+//! `consent`: a firm allows a bank to see its emissions and shortfall for a limited time.
+
+use anyhow::{Result, bail};
+use clap::{Args, Subcommand};
+use registry_client::proto::{
+    GetConsentedObligationsRequest, ListConsentsRequest, SetConsentRequest,
+};
+use registry_command_context::account_arg::AccountArg;
+use registry_command_context::global::Global;
+use registry_command_context::paging::{Paging, paged};
+use registry_command_context::{later, own};
+use registry_presentation::output::Page;
+use registry_presentation::views::stamp;
+use registry_support::date::Day;
+use registry_support::errors::Usage;
+
+use crate::compliance;
+
+/// Consents that firms give to banks.
+#[derive(Debug, Subcommand)]
+pub enum ConsentCommand {
+    /// Let a bank see your emissions, surrenders and shortfall until a date (firm).
+    ///
+    /// The new consent replaces any earlier consent to this bank.
+    Give(Give),
+    /// End your consent to a bank immediately (firm).
+    End(Parties),
+    /// List the firms' consents to banks (registry, auditor, firm, bank).
+    ///
+    /// Consents that a firm has ended are not listed.
+    List(List),
+    /// Show a consenting firm's yearly emissions and shortfall (bank).
+    Show(Show),
+}
+
+#[derive(Debug, Args)]
+pub struct Parties {
+    /// Number of your own account, as `whoami` shows it.
+    #[arg(long)]
+    account: AccountArg,
+    /// Code of the settlement bank, three digits, as `bank list` shows it.
+    #[arg(long)]
+    bank: u32,
+}
+
+#[derive(Debug, Args)]
+pub struct Give {
+    #[command(flatten)]
+    parties: Parties,
+    /// Last day of the consent (Beijing time), YYYY-MM-DD, at most 1096 days ahead.
+    #[arg(long, value_name = "DATE")]
+    until: Day,
+}
+
+#[derive(Debug, Args)]
+pub struct List {
+    /// List only the consents of this account. Default: all accounts that you may see.
+    #[arg(long)]
+    account: Option<AccountArg>,
+    /// Only consents to this bank. Default: all consents that you may see.
+    #[arg(long)]
+    bank: Option<u32>,
+    #[command(flatten)]
+    paging: Paging,
+}
+
+#[derive(Debug, Args)]
+pub struct Show {
+    /// Account of the firm, as `consent list` shows it.
+    #[arg(long)]
+    account: AccountArg,
+    /// Code of your own bank. Default: the code in your TLS certificate.
+    #[arg(long)]
+    bank: Option<u32>,
+}
+
+impl ConsentCommand {
+    pub(crate) async fn run(&self, global: &Global) -> Result<Page> {
+        match self {
+            // In the request, an empty date would end the consent.
+            Self::Give(give) if give.until.is_empty() => {
+                bail!(Usage(
+                    "--until must be a date, YYYY-MM-DD; to end a consent now, use `consent end`"
+                        .to_owned()
+                ))
+            }
+            Self::Give(give) => give.parties.set(global, &give.until).await,
+            Self::End(parties) => {
+                let told = "the consent has ended: the bank can no longer see the firm's emissions";
+                Ok(parties.set(global, "").await?.with_headline(told.to_owned()))
+            }
+            Self::List(list) => list.run(global).await,
+            Self::Show(show) => show.run(global).await,
+        }
+    }
+}
+
+impl Parties {
+    async fn set(&self, global: &Global, until: &str) -> Result<Page> {
+        let request = SetConsentRequest {
+            request_id: global.write_id(),
+            account_id: self.account.number(global).await?,
+            bank_id: self.bank,
+            until_date: until.to_owned(),
+        };
+        let reply = global.firm()?.set_consent(request).await;
+        let reply = reply.map_err(later::call_of(global, &["firm"]))?;
+        let consent = compliance::view::consent(&reply.consent.unwrap_or_default());
+        Ok(Page::default().one(consent).stamp(stamp(reply.stamp)))
+    }
+}
+
+impl List {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = ListConsentsRequest {
+            account_id: own::account_or_all(self.account.as_ref(), global).await?,
+            // For a caller that is not a bank, the default 0 selects all banks.
+            bank_id: own::bank(self.bank, global).unwrap_or_default(),
+            after_account_id: self.paging.after,
+            page_size: self.paging.page_size,
+            consistency: global.consistency(),
+        };
+        let readers = &["registry", "auditor", "firm", "bank"];
+        let reply = global.reads()?.list_consents(request).await;
+        let reply = reply.map_err(later::call_of(global, readers))?;
+        let list = Page::default().list("consents", &reply.consents, compliance::view::consent);
+        Ok(paged(list, reply.next_after_account_id, reply.stamp))
+    }
+}
+
+impl Show {
+    async fn run(&self, global: &Global) -> Result<Page> {
+        let request = GetConsentedObligationsRequest {
+            account_id: self.account.number(global).await?,
+            bank_id: own::bank(self.bank, global)?,
+        };
+        let reply = global.reads()?.get_consented_obligations(request).await;
+        let reply = reply.map_err(later::call_of(global, &["bank"]))?;
+        Ok(Page::default()
+            .one(compliance::view::consent(&reply.consent.unwrap_or_default()))
+            .list("obligations", &reply.obligations, compliance::view::obligation)
+            .stamp(stamp(reply.stamp)))
+    }
+}

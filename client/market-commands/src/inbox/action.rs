@@ -1,0 +1,50 @@
+//! A command that deals with an item of the inbox.
+
+use std::sync::LazyLock;
+
+use clap::Subcommand as _;
+use registry_presentation::output::word;
+use serde_json::{Map, Value, json};
+
+use crate::command::MarketCommand;
+
+/// The definitions of the market's commands, which say which flags a command requires.
+static COMMANDS: LazyLock<clap::Command> =
+    LazyLock::new(|| MarketCommand::augment_subcommands(clap::Command::new("registryctl")));
+
+/// A command, with the values of its flags as far as they are known.
+#[derive(Clone, Debug)]
+pub(super) struct Action {
+    command: String,
+    values: Vec<(&'static str, String)>,
+}
+
+impl Action {
+    /// Takes the command as separate words, so that it is not mistaken for a text to translate.
+    pub(super) fn new(words: &[&str]) -> Self {
+        Self { command: words.join(" "), values: Vec::new() }
+    }
+
+    pub(super) fn flag(mut self, flag: &'static str, value: impl ToString) -> Self {
+        self.values.push((flag, value.to_string()));
+        self
+    }
+
+    pub(super) fn json(&self) -> Value {
+        let values = self.values.iter().map(|(flag, value)| ((*flag).to_owned(), json!(value)));
+        json!({ "command": self.command, "values": values.collect::<Map<_, _>>() })
+    }
+
+    /// Returns the command line. A required flag whose value is unknown gets a placeholder.
+    pub(super) fn line(&self) -> String {
+        let mut words = vec![COMMANDS.get_name().to_owned(), self.command.clone()];
+        words.extend(self.values.iter().map(|(flag, value)| format!("--{flag} {}", word(value))));
+        let definition =
+            self.command.split(' ').try_fold(&*COMMANDS, |group, name| group.find_subcommand(name));
+        let arguments = definition.into_iter().flat_map(clap::Command::get_arguments);
+        let required = arguments.filter(|it| it.is_required_set()).filter_map(clap::Arg::get_long);
+        let unknown = required.filter(|flag| self.values.iter().all(|(known, _)| known != flag));
+        words.extend(unknown.map(|flag| format!("--{flag} {}", flag.to_uppercase())));
+        words.join(" ")
+    }
+}

@@ -1,0 +1,141 @@
+//! One entry of the inbox, and the result of reading one source.
+
+use registry_client::proto::Stamp;
+use registry_presentation::output::Record;
+use registry_support::text::plain;
+
+use super::action::Action;
+use super::names::{Names, Party};
+
+/// The three lists of the inbox.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum List {
+    ForMe,
+    Waiting,
+    Deadlines,
+}
+
+impl List {
+    /// Returns the list of an item whose next step is either the caller's or somebody else's.
+    pub(super) fn by_turn(is_my_turn: bool) -> Self {
+        if is_my_turn { Self::ForMe } else { Self::Waiting }
+    }
+}
+
+/// A step that needs a checker. While the step is proposed, the proposal replaces the step's item.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Step {
+    /// A proposal for an older version of the pledge cannot be approved, so the version matters.
+    Activation {
+        pledge: u64,
+        version: u32,
+    },
+    Enforcement(u64),
+    CarryOver(u64),
+    Resumption(String),
+    RepoAcceptance(u64),
+    Help(u64),
+}
+
+/// Writes an item's sentence, given the names of its firm and its bank.
+type Sentence = Box<dyn FnOnce(&str, &str) -> String + Send>;
+
+pub(super) struct Item {
+    pub(super) list: List,
+    /// A stable word for programs.
+    pub(super) kind: &'static str,
+    pub(super) due_at_ms: Option<i64>,
+    pub(super) party: Option<Party>,
+    pub(super) bank: Option<u32>,
+    pub(super) step: Option<Step>,
+    /// Whether the legal notice about pledges must accompany the item.
+    pub(super) is_about_pledge: bool,
+    /// The sentence is written last, so that names are looked up only for the items that are shown.
+    sentence: Sentence,
+    actions: Vec<Action>,
+}
+
+impl Item {
+    /// Creates an item whose sentence has no names to look up.
+    pub(super) fn new(list: List, kind: &'static str, what: String) -> Self {
+        Self {
+            list,
+            kind,
+            due_at_ms: None,
+            party: None,
+            bank: None,
+            step: None,
+            is_about_pledge: false,
+            sentence: Box::new(|_, _| what),
+            actions: Vec::new(),
+        }
+    }
+
+    /// Creates an item whose sentence names a firm.
+    pub(super) fn of_firm(
+        list: List,
+        kind: &'static str,
+        party: Party,
+        sentence: impl FnOnce(&str) -> String + Send + 'static,
+    ) -> Self {
+        let sentence: Sentence = Box::new(|firm, _| sentence(firm));
+        Self { party: Some(party), sentence, ..Self::new(list, kind, String::new()) }
+    }
+
+    /// Creates an item whose sentence names a firm and a bank.
+    pub(super) fn of_firm_and_bank(
+        list: List,
+        kind: &'static str,
+        (account, bank): (u64, u32),
+        sentence: impl FnOnce(&str, &str) -> String + Send + 'static,
+    ) -> Self {
+        let (party, bank) = (Some(Party::Account(account)), Some(bank));
+        Self { party, bank, sentence: Box::new(sentence), ..Self::new(list, kind, String::new()) }
+    }
+
+    pub(super) fn due(self, due_at_ms: impl Into<Option<i64>>) -> Self {
+        Self { due_at_ms: due_at_ms.into(), ..self }
+    }
+
+    pub(super) fn with_actions(mut self, actions: impl IntoIterator<Item = Action>) -> Self {
+        self.actions.extend(actions);
+        self
+    }
+
+    pub(super) fn unless_proposed(self, step: Step) -> Self {
+        Self { step: Some(step), ..self }
+    }
+
+    pub(super) fn about_pledge(self, is_about_pledge: bool) -> Self {
+        Self { is_about_pledge, ..self }
+    }
+
+    pub(super) fn into_record(self, names: &Names) -> Record {
+        let firm = self.party.map(|party| names.firm(party)).unwrap_or_default();
+        let bank = self.bank.map(|bank| names.bank(bank)).unwrap_or_default();
+        let what = (self.sentence)(&firm, &bank);
+        let record = Record::default()
+            .with("kind", self.kind)
+            .with("what", what.as_str())
+            .with("due_at_ms", self.due_at_ms)
+            .with_detail("actions", self.actions.iter().map(Action::json).collect::<Vec<_>>())
+            .with_text(what);
+        self.actions.iter().map(Action::line).fold(record, Record::with_text)
+    }
+}
+
+/// The result of reading one source.
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) items: Vec<Item>,
+    pub(super) stamp: Option<Stamp>,
+    /// Whether the source has more entries than were read.
+    pub(super) is_cut: bool,
+    /// The steps that open proposals would take.
+    pub(super) proposed: Vec<Step>,
+}
+
+/// Prepares a user's text for use inside a sentence.
+pub(super) fn embedded(text: &str) -> String {
+    registry_presentation::language::without_separators(&plain(text))
+}

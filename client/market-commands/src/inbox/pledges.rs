@@ -1,0 +1,229 @@
+//! Pledges: offers, activation, substitute collateral, margin calls, defaults and maturity.
+
+use anyhow::Result;
+use registry_client::amount::{format_fen, parse_fen};
+use registry_client::proto::{
+    ListPledgesRequest, Pledge, PledgeStatus, PledgeTerms, PledgeValue, PledgeWithValue,
+};
+use registry_presentation::words::{grouped, moment};
+
+use super::action::Action;
+use super::item::{Findings, Item, List, Step};
+use super::reader::{Entries, PAGE_SIZE, Reader, Role, end_of};
+use crate::pledge::products_view::outstanding_yuan;
+
+pub(super) async fn read(reader: &Reader) -> Result<Findings> {
+    let pledges = Entries::read(|after_pledge_id| async move {
+        let request = ListPledgesRequest {
+            pledgor_account: reader.role.account(),
+            pledgee_bank: reader.role.bank(),
+            open_only: true,
+            after_pledge_id,
+            page_size: PAGE_SIZE,
+            consistency: reader.consistency,
+        };
+        let page = reader.reads.list_pledges(request).await?;
+        Ok((page.pledges, page.next_after_pledge_id, page.stamp))
+    });
+    Ok(pledges.await?.findings(|PledgeWithValue { pledge, value }| {
+        let pledge = pledge.unwrap_or_default();
+        let (terms, value) = (pledge.terms.clone().unwrap_or_default(), value.unwrap_or_default());
+        let open = OpenPledge { pledge, terms, value, role: reader.role, now_ms: reader.now_ms };
+        open.items().into_iter().map(|item| item.about_pledge(true))
+    }))
+}
+
+/// A pledge that holds collateral, as the pledgor, the pledgee or an officer sees it.
+struct OpenPledge {
+    pledge: Pledge,
+    terms: PledgeTerms,
+    value: PledgeValue,
+    role: Role,
+    now_ms: i64,
+}
+
+impl OpenPledge {
+    fn items(&self) -> Vec<Item> {
+        let mut items = match (self.pledge.status(), self.role) {
+            (PledgeStatus::Accepted, _) => vec![self.activation()],
+            (PledgeStatus::Defaulted, _) => vec![self.default()],
+            (_, Role::Registry) => Vec::new(),
+            (PledgeStatus::Proposed, _) => self.offer().into(),
+            (PledgeStatus::Active, _) => vec![self.maturity()],
+            (PledgeStatus::MarginCall, _) => {
+                let has_run_out = self.pledge.cure_deadline_ms <= self.now_ms;
+                let turn = List::by_turn(!self.is_bank() || has_run_out);
+                vec![self.margin_call(turn), self.margin_call(List::Deadlines), self.maturity()]
+            }
+            (PledgeStatus::Enforcing, _) => vec![self.default()],
+            _ => Vec::new(),
+        };
+        if self.role != Role::Registry {
+            items.extend(self.substitution().into_iter().flatten());
+        }
+        items
+    }
+
+    fn is_bank(&self) -> bool {
+        matches!(self.role, Role::Bank(_))
+    }
+
+    fn item(
+        &self,
+        list: List,
+        kind: &'static str,
+        sentence: impl FnOnce(&str, &str) -> String + Send + 'static,
+    ) -> Item {
+        let parties = (self.pledge.pledgor_account, self.pledge.pledgee_bank);
+        Item::of_firm_and_bank(list, kind, parties, sentence)
+    }
+
+    fn action(&self, verb: &str) -> Action {
+        let Pledge { pledge_id, version, .. } = self.pledge;
+        Action::new(&["pledge", verb]).flag("pledge", pledge_id).flag("version", version)
+    }
+
+    /// Returns the pledge's number, its quantity, its instrument and the loan's principal.
+    fn facts(&self) -> (u64, String, String, String) {
+        let Pledge { pledge_id, quantity_tco2e, instrument, .. } = &self.pledge;
+        let principal = grouped(&self.terms.principal_yuan);
+        (*pledge_id, grouped(quantity_tco2e), instrument.clone(), principal)
+    }
+
+    fn offer(&self) -> [Item; 2] {
+        let (id, tonnes, instrument, yuan) = self.facts();
+        let (date, time) = (self.terms.maturity_date.clone(), moment(self.pledge.expires_at_ms));
+        let verbs: &[&str] = if self.is_bank() { &["accept", "decline"] } else { &["take-back"] };
+        let offer = self.item(List::by_turn(self.is_bank()), "pledge_offer", move |firm, bank| {
+            format!(
+                "{firm} offers {tonnes} t of {instrument} to {bank} as pledge {id}, for a loan of \
+                 {yuan} yuan until {date}"
+            )
+        });
+        let expiry = self.item(List::Deadlines, "pledge_offer_expiry", move |firm, bank| {
+            format!("the offer of pledge {id} by {firm} expires at {time} unless {bank} accepts it")
+        });
+        [offer, expiry].map(|item| {
+            item.due(self.pledge.expires_at_ms)
+                .with_actions(verbs.iter().map(|verb| self.action(verb)))
+        })
+    }
+
+    fn activation(&self) -> Item {
+        let (id, tonnes, instrument, yuan) = self.facts();
+        let list = List::by_turn(self.role == Role::Registry);
+        let item = self.item(list, "pledge_activation", move |firm, bank| {
+            format!(
+                "pledge {id} of {tonnes} t of {instrument} by {firm}, for a loan of {yuan} yuan, \
+                 was accepted by {bank} and awaits activation by the registry"
+            )
+        });
+        match self.role {
+            Role::Registry => item
+                .with_actions([self.action("activate"), self.action("decline")])
+                .unless_proposed(Step::Activation { pledge: id, version: self.pledge.version }),
+            Role::Bank(_) => item.with_actions([self.action("decline")]),
+            _ => item.with_actions([self.action("take-back")]),
+        }
+    }
+
+    fn substitution(&self) -> Option<[Item; 2]> {
+        let substitution = self.pledge.substitution.as_ref()?;
+        let offered = substitution.terms.clone().unwrap_or_default();
+        let (new_tonnes, new_instrument) = (grouped(offered.quantity_tco2e), offered.instrument);
+        let (id, tonnes, instrument, _) = self.facts();
+        let time = moment(substitution.expires_at_ms);
+        let verbs: &[&str] = match self.is_bank() {
+            true => &["accept-substitution", "decline-substitution"],
+            false => &["take-back-substitution"],
+        };
+        let offer = self.item(List::by_turn(self.is_bank()), "substitution", move |firm, bank| {
+            format!(
+                "{firm} offers {new_tonnes} t of {new_instrument} to {bank} as a substitute for \
+                 the {tonnes} t of {instrument} in pledge {id}"
+            )
+        });
+        let expiry = self.item(List::Deadlines, "substitution_expiry", move |firm, bank| {
+            format!(
+                "the substitute collateral that {firm} offers for pledge {id} is returned at \
+                 {time} unless {bank} accepts it"
+            )
+        });
+        Some([offer, expiry].map(|item| {
+            item.due(substitution.expires_at_ms)
+                .with_actions(verbs.iter().map(|verb| self.action(verb)))
+        }))
+    }
+
+    fn margin_call(&self, list: List) -> Item {
+        let (id, tonnes, instrument, _) = self.facts();
+        let (due, worth) = (self.pledge.cure_deadline_ms, grouped(&self.value.value_yuan));
+        let warning_fen = parse_fen(&self.terms.warning_price_yuan).unwrap_or_default();
+        let required_fen = self.pledge.contract_quantity_tco2e.saturating_mul(warning_fen);
+        let (required, time) = (grouped(format_fen(required_fen)), moment(due));
+        let item = self.item(list, "margin_call", move |firm, bank| {
+            format!(
+                "{firm} must meet the margin call on pledge {id} to {bank} by {time}, because the \
+                 {tonnes} t of {instrument} are worth {worth} yuan and must be worth {required} \
+                 yuan"
+            )
+        });
+        let action = match self.is_bank() {
+            true => (due <= self.now_ms).then(|| self.action("default")),
+            false => Some(match self.missing_tonnes(required_fen) {
+                Some(tonnes) => self.action("add").flag("quantity", tonnes),
+                None => self.action("add"),
+            }),
+        };
+        item.due(due).with_actions(action)
+    }
+
+    /// Returns the quantity to add so that the collateral is worth `required_fen` at the last close.
+    /// For example, 70,000 yuan at 56.00 yuan need 1,250 t, so a pledge of 1,000 t needs 250 t more.
+    fn missing_tonnes(&self, required_fen: i64) -> Option<i64> {
+        let price_fen = parse_fen(&self.value.price_yuan).ok().filter(|price| *price > 0)?;
+        let needed = required_fen.checked_add(price_fen - 1)? / price_fen;
+        Some(needed - self.pledge.quantity_tco2e).filter(|missing| *missing > 0)
+    }
+
+    fn default(&self) -> Item {
+        let (id, tonnes, instrument, _) = self.facts();
+        let unpaid = outstanding_yuan(&self.pledge).unwrap_or_default();
+        let yuan = grouped(&unpaid);
+        let is_enforced = self.pledge.status() == PledgeStatus::Enforcing;
+        let list = List::by_turn(!self.is_bank());
+        // The sentences name no creditor, because an insurer may have taken over the bank's claim.
+        let item = self.item(list, "pledge_default", move |firm, bank| match is_enforced {
+            true => format!(
+                "{firm} still owes {yuan} yuan after the default on its pledge {id} to {bank}, and \
+                 the exchange may now sell the {tonnes} t of {instrument}"
+            ),
+            false => format!(
+                "{firm} owes {yuan} yuan after the default on its pledge {id} to {bank}, and the \
+                 registry can allow the sale of the {tonnes} t of {instrument}"
+            ),
+        });
+        match self.role {
+            Role::Registry => {
+                item.with_actions([self.action("enforce")]).unless_proposed(Step::Enforcement(id))
+            }
+            Role::Bank(_) => item,
+            _ => item.with_actions([self.action("pay").flag("amount", unpaid)]),
+        }
+    }
+
+    fn maturity(&self) -> Item {
+        let (id, tonnes, instrument, yuan) = self.facts();
+        let (date, due) = (self.terms.maturity_date.clone(), end_of(&self.terms.maturity_date));
+        let item = self.item(List::Deadlines, "loan_maturity", move |firm, bank| {
+            format!(
+                "the loan of {yuan} yuan from {bank} to {firm} has the maturity date {date}, and \
+                 pledge {id} secures it with {tonnes} t of {instrument}"
+            )
+        });
+        let may_default = due.is_some_and(|due| due + self.terms.cure_period_ms < self.now_ms);
+        let actions = [("release", self.is_bank()), ("default", self.is_bank() && may_default)];
+        let actions = actions.into_iter().filter(|(_, is_possible)| *is_possible);
+        item.due(due).with_actions(actions.map(|(verb, _)| self.action(verb)))
+    }
+}

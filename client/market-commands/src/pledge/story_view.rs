@@ -1,0 +1,228 @@
+//! The history of a pledge in sentences: the actor and the effect of each event.
+
+use registry_client::proto::event::What;
+use registry_client::proto::{Event, PledgeProposed, PledgeReleased, SubstitutionOffered};
+use registry_presentation::language::say;
+use registry_presentation::output::Record;
+use registry_presentation::views::event;
+use registry_presentation::words::{grouped, moment};
+use serde_json::Value;
+
+/// Returns the line for one event. For a maker-checker operation, `maker` is the proposing officer,
+/// if known, and the event's actor is the checker.
+pub(crate) fn step(found: &Event, maker: Option<&str>) -> Record {
+    let (kind, content) = event::what(found);
+    let (time, actor) = (moment(found.ledger_time_ms), &found.actor);
+    let told = found.what.as_ref().map_or_else(unknown, sentence);
+    let record = Record::default()
+        .with("event", found.event)
+        .with("ledger_time_ms", found.ledger_time_ms)
+        .with("actor", actor.as_str())
+        .with("kind", kind)
+        .with_detail("maker", maker.map_or(Value::Null, Value::from))
+        .with_detail("log_index", found.log_index)
+        .with_detail("content", Value::Object(content))
+        .with_text(format!("{time}  {actor}  {}", say(&told)));
+    match maker {
+        Some(maker) => record.with_text(format!("proposed by {maker}, approved by {actor}")),
+        None => record,
+    }
+}
+
+fn unknown() -> String {
+    "an event that this release of registryctl does not recognise".to_owned()
+}
+
+fn sentence(what: &What) -> String {
+    match what {
+        What::PledgeProposed(offer) => offered(offer),
+        What::PledgeAccepted(_) => {
+            "the bank accepted the pledge, which is not in force yet".to_owned()
+        }
+        What::PledgeDeclined(_) => {
+            "the offer was declined or withdrawn: the allowances are available again".to_owned()
+        }
+        What::PledgeExpired(_) => {
+            "the offer expired, because it was not accepted in time: the allowances are \
+             available again"
+                .to_owned()
+        }
+        What::PledgeActivated(of) => {
+            format!("in force in both cities (filing reference {})", of.filing_reference)
+        }
+        What::PledgeCertified(_) => {
+            "a proof certificate of the pledge's status was issued".to_owned()
+        }
+        What::PledgeCeilingSet(of) => {
+            let yuan = grouped(&of.max_secured_yuan);
+            format!("the maximum secured amount is {yuan} yuan")
+        }
+        What::PledgeAdded(of) => format!("{} t more were pledged", grouped(of.quantity_tco2e)),
+        What::PledgeReleased(of) => released(of),
+        What::MarginCalled(of) => format!(
+            "margin call: the closing price on {} was {} yuan, below the warning line; more \
+             collateral is due by {}",
+            of.date,
+            of.price_yuan,
+            moment(of.cure_deadline_ms)
+        ),
+        What::MarginCured(of) => format!(
+            "the margin call is over: the closing price on {} was {} yuan, so the collateral is \
+             sufficient again",
+            of.date, of.price_yuan
+        ),
+        What::PledgeDefaulted(of) => {
+            format!("default declared: the bank claims {} yuan", grouped(&of.claim_yuan))
+        }
+        What::PledgeEnforcing(of) => {
+            format!("the sale of the collateral was authorised ({})", of.document)
+        }
+        What::PledgedSold(of) => format!(
+            "{} t were sold in trade {} of {}; {} t are left",
+            grouped(of.quantity_tco2e),
+            of.trade_number,
+            of.date,
+            grouped(of.left_tco2e)
+        ),
+        What::ProceedsPaid(of) => match of.disposed {
+            true => format!(
+                "{} yuan went to the bank: the proceeds were applied to the claim, and the \
+                 pledge has ended",
+                grouped(&of.amount_yuan)
+            ),
+            false => format!(
+                "{} yuan of the sale proceeds were paid to the bank",
+                grouped(&of.amount_yuan)
+            ),
+        },
+        What::ClaimPaid(of) => {
+            let (yuan, left) = (grouped(&of.amount_yuan), grouped(&of.left_yuan));
+            format!("the firm paid {yuan} yuan towards the bank's claim; {left} yuan remain unpaid")
+        }
+        What::SubstitutionOffered(offer) => other_offered(offer),
+        What::Substituted(of) => format!(
+            "the bank accepted the substitute collateral; {} t of {} were released",
+            grouped(of.quantity_tco2e),
+            of.instrument
+        ),
+        What::SubstitutionEnded(_) => {
+            "the offer of substitute collateral ended without being accepted".to_owned()
+        }
+        What::Frozen(of) => format!(
+            "frozen by {}: the collateral cannot be released or sold (freeze {}, {})",
+            of.court, of.freeze_id, of.document
+        ),
+        What::FreezeExpired(of) => format!("freeze {} expired", of.freeze_id),
+        What::FreezeLifted(of) => format!("freeze {} was lifted ({})", of.freeze_id, of.document),
+        other => of_insurer(other).unwrap_or_else(unknown),
+    }
+}
+
+/// Returns the sentence of an event about the pledge's insurer, or `None` for any other event.
+fn of_insurer(what: &What) -> Option<String> {
+    Some(match what {
+        What::InsurerNamed(of) => {
+            let (insurer, policy) = (of.insurer_account_id, &of.insurance_policy);
+            format!("the firm named account {insurer} as the insurer (insurance policy {policy})")
+        }
+        What::InsurerRemoved(of) => {
+            format!("the bank removed account {} as the insurer", of.insurer_account_id)
+        }
+        What::ClaimTakenOver(of) => {
+            let (insurer, yuan) = (of.insurer_account_id, grouped(&of.amount_yuan));
+            format!(
+                "the insurer, account {insurer}, paid the bank {yuan} yuan and took over the claim"
+            )
+        }
+        What::ProceedsForwarded(of) => {
+            let (insurer, yuan) = (of.insurer_account_id, grouped(&of.amount_yuan));
+            format!("these {yuan} yuan were passed on to the insurer, account {insurer}")
+        }
+        _ => return None,
+    })
+}
+
+fn offered(offer: &PledgeProposed) -> String {
+    let (tonnes, instrument) = (grouped(offer.quantity_tco2e), &offer.instrument);
+    let (yuan, maturity) = (grouped(&offer.principal_yuan), &offer.maturity_date);
+    let bank = offer.pledge.map(|parties| parties.pledgee_bank).unwrap_or_default();
+    let contract = &offer.contract;
+    format!(
+        "offered {tonnes} t of {instrument} to bank {bank} for a loan of {yuan} yuan until {maturity} \
+         (contract {contract})"
+    )
+}
+
+fn released(of: &PledgeReleased) -> String {
+    let (tonnes, left) = (grouped(of.quantity_tco2e), grouped(of.left_tco2e));
+    match (of.left_tco2e, of.document.as_str()) {
+        (0, "") => format!("{tonnes} t were released: the pledge has ended"),
+        (_, "") => format!("{tonnes} t were released; {left} t are left"),
+        (0, document) => format!(
+            "{tonnes} t were released by order of a court: the pledge has ended ({document})"
+        ),
+        (_, document) => {
+            format!("{tonnes} t were released by order of a court; {left} t are left ({document})")
+        }
+    }
+}
+
+fn other_offered(offer: &SubstitutionOffered) -> String {
+    let (tonnes, instrument) = (grouped(offer.quantity_tco2e), &offer.instrument);
+    let until = moment(offer.expires_at_ms);
+    format!("offered {tonnes} t of {instrument} as substitute collateral, until {until}")
+}
+
+#[cfg(test)]
+mod tests {
+    use registry_client::proto::{PledgeActivated, PledgeParties};
+
+    use super::*;
+
+    fn told(what: What, maker: Option<&str>) -> Vec<String> {
+        let found = Event {
+            event: 9,
+            ledger_time_ms: 1_639_622_400_000,
+            actor: "registry/officer-2".to_owned(),
+            what: Some(what),
+            ..Default::default()
+        };
+        step(&found, maker).sentences().to_vec()
+    }
+
+    #[test]
+    fn each_step_says_when_who_and_what() {
+        let pledge = Some(PledgeParties { pledge_id: 1, pledgor_account: 3, pledgee_bank: 102 });
+        let activated = PledgeActivated { pledge, filing_reference: "9".to_owned() };
+        assert_eq!(
+            told(What::PledgeActivated(activated), Some("registry/officer-1")),
+            [
+                "2021-12-16 10:40:00  registry/officer-2  in force in both cities \
+                 (filing reference 9)",
+                "proposed by registry/officer-1, approved by registry/officer-2"
+            ]
+        );
+        let released = |left_tco2e| {
+            let of = PledgeReleased { quantity_tco2e: 1_050, left_tco2e, ..Default::default() };
+            told(What::PledgeReleased(of), None).concat()
+        };
+        assert!(released(0).ends_with("1,050 t were released: the pledge has ended"));
+        assert!(released(2_000).ends_with("1,050 t were released; 2,000 t are left"));
+    }
+
+    /// Fails if a kind of event about a pledge has no sentence.
+    #[test]
+    fn every_event_about_a_pledge_has_a_sentence() {
+        let protos = include_str!("../../../../proto/registry/v1/event.proto");
+        let messages = protos.split("\nmessage ").skip(1);
+        let about = messages.filter(|of| {
+            of.contains("PledgeParties pledge = 1") || of.contains("PledgeParties stayed")
+        });
+        let names: Vec<&str> = about.filter_map(|of| of.split(' ').next()).collect();
+        assert!(names.len() > 15, "{names:?}");
+        let own = include_str!("story_view.rs");
+        for name in names {
+            assert!(own.contains(&format!("        What::{name}(")), "{name} is not told");
+        }
+    }
+}

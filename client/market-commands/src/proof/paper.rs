@@ -1,0 +1,105 @@
+//! Renders a proof certificate as a printable page: its content in Chinese and English, its text,
+//! and that text as a QR code. Only the text is signed.
+
+use anyhow::Result;
+use qrcodegen::{QrCode, QrCodeEcc};
+use registry_presentation::language::{self, Language};
+use registry_presentation::output::{self, Record};
+
+use super::claim::Claim;
+
+const FRAME: &str = include_str!("paper.html");
+/// Maximum bytes per QR code, so that a camera can read a code that is 8 cm wide. A certificate
+/// from a journal of 100 million events needs about 2,100 bytes.
+const BYTES_PER_CODE: usize = 2_400;
+/// Width of the white border around a QR code, in modules.
+const QUIET_ZONE: i32 = 4;
+
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}
+
+fn element(name: &str, inside: &str) -> String {
+    format!("<{name}>{inside}</{name}>")
+}
+
+/// Returns the Chinese text, followed by the English text if it differs.
+fn both(chinese: &str, english: &str) -> String {
+    match chinese == english {
+        true => escaped(english),
+        false => escaped(chinese) + " " + &element("small", &escaped(english)),
+    }
+}
+
+fn sentence(text: &str) -> String {
+    both(&Language::Zh.say(text), text)
+}
+
+/// Returns the bilingual title and value of each cell.
+fn cells(chinese: &Record, english: &Record) -> Vec<(String, String)> {
+    let zh = language::reading(Language::Zh, || chinese.titled_words());
+    let en = language::reading(Language::En, || english.titled_words());
+    zh.iter().zip(en).map(|(zh, en)| (both(&zh.0, &en.0), both(&zh.1, &en.1))).collect()
+}
+
+fn list(name: &str, chinese: &[Record], english: &[Record]) -> String {
+    let rows: Vec<_> = chinese.iter().zip(english).map(|(zh, en)| cells(zh, en)).collect();
+    let Some(first) = rows.first() else { return String::new() };
+    let [zh, en] =
+        [Language::Zh, Language::En].map(|it| language::reading(it, || output::title(name)));
+    let head: String = first.iter().map(|(title, _)| element("th", title)).collect();
+    let body = rows.iter().map(|row| row.iter().map(|(_, value)| element("td", value)).collect());
+    let rows: String =
+        [head].into_iter().chain(body).map(|row: String| element("tr", &row)).collect();
+    element("table", &(element("caption", &both(&zh, &en)) + &rows))
+}
+
+/// Splits the text into as few QR codes as possible. It splits at line ends unless a line is too
+/// long for one code, because scanners append a line break to each code.
+pub(super) fn parts(text: &str) -> Vec<String> {
+    let mut parts: Vec<String> = Vec::new();
+    for mut line in text.split_inclusive('\n') {
+        while !line.is_empty() {
+            let piece;
+            (piece, line) = line.split_at(line.floor_char_boundary(BYTES_PER_CODE));
+            match parts.last_mut().filter(|last| last.len() + piece.len() <= BYTES_PER_CODE) {
+                Some(last) => *last += piece,
+                None => parts.push(piece.to_owned()),
+            }
+        }
+    }
+    parts
+}
+
+fn code(part: &str) -> Result<String> {
+    let code = QrCode::encode_text(part, QrCodeEcc::Low)?;
+    let modules = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));
+    let dark = modules.filter(|(x, y)| code.get_module(*x, *y));
+    let squares: String = dark.map(|(x, y)| format!("M{x},{y}h1v1h-1z")).collect();
+    let side = code.size() + 2 * QUIET_ZONE;
+    let path = svg::node::element::Path::new().set("d", squares);
+    let picture = svg::Document::new().set("viewBox", (-QUIET_ZONE, -QUIET_ZONE, side, side));
+    Ok(picture.set("shape-rendering", "crispEdges").add(path).to_string())
+}
+
+/// Renders the page. `claim` is called once for each language.
+pub(super) fn page(claim: impl Fn() -> Claim, certificate: &str) -> Result<String> {
+    let [zh, en] = [Language::Zh, Language::En].map(|it| language::reading(it, &claim));
+    let row = |(title, value): &(String, String)| {
+        element("tr", &(element("th", title) + &element("td", value)))
+    };
+    let mut tables =
+        element("table", &cells(&zh.record, &en.record).iter().map(row).collect::<String>());
+    tables.extend(zh.lists.iter().zip(&en.lists).map(|(zh, en)| list(zh.0, &zh.1, &en.1)));
+    let filling = [
+        escaped(&Language::Zh.say(en.title)),
+        sentence(en.title),
+        tables,
+        en.limits.iter().map(|limit| element("li", &sentence(limit))).collect(),
+        parts(certificate).iter().map(|part| code(part)).collect::<Result<_>>()?,
+        escaped(certificate),
+    ];
+    // Fill the template in one pass, because a name could look like a placeholder.
+    let filling = filling.iter().map(String::as_str).chain([""]);
+    Ok(FRAME.split("<!--here-->").zip(filling).flat_map(<[&str; 2]>::from).collect())
+}

@@ -1,0 +1,211 @@
+//! `verify`: checks a proof certificate against a policy, offline. Other signed documents are passed
+//! to their own checks.
+
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Result;
+use clap::Args;
+use registry_client::journal::{Event, What};
+use registry_client::proof::{Cosigned, Policy, SignedCheckpoint};
+use registry_command_context::exit::CERTIFICATE_REFUSED;
+use registry_command_context::files;
+use registry_command_context::node_signed::{NodeSigned, VerifyDocument};
+use registry_presentation::language::say;
+use registry_presentation::output::{Page, Record};
+use registry_presentation::words::moment;
+use registry_support::errors::{Coded, Usage};
+use registry_support::text::read_text;
+use time::OffsetDateTime;
+
+use super::claim::Claim;
+use super::policy::follows;
+use super::text;
+use crate::compliance::document;
+
+/// Verify a proof certificate or another signed document; works offline.
+///
+/// A proof certificate needs --policy. A compliance notice or certificate, a recovery report, a
+/// sealed override, a drill report and a backup folder need --peer-ca.
+///
+/// Exit code 7 means that the certificate proves nothing, and the message gives the cause.
+/// Otherwise, read the output for the scope of the proof: a genuine certificate may show that a
+/// pledge was released.
+#[derive(Debug, Args)]
+pub struct Verify {
+    /// File of the document, or folder of the backup.
+    file: PathBuf,
+    /// Policy file (the registry's verification keys). Get it from the registry, never from the
+    /// party that gave you the certificate.
+    #[arg(
+        long,
+        value_name = "FILE",
+        required_unless_present = "peer_ca",
+        conflicts_with = "peer_ca"
+    )]
+    policy: Option<PathBuf>,
+    /// PEM file of the CA that issues the nodes' certificates (the peer CA). Get it from the
+    /// registry, never from the person who gave you the document.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["max_age", "any_event", "checkpoint", "out"])]
+    peer_ca: Option<PathBuf>,
+    /// Reject a proof certificate if the state that it shows is older than this duration, such as
+    /// 30m, 24h or 7d.
+    #[arg(long, value_name = "AGE", value_parser = age)]
+    max_age: Option<Duration>,
+    /// Accept the inclusion proof of any event, as made by `journal proof`. Such a proof is not a
+    /// certificate.
+    #[arg(long)]
+    any_event: bool,
+    /// Accept a log checkpoint, as made by `journal publish`. It is not a certificate.
+    #[arg(long, conflicts_with_all = ["max_age", "out"])]
+    checkpoint: bool,
+    /// File in which to save the new policy, if the file being verified is the proof of a newer
+    /// policy.
+    #[arg(long, value_name = "FILE", value_parser = files::plain_name)]
+    out: Option<PathBuf>,
+}
+
+pub(super) fn age(text: &str) -> Result<Duration, String> {
+    let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)];
+    let seconds = units.into_iter().find_map(|(unit, seconds)| {
+        text.trim().strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(seconds)
+    });
+    seconds
+        .map(Duration::from_secs)
+        .ok_or_else(|| "must be a number with s, m, h or d, such as 24h".to_owned())
+}
+
+pub(super) fn refused(file: &Path, why: &dyn Display) -> Coded {
+    Coded {
+        reason: CERTIFICATE_REFUSED,
+        text: format!("do not rely on {}: {why}", file.display()),
+        hint: "check that your policy file is the one that the registry used when it issued the \
+             certificate; if so, ask for the original certificate file, or for a new or renewed \
+             certificate",
+    }
+}
+
+/// Verifies the text of a certificate. Returns its event and its signers, or the reason for
+/// rejection.
+pub(super) fn proven(text: &str, policy: &Policy) -> Result<(Event, Vec<Cosigned>), String> {
+    let certificate = text::certificate(text)?;
+    let cosigned = certificate.verify(policy).map_err(|why| why.to_string())?;
+    match Event::from_bytes(&certificate.event) {
+        Ok(event) if event.number.checked_sub(1) == Some(certificate.index) => {
+            Ok((event, cosigned))
+        }
+        _ => Err("this release of registryctl cannot decode the event in the proof certificate"
+            .to_owned()),
+    }
+}
+
+impl Verify {
+    /// Verifies the file. `of_operators` verifies the documents about a cluster's operation.
+    pub fn run(&self, of_operators: VerifyDocument) -> Result<Page> {
+        if let Some(kind) = NodeSigned::recognize(&self.file)? {
+            let peer_ca = self.peer_ca.clone().ok_or_else(|| kind.needs_peer_ca(&self.file))?;
+            return match kind {
+                NodeSigned::Compliance => {
+                    document::Verify { file: self.file.clone(), peer_ca }.run()
+                }
+                _ => of_operators(&kind, &self.file, &peer_ca),
+            };
+        }
+        let policy = self.policy.as_deref().ok_or_else(|| {
+            Usage(format!(
+                "{} is not a document that --peer-ca can verify; for a proof certificate, give \
+                 --policy",
+                self.file.display()
+            ))
+        })?;
+        self.verify_proof(policy)
+    }
+
+    /// Verifies a log checkpoint, as `journal publish` writes it.
+    fn verify_checkpoint(&self, signed: &SignedCheckpoint, policy: &Policy) -> Result<Page> {
+        // A log checkpoint proves nothing about an account or a pledge. A script that expects a
+        // proof certificate must not succeed with one.
+        if !self.checkpoint {
+            let why = "the file is a log checkpoint, not a proof certificate; use --checkpoint to \
+                 verify its signatures";
+            return Err(refused(&self.file, &why).into());
+        }
+        let cosigned = policy.check(signed).map_err(|why| refused(&self.file, &why))?;
+        let record = Record::default()
+            .with("origin", signed.checkpoint.origin.as_str())
+            .with("events", signed.checkpoint.size)
+            .with("root_sha256", registry_client::hex(&signed.checkpoint.root));
+        let headline = "genuine: a log checkpoint, which is not a proof certificate";
+        let page = Page::default().with_headline(headline.to_owned());
+        Ok(page.one(record).many("cosigned", signers(&cosigned)))
+    }
+
+    fn verify_proof(&self, policy: &Path) -> Result<Page> {
+        let (policy, policy_text) = text::policy(policy)?;
+        let refused = |why: String| refused(&self.file, &why);
+        let text = read_text(&self.file)?;
+        if let Ok(signed) = text.replace("\r\n", "\n").parse() {
+            return self.verify_checkpoint(&signed, &policy);
+        }
+        let (event, cosigned) = proven(&text, &policy).map_err(refused)?;
+        let any = || self.any_event.then(|| Claim::of_any(&event, policy.origin()));
+        let mut claim = Claim::of(&event, policy.origin()).or_else(any).ok_or_else(|| {
+            refused(
+                "the file proves that an event is in the journal, but that event is not a proof \
+                 certificate"
+                    .to_owned(),
+            )
+        })?;
+        let age_s = OffsetDateTime::now_utc().unix_timestamp() - event.ledger_time_ms / 1_000;
+        if self
+            .max_age
+            .is_some_and(|most| u64::try_from(age_s).is_ok_and(|age| age > most.as_secs()))
+        {
+            let when = moment(event.ledger_time_ms);
+            return Err(refused(format!(
+                "the certificate shows the state at {when}, which is older than --max-age allows"
+            ))
+            .into());
+        }
+        if let What::PolicySet { policy: next } = &event.what {
+            if follows(&policy_text).is_some_and(|before| event.number <= before) {
+                let why = "the policy in this proof is older than your policy file, and is no longer \
+                     valid";
+                return Err(refused(why.to_owned()).into());
+            }
+            claim.record = claim.record.and(changes(&policy, next).unwrap_or_default());
+        }
+        match (&self.out, &event.what) {
+            (Some(out), What::PolicySet { policy }) => text::save_policy(out, policy)?,
+            (Some(_), _) => {
+                return Err(Usage(
+                    "--out can be used only when verifying the proof of a policy".to_owned(),
+                )
+                .into());
+            }
+            (None, _) => {}
+        }
+        let headline = format!("genuine: {}", say(claim.title));
+        Ok(claim.on(Page::default().with_headline(headline)).many("cosigned", signers(&cosigned)))
+    }
+}
+
+/// Summarizes how the next policy differs: the number of required signatures, and the new keys.
+pub(super) fn changes(held: &Policy, next: &str) -> Option<Record> {
+    let next: Policy = next.parse().ok()?;
+    let is_known = |key| held.witnesses().iter().any(|known| known.key.public() == key);
+    let new = next.witnesses().iter().filter(|it| !is_known(it.key.public()));
+    let record = Record::default()
+        .with("signatures_needed", next.fewest_witnesses())
+        .with("signatures_needed_before", held.fewest_witnesses());
+    Some(record.with("new_keys", &new.map(|it| it.name.as_str()).collect::<Vec<_>>()[..]))
+}
+
+pub(super) fn signers(cosigned: &[Cosigned]) -> Vec<Record> {
+    let row = |it: &Cosigned| {
+        let signed_at_ms = it.at_s.saturating_mul(1_000);
+        Record::default().with("witness", it.witness.as_str()).with("signed_at_ms", signed_at_ms)
+    };
+    cosigned.iter().map(row).collect()
+}

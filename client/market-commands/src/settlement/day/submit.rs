@@ -1,0 +1,191 @@
+//! `day submit`: streams the exchange's trades in chunks.
+
+use std::path::PathBuf;
+
+use anyhow::{Error, Result};
+use clap::Args;
+use registry_client::proto::Trade;
+use registry_client::{ClientError, RejectedError, SubmitOptions};
+use registry_command_context::global::Global;
+use registry_command_context::{files, progress};
+use registry_presentation::output::{Page, Record};
+use registry_support::date;
+use registry_support::errors::{Advice, Place};
+use registry_support::table_file::Rows;
+
+use super::compare::{Differences, Part};
+use super::dates::of_another_day;
+use super::look::{self, RejectionDetails};
+use crate::dry_run;
+use crate::row::{Cut, place_of_trade};
+
+#[derive(Debug, Args)]
+pub struct Submit {
+    /// Settlement day, YYYY-MM-DD.
+    #[arg(long)]
+    date: date::Day,
+    /// File of the trades, CSV or xlsx, with the registry's account numbers.
+    ///
+    /// Columns: trade_number, kind (listed, block or auction), instrument, buyer_account,
+    /// seller_account, buyer_bank, seller_bank, quantity_tco2e, price_yuan, traded_at (such as
+    /// 2021-12-16T09:30:00.000+08:00).
+    #[arg(long)]
+    trades: PathBuf,
+    /// Trades per request, 1 to 8192. Each request is accepted or rejected as a whole.
+    #[arg(long, default_value_t = 4096, value_parser = clap::value_parser!(u32).range(1..=8192))]
+    chunk_trades: u32,
+    /// Maximum number of requests in flight.
+    #[arg(long, default_value_t = 8)]
+    in_flight: usize,
+    /// Number of the first chunk (batch of trades) to send. To add trades to a day that already has
+    /// some, give the `chunk count` from `day show` plus 1.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
+    first_chunk: u32,
+    /// Name of this run. After an interruption, repeat the command with the same name, file and
+    /// --chunk-trades: no trade is accepted twice.
+    ///
+    /// Default: a random name, which is printed if an error occurs.
+    #[arg(long, default_value = "")]
+    run: String,
+    /// Only show how the file is parsed; nothing is sent.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+impl Submit {
+    pub(super) async fn run(&self, global: &Global) -> Result<Page> {
+        let trades = files::wire_trade_table(&self.trades)?;
+        if self.dry_run {
+            return dry_run::trades(&trades, &self.date);
+        }
+        let options = SubmitOptions {
+            run: self.run.clone(),
+            in_flight: self.in_flight,
+            first_chunk: self.first_chunk,
+        };
+        let cut = Cut::new(&trades, self.chunk_trades, self.first_chunk);
+        // Accepted chunks cannot be withdrawn, so check the date of every row before sending the
+        // first chunk.
+        if let Some((row, moment)) = of_another_day(&trades.rows, &self.date) {
+            return Err(self.another_day(&trades, row, &moment));
+        }
+        let bar = progress::bar("submit");
+        bar.set_length(trades.rows.len() as u64);
+        let chunks = trades.rows.chunks(self.chunk_trades as usize).map(<[Trade]>::to_vec);
+        let exchange = global.exchange()?;
+        let sent = exchange
+            .submit_trades(&self.date, chunks, &options, |reply| {
+                bar.set_position(reply.trades_accepted);
+            })
+            .await;
+        let report = match sent {
+            Ok(report) => report,
+            Err(refused) => return Err(self.explained(global, &trades, &cut, refused).await),
+        };
+        bar.finish();
+        let record = Record::default()
+            .with("date", self.date.as_str())
+            .with("chunks", report.chunks)
+            .with("trades_accepted", report.trades_accepted)
+            .with("stream_resumptions", report.resumptions);
+        Ok(Page::default().one(record))
+    }
+
+    /// Builds the rejection that a node would return for a trade from another day. No chunk has
+    /// been sent.
+    fn another_day(&self, trades: &Rows<Trade>, row: usize, moment: &str) -> Error {
+        let chunk_trades = self.chunk_trades as usize;
+        let (chunk, index) = (row / chunk_trades, row % chunk_trades);
+        let chunk_number = chunk.saturating_add(self.first_chunk as usize);
+        let refused = ClientError::Rejected(Box::new(RejectedError {
+            reason: "TRADE_TIME".to_owned(),
+            field: format!("chunk.trades[{index}].traded_at_ms"),
+            message: format!("traded at {moment}, which is not on {} in Beijing", self.date),
+            code: tonic::Code::InvalidArgument,
+            metadata: [("chunk_number".to_owned(), chunk_number.to_string())].into(),
+        }));
+        Error::new(refused)
+            .context(Advice(
+                "nothing was sent: give this day's file, or set --date to the date of the file"
+                    .to_owned(),
+            ))
+            .context(Place(place_of_trade(trades, row).unwrap_or_default()))
+    }
+
+    /// Adds the affected row of the file to a rejection.
+    async fn explained(
+        &self,
+        global: &Global,
+        trades: &Rows<Trade>,
+        cut: &Cut,
+        refused: ClientError,
+    ) -> Error {
+        let Some(rows) = cut.rows_of_conflict(&refused) else {
+            return cut.explain(refused.into());
+        };
+        match look::compare(global, &self.date, &trades.rows, Part::Stream).await {
+            Ok((found, _)) => self.conflict(trades, rows.start, rows.end, &found).beside(refused),
+            // Report the original rejection, not the failure of the comparison.
+            Err(_) => refused.into(),
+        }
+    }
+
+    /// Explains a conflict between the rows `first..end` and the chunk that the registry has
+    /// already accepted under the same number.
+    fn conflict(
+        &self,
+        trades: &Rows<Trade>,
+        first: usize,
+        end: usize,
+        found: &Differences,
+    ) -> RejectionDetails {
+        let in_chunk = |row: Option<usize>| row.is_some_and(|row| (first..end).contains(&row));
+        match found.first.iter().find(|difference| in_chunk(difference.row)) {
+            Some(difference) => RejectionDetails {
+                told: difference.told(),
+                place: difference.place(trades),
+                advice: "the registry has accepted a different file for this day: continue with \
+                     that file. Send any additional trades in a separate file, with \
+                     --first-chunk set to the `chunk_count` of `day show` plus 1"
+                    .to_owned(),
+            },
+            None => RejectionDetails {
+                told: "the registry has already accepted these trades, but in different chunks or \
+                     in a different order"
+                    .to_owned(),
+                place: place_of_trade(trades, first),
+                advice:
+                    "repeat the command with the same file and --chunk-trades as the first time"
+                        .to_owned(),
+            },
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+    use registry_command_context::exit;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Line {
+        #[command(flatten)]
+        submit: Submit,
+    }
+
+    #[test]
+    fn what_was_not_sent_is_not_said_to_be_taken() {
+        let words = "submit --date 2021-12-16 --trades day.csv --chunk-trades 2";
+        let submit = Line::try_parse_from(words.split(' ')).expect("flags").submit;
+        let trade = |trade_number| Trade { trade_number, ..Default::default() };
+        let trades = Rows::below_a_header((101..=105).map(trade).collect(), "day.csv");
+        let error = submit.another_day(&trades, 4, "2021-12-17T00:30:00+08:00");
+        let place = error.downcast_ref::<Place>().expect("a place");
+        assert_eq!(place.0, "line 6 of day.csv, trade number 105");
+        let advice = error.downcast_ref::<Advice>().expect("advice");
+        assert!(advice.0.starts_with("nothing was sent"), "{advice}");
+        assert_eq!(exit::code(&error), exit::REJECTED);
+    }
+}

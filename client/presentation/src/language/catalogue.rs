@@ -1,0 +1,205 @@
+//! The catalogues, in gettext's format: Chinese translations, and plain English for sentences that
+//! cannot be reworded in the source.
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+use polib::catalog::Catalog;
+use polib::po_file::{self, POParseError, POParseOptions};
+
+use super::index::Index;
+use super::system;
+use super::template::{ENDS, Template};
+
+/// The Chinese catalogues of sentences. There is one each for help, this program, the client
+/// library, the nodes, `bank import` and the exceptions report.
+///
+/// The last two catalogues are edited by hand. One has the sentences that only nodes of older
+/// releases send, and the other has the sentences that are composed from single words.
+pub const SENTENCES: [(&str, &str); 8] = [
+    ("help.po", include_str!("../../zh/help.po")),
+    ("registryctl.po", include_str!("../../zh/registryctl.po")),
+    ("client.po", include_str!("../../zh/client.po")),
+    ("node.po", include_str!("../../zh/node.po")),
+    ("bank-import.po", include_str!("../../zh/bank-import.po")),
+    ("exceptions.po", include_str!("../../zh/exceptions.po")),
+    (OLDER_NODES, include_str!("../../zh/older-nodes.po")),
+    ("composed.po", include_str!("../../zh/composed.po")),
+];
+pub const OLDER_NODES: &str = "older-nodes.po";
+/// The titles of fields by key, and the names of enum values by wire name.
+pub const FIELDS: &str = include_str!("../../zh/fields.po");
+/// The catalogue for the console's pages. The pages substitute the arguments themselves, in the
+/// browser.
+pub const PAGES: &str = include_str!("../../zh/console.po");
+/// Plain English for sentences that are also JSON or CSV values, or that the ledger stores.
+pub const RELEASED: &str = include_str!("../../en/released.po");
+
+/// The catalogue for the texts that describe the console's forms.
+pub const FORMS: &str = include_str!("../../zh/forms.po");
+/// The catalogue for the offline verifier page, which also substitutes the arguments itself.
+pub const VERIFIER: &str = include_str!("../../zh/verifier.po");
+
+/// The maximum nesting depth of translated arguments.
+const DEPTH: usize = 6;
+
+static CHINESE: LazyLock<Catalogue> = LazyLock::new(|| Catalogue {
+    fields: entries(FIELDS).into_iter().collect(),
+    translates_system_errors: true,
+    ..Catalogue::load(&SENTENCES.map(|(_, file)| file))
+});
+static PLAIN_ENGLISH: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::load(&[RELEASED]));
+
+#[derive(Default)]
+struct Catalogue {
+    whole: HashMap<String, String>,
+    templates: Index,
+    fields: HashMap<String, String>,
+    translates_system_errors: bool,
+}
+
+/// Parses a catalogue. It skips the source comments, which only translators need.
+pub fn read(text: &str) -> Result<Catalog, POParseError> {
+    let options = POParseOptions { message_body_only: true, ..POParseOptions::new() };
+    po_file::parse_from_reader_with_option(text.as_bytes(), &options)
+}
+
+/// Returns the source text and the display text of each translated entry.
+pub fn entries(text: &str) -> Vec<(String, String)> {
+    // The catalogues are embedded, and a test fails if one cannot be parsed.
+    let Ok(catalog) = read(text) else { return Vec::new() };
+    let translated = catalog.messages().filter(|message| message.is_translated());
+    let texts = translated.filter_map(|message| {
+        Some((message.msgid().to_owned(), message.msgstr().ok()?.to_owned()))
+    });
+    texts.collect()
+}
+
+impl Catalogue {
+    fn load(files: &[&str]) -> Self {
+        let (mut whole, mut templates) = (HashMap::new(), Vec::new());
+        let has_braces = |text: &str| text.contains('{') || text.contains('}');
+        for file in files {
+            for (en, zh) in entries(file) {
+                if !has_braces(&en) && !has_braces(&zh) {
+                    whole.insert(en, zh);
+                    continue;
+                }
+                match (Template::parse(&en), Template::parse(&zh)) {
+                    (Some(en), Some(zh)) if en.has_arguments() => templates.push((en, zh)),
+                    _ => drop(whole.insert(unescaped(&en), unescaped(&zh))),
+                }
+            }
+        }
+        Self { whole, templates: Index::new(templates), ..Self::default() }
+    }
+
+    /// Splits a composed text at a separator and translates each part.
+    fn parts(&self, text: &str, depth: usize) -> Option<String> {
+        let depth = depth.checked_sub(1)?;
+        let end = ENDS.into_iter().find(|end| text.contains(end))?;
+        let (mut parts, mut is_known, mut rest) = (Vec::new(), false, Some(text));
+        while let Some(text) = rest {
+            // Try to translate the remaining text as a whole first, because one sentence can itself
+            // contain the separator.
+            let whole = (!parts.is_empty()).then(|| self.one(text, depth)).flatten();
+            if whole.is_none()
+                && let Some((zh, after)) = self.across_separator(text, end, depth)
+            {
+                parts.push(zh);
+                (is_known, rest) = (true, after);
+                continue;
+            }
+            let split = text.split_once(end).filter(|_| whole.is_none());
+            let part = split.map_or(text, |(part, _)| part);
+            let zh = whole.or_else(|| self.sentence(part, depth));
+            is_known |= zh.is_some();
+            parts.push(zh.unwrap_or_else(|| part.to_owned()));
+            rest = split.map(|(_, rest)| rest);
+        }
+        is_known.then(|| parts.join(end))
+    }
+
+    /// Translates the first two parts of a text together, if they end with a catalogue entry that
+    /// contains the separator between them. Also returns the remaining parts.
+    fn across_separator<'t>(
+        &self,
+        text: &'t str,
+        end: &str,
+        depth: usize,
+    ) -> Option<(String, Option<&'t str>)> {
+        let mut separators = text.match_indices(end).map(|(at, _)| at);
+        let (first, second) = (separators.next()?, separators.next());
+        let pair = &text[..second.unwrap_or(text.len())];
+        let labelled = |(at, colon): (usize, &str)| {
+            let (label, zh) = (&pair[..at], self.whole.get(&pair[at + colon.len()..])?);
+            Some(format!("{}: {zh}", self.sentence(label, depth).as_deref().unwrap_or(label)))
+        };
+        let alone = self.whole.get(pair).cloned();
+        let zh = alone.or_else(|| pair[..first].match_indices(": ").find_map(labelled))?;
+        Some((zh, second.map(|at| &text[at + end.len()..])))
+    }
+
+    fn sentence(&self, text: &str, depth: usize) -> Option<String> {
+        self.one(text, depth).or_else(|| self.parts(text, depth))
+    }
+
+    /// Translates a text that matches a single catalogue entry.
+    fn one(&self, text: &str, depth: usize) -> Option<String> {
+        if let Some(zh) = self.whole.get(text) {
+            return Some(zh.clone());
+        }
+        if let Some((reason, said)) = after_reason(text) {
+            // This prefix is not a reason code, and can be part of a catalogue entry.
+            if reason == "WARNING: "
+                && let Some(zh) = self.by_template(text, depth)
+            {
+                return Some(zh);
+            }
+            return self.sentence(said, depth).map(|said| format!("{reason}{said}"));
+        }
+        if self.translates_system_errors
+            && let Some(zh) = system::error(text)
+        {
+            return Some(zh);
+        }
+        self.by_template(text, depth)
+    }
+
+    fn by_template(&self, text: &str, depth: usize) -> Option<String> {
+        let inner = |text: &str| self.sentence(text, depth.checked_sub(1)?);
+        self.templates.candidates(text).find_map(|(en, zh)| {
+            let arguments = en.matched(text)?;
+            let is_meant = en.admits(zh, &arguments, |text| inner(text).is_some());
+            is_meant.then(|| {
+                zh.filled(&arguments, |text| inner(text).unwrap_or_else(|| text.to_owned()))
+            })
+        })
+    }
+}
+
+/// Splits a message into its prefix, `REASON: ` or `REASON (field): `, and its sentence.
+fn after_reason(text: &str) -> Option<(&str, &str)> {
+    let (reason, _) = text.split_once(": ")?;
+    let code = reason.split_once(" (").map_or(reason, |(code, _)| code);
+    let is_code = code.len() > 2 && code.bytes().all(|b| b.is_ascii_uppercase() || b == b'_');
+    is_code.then(|| text.split_at(reason.len() + 2))
+}
+
+/// Turns `{{` and `}}` into single braces. The catalogue doubles braces as `format!` does, even in
+/// texts without arguments.
+fn unescaped(text: &str) -> String {
+    text.replace("{{", "{").replace("}}", "}")
+}
+
+pub fn sentence(text: &str) -> Option<String> {
+    CHINESE.sentence(text, DEPTH)
+}
+
+pub(super) fn plain_english(text: &str) -> Option<String> {
+    PLAIN_ENGLISH.sentence(text, DEPTH)
+}
+
+pub(super) fn field(name: &str) -> Option<&'static str> {
+    CHINESE.fields.get(name).map(String::as_str)
+}

@@ -1,0 +1,193 @@
+//! Selects the user's language, and translates English texts into Chinese.
+//!
+//! All messages are English until they are printed. They are then looked up in the catalogue in
+//! `zh/*.po`, which maps each English text, with its arguments in braces, to the Chinese. This also
+//! translates messages from the client library and from nodes of any release. A text that is not in
+//! the catalogue is shown in English. JSON output is always English.
+//!
+//! Some English sentences cannot change, because they are JSON or CSV values or are stored in the
+//! ledger. `en/released.po` maps them to the plain English that people read.
+
+pub mod catalogue;
+mod index;
+#[cfg(test)]
+mod pages_tests;
+mod system;
+pub mod template;
+
+use std::borrow::Cow;
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
+
+/// The language of messages and tables.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    serde::Deserialize,
+    serde::Serialize,
+    clap::ValueEnum,
+)]
+#[serde(rename_all = "lowercase")]
+pub enum Language {
+    /// English.
+    #[default]
+    En,
+    /// Chinese: 中文.
+    Zh,
+}
+
+static CHOSEN: OnceLock<Language> = OnceLock::new();
+
+/// Sets the language for the whole process. Only the first call has an effect.
+pub fn choose(language: Language) {
+    let _ = CHOSEN.set(language);
+}
+
+thread_local! {
+    static READ_HERE: Cell<Option<Language>> = const { Cell::new(None) };
+}
+
+pub fn chosen() -> Language {
+    READ_HERE.get().or(CHOSEN.get().copied()).unwrap_or_default()
+}
+
+/// Returns the language of a file that is written for people. It follows `--lang` even with
+/// `--output json`, which selects English for everything else.
+pub fn of_files(flag: Option<Language>) -> Language {
+    READ_HERE.get().or(flag).unwrap_or_else(chosen)
+}
+
+/// Runs `work` with a different language on this thread, for example for a console request.
+pub fn reading<T>(language: Language, work: impl FnOnce() -> T) -> T {
+    let before = READ_HERE.replace(Some(language));
+    let done = work();
+    READ_HERE.set(before);
+    done
+}
+
+/// Returns the two Chinese catalogues for the console's web pages. The first translates sentences,
+/// and the second translates the names of fields and states.
+pub fn for_pages() -> [BTreeMap<String, String>; 2] {
+    [catalogue::PAGES, catalogue::FIELDS].map(|file| catalogue::entries(file).into_iter().collect())
+}
+
+/// Returns the Chinese for the titles, labels and effects of the console's forms.
+pub fn for_forms() -> BTreeMap<String, String> {
+    catalogue::entries(catalogue::FORMS).into_iter().collect()
+}
+
+/// Returns the two Chinese catalogues for the offline verifier page: its sentences, and the names of
+/// fields and states.
+pub fn for_verifier() -> [BTreeMap<String, String>; 2] {
+    [catalogue::VERIFIER, catalogue::FIELDS]
+        .map(|file| catalogue::entries(file).into_iter().collect())
+}
+
+impl Language {
+    pub fn code(self) -> &'static str {
+        match self {
+            Self::En => "en",
+            Self::Zh => "zh",
+        }
+    }
+
+    /// Returns the language of a locale such as `zh_CN.UTF-8`.
+    pub fn of_locale(locale: &str) -> Self {
+        let language = locale.split(['_', '-', '.', '@']).next().unwrap_or_default();
+        if language.eq_ignore_ascii_case("zh") { Self::Zh } else { Self::En }
+    }
+
+    /// Returns the system's language. The first locale variable that is set decides, as in other
+    /// programs. If no variable is set on Windows, the user's display language decides.
+    pub fn of_system() -> Self {
+        let variables = ["LC_ALL", "LC_MESSAGES", "LANG"];
+        let set = variables.iter().filter_map(|name| std::env::var(name).ok());
+        #[cfg(windows)]
+        let set = set.chain(sys_locale::get_locale());
+        set.filter(|locale| !locale.is_empty())
+            .map(|locale| Self::of_locale(&locale))
+            .next()
+            .unwrap_or_default()
+    }
+
+    /// Returns a sentence as people read it in this language.
+    pub fn say(self, text: &str) -> Cow<'_, str> {
+        let shown = match self {
+            Self::En => catalogue::plain_english(text),
+            Self::Zh => catalogue::sentence(text),
+        };
+        shown.map_or(Cow::Borrowed(text), Cow::Owned)
+    }
+
+    /// Returns the translated title for a field key or for the full wire name of an enum value.
+    pub fn field(self, name: &str) -> Option<&'static str> {
+        match self {
+            Self::En => None,
+            Self::Zh => catalogue::field(name),
+        }
+    }
+}
+
+/// Returns a sentence as people read it in the selected language.
+pub fn say(text: &str) -> Cow<'_, str> {
+    chosen().say(text)
+}
+
+/// Translates a sentence into the selected language, but never rewords English. Use it for text
+/// that also becomes a JSON or CSV value.
+pub fn translate(text: &str) -> Cow<'_, str> {
+    match chosen() {
+        Language::En => Cow::Borrowed(text),
+        Language::Zh => say(text),
+    }
+}
+
+/// Replaces `: ` and `; ` with their full-width forms. The translation splits a sentence at these
+/// separators, so a user's text that contains them would leave the sentence in English.
+pub fn without_separators(text: &str) -> String {
+    text.replace(": ", "：").replace("; ", "；")
+}
+
+/// Marks a single word as needing a translation. The test for missing translations finds sentences
+/// automatically, but finds a single word only inside a call to this function.
+pub fn worded(word: &'static str) -> String {
+    word.to_owned()
+}
+
+/// Marks a field's key as needing a translated title.
+///
+/// The test for missing titles scans the sources for keys that are passed to a record as literals.
+/// It finds a key that is passed in a variable only through this marker.
+pub const fn titled(key: &'static str) -> &'static str {
+    key
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sentence_with_a_semicolon_is_translated_in_a_list_of_causes() {
+        let cause = "NO_QUORUM: no quorum: this node cannot confirm reads or commit writes until a \
+                     majority of the nodes in every city responds; retry, or read with STALE_OK";
+        let chinese = Language::Zh.say(cause);
+        assert!(chinese.contains("未达到法定多数"), "{chinese}");
+        let list = |cause: &str| format!("sh-1:7101: {cause}; wh-1:7201: {cause}");
+        assert_eq!(Language::Zh.say(&list(cause)), list(&chinese));
+    }
+
+    #[test]
+    fn a_locale_says_its_language_first() {
+        for zh in ["zh_CN.UTF-8", "zh", "zh-Hans-CN", "ZH_tw"] {
+            assert_eq!(Language::of_locale(zh), Language::Zh, "{zh}");
+        }
+        for en in ["en_GB.UTF-8", "C", "C.UTF-8", "", "zhx_CN"] {
+            assert_eq!(Language::of_locale(en), Language::En, "{en}");
+        }
+    }
+}

@@ -1,7 +1,0 @@
-//! Commands for settlement banks and money.
-
-pub(crate) mod bank;
-pub(crate) mod bank_import;
-pub(crate) mod flows;
-pub(crate) mod instructions;
-pub(super) mod trading_fees;

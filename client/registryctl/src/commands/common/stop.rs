@@ -1,9 +1,0 @@
-//! Commands that run until a signal stops them.
-
-use crate::interrupt::Signals;
-
-/// Waits for Ctrl-C, the service manager's SIGTERM or a closed terminal.
-pub(crate) async fn stop_asked() -> std::io::Result<()> {
-    Signals::listen()?.next().await;
-    Ok(())
-}

@@ -1,0 +1,46 @@
+//! The libraries of the command line depend on each other in one direction.
+
+use std::path::Path;
+
+/// The layers from the lowest to the highest. The libraries of one layer do not use each other.
+const LAYERS: [&[&str]; 7] = [
+    &["support"],
+    &["drill", "offsite", "bank-statements"],
+    &["presentation"],
+    &["command-context"],
+    &["market-commands", "operator-commands"],
+    &["console"],
+    &["registryctl"],
+];
+/// The number of layers whose libraries neither parse a command line nor print.
+const PLAIN_LAYERS: usize = 2;
+
+/// Returns a library's manifest without the dependencies of its tests.
+fn manifest(library: &str) -> String {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(library).join("Cargo.toml");
+    let text = std::fs::read_to_string(path).expect(library);
+    text.split("[dev-dependencies]").next().unwrap_or_default().to_owned()
+}
+
+#[test]
+fn a_library_uses_only_lower_layers() {
+    for (height, layer) in LAYERS.iter().enumerate() {
+        for library in *layer {
+            let manifest = manifest(library);
+            for other in LAYERS[height..].iter().copied().flatten() {
+                let dependency = format!("\nregistry-{other}");
+                assert!(!manifest.contains(&dependency), "{library} must not use {other}");
+            }
+        }
+    }
+    assert!(manifest("console").contains("\nregistry-market-commands"), "the check sees nothing");
+}
+
+#[test]
+fn a_plain_library_has_no_command_line_and_no_terminal() {
+    for library in LAYERS[..PLAIN_LAYERS].iter().copied().flatten() {
+        for dependency in ["\nclap", "\nconsole", "\nindicatif"] {
+            assert!(!manifest(library).contains(dependency), "{library} uses {dependency}");
+        }
+    }
+}

@@ -1,0 +1,412 @@
+//! Whatever a person may read has a Chinese text.
+//!
+//! `WRITE_TEXTS=1 make test ARGS="--bin registryctl texts"` adds an empty entry to `zh/*.po`
+//! for each new text, and removes unused entries. Then translate the empty entries.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use polib::catalog::Catalog;
+use polib::message::Message;
+use polib::metadata::CatalogMetadata;
+use polib::po_file;
+use prost_reflect::DescriptorPool;
+use registry_presentation::language::Language;
+use registry_presentation::language::catalogue::{self, FIELDS, FORMS, PAGES, SENTENCES, VERIFIER};
+use registry_presentation::language::template::Template;
+
+use super::found_texts::{self, Found};
+use crate::help;
+
+/// The sources of the command line.
+const COMMAND_LINE: &[&str] = &[
+    "client/registryctl/src",
+    "client/support/src",
+    "client/presentation/src",
+    "client/command-context/src",
+    "client/market-commands/src",
+    "client/bank-statements/src",
+    "client/operator-commands/src",
+    "client/drill/src",
+    "client/offsite/src",
+    "client/console/src",
+];
+/// Which sources each file of sentences is made from.
+const SOURCES: [(&str, &[&str]); 3] = [
+    ("registryctl.po", COMMAND_LINE),
+    (
+        "client.po",
+        &[
+            "client/src",
+            "client/core/src",
+            "client/audit/src",
+            "client/keys/src",
+            "client/proof/src",
+            "client/tables/src",
+        ],
+    ),
+    ("node.po", &["node/ledger/src", "node/src"]),
+];
+/// What these say reaches developers or a node's own log, and no caller.
+const NOT_HEARD: &[&str] = &[
+    "/planted",
+    "/invariants",
+    "/encoding",
+    "/codec",
+    "/records",
+    "/consensus_types",
+    "/storage",
+    "/config",
+    "/metrics",
+    "/recent_log",
+    "node/src/main.rs",
+    "/fake_node",
+    "/language/",
+    "/texts/",
+    "/help/told",
+    "/help/line",
+    "/help/usage",
+    "/console/src/assets",
+    "/console/src/guard",
+    // The forms have a catalogue of their own.
+    "/console/src/forms/catalogue",
+    "/console/src/forms/wording",
+    // Its texts are Chinese already.
+    "/views/event_chinese",
+    // Both languages stand in it, and never change.
+    "/compliance/document/text",
+    // The page of a report is English, like its file.
+    "/drill/src/html",
+    "/drill/src/svg",
+];
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+}
+
+/// Help of a command and all below it: whatever clap prints.
+fn help_of(command: &clap::Command, path: &str, found: &mut Found) {
+    let mut note = |text: Option<&clap::builder::StyledStr>| {
+        if let Some(text) = text {
+            found.entry(text.to_string()).or_insert_with(|| path.to_owned());
+        }
+    };
+    note(command.get_about());
+    note(command.get_long_about());
+    for argument in command.get_arguments() {
+        note(argument.get_help());
+        note(argument.get_long_help());
+        for value in argument.get_possible_values() {
+            note(value.get_help());
+        }
+    }
+    for inner in command.get_subcommands() {
+        help_of(inner, &format!("{path} {}", inner.get_name()), found);
+    }
+}
+
+fn told() -> Vec<(&'static str, Found)> {
+    let mut texts = Found::new();
+    help_of(&help::command(), "registryctl", &mut texts);
+    for (purpose, command) in help::purposes() {
+        texts.entry(purpose.to_owned()).or_insert_with(|| command.to_owned());
+    }
+    let mut told = vec![("help.po", texts)];
+    for (name, folders) in SOURCES {
+        let mut found = Found::new();
+        for folder in folders {
+            found_texts::in_folder(&root(), folder, NOT_HEARD, &mut found);
+        }
+        told.push((name, found));
+    }
+    let is_of_import = |_: &String, source: &mut String| {
+        source.replace('_', " ").contains("bank import") || source.contains("bank-statements")
+    };
+    let of_import = told.iter_mut().flat_map(|(_, found)| found.extract_if(.., is_of_import));
+    let of_import = of_import.collect();
+    told.push(("bank-import.po", of_import));
+    // The exceptions report has its own file, for its help and for the sentences of its sources.
+    let mut exceptions = Found::new();
+    for (_, found) in &mut told {
+        exceptions.extend(found.extract_if(.., |_, source| source.contains("exceptions")));
+    }
+    told.push(("exceptions.po", exceptions));
+    told
+}
+
+fn catalog(text: &str) -> Catalog {
+    catalogue::read(text).expect("a catalogue as gettext has it")
+}
+
+/// The file with what is told, and nothing else; by where it is told.
+fn written(found: &Found, before: &Catalog) -> Catalog {
+    let mut texts: Vec<(&String, &String)> = found.iter().collect();
+    texts.sort_by_key(|(text, source)| (*source, *text));
+    let mut metadata = CatalogMetadata::new();
+    metadata.language = "zh_CN".to_owned();
+    let mut after = Catalog::new(metadata);
+    for (text, source) in texts {
+        let zh = before.find_message(None, text, None).and_then(|found| found.msgstr().ok());
+        let mut message = Message::build_singular();
+        message.with_source(source.clone()).with_msgid(text.clone());
+        message.with_msgstr(zh.unwrap_or_default().to_owned());
+        after.append_or_update(message.done());
+    }
+    after
+}
+
+fn assert_translated(files: &[(&str, Found, &str)]) {
+    let is_written = std::env::var_os("WRITE_TEXTS").is_some();
+    let mut missing = Vec::new();
+    for (name, found, text) in files {
+        let before = catalog(text);
+        let path = root().join("client/presentation/zh").join(name);
+        if is_written {
+            po_file::write_to_file(&written(found, &before), &path).expect("writable");
+        }
+        let translated = before.messages().filter(|message| message.is_translated());
+        let translated: BTreeSet<&str> = translated.map(|message| message.msgid()).collect();
+        let is_missing = |text: &&String| !translated.contains(text.as_str());
+        missing.extend(found.keys().filter(is_missing).map(|text| format!("{name}: {text}")));
+        let stale = translated.into_iter().filter(|text| !found.contains_key(*text));
+        missing.extend(stale.map(|text| format!("{name}, nothing says it: {text}")));
+    }
+    assert!(
+        missing.is_empty(),
+        "{} texts; note them with WRITE_TEXTS=1 and translate them: {missing:#?}",
+        missing.len()
+    );
+}
+
+#[test]
+fn whatever_is_told_has_a_chinese_text() {
+    let files = told().into_iter().zip(SENTENCES);
+    let files: Vec<_> = files
+        .map(|((name, found), (file, text))| {
+            assert_eq!(name, file);
+            (name, found, text)
+        })
+        .collect();
+    assert_translated(&files);
+}
+
+#[test]
+fn whatever_a_page_of_the_console_says_has_a_chinese_text() {
+    let mut found = Found::new();
+    found_texts::in_pages(&root(), "client/browser/web", &mut found);
+    assert_translated(&[("console.po", found, PAGES)]);
+}
+
+#[test]
+fn whatever_a_page_with_a_form_says_has_a_chinese_text() {
+    let source = "client/console/src/forms/catalogue";
+    let texts = registry_console::form_texts().into_iter();
+    assert_translated(&[(
+        "forms.po",
+        texts.map(|text| (text.to_owned(), source.to_owned())).collect(),
+        FORMS,
+    )]);
+}
+
+#[test]
+fn whatever_a_page_for_offline_verification_says_has_a_chinese_text() {
+    let mut found = Found::new();
+    found_texts::in_pages(&root(), "client/browser/verifier", &mut found);
+    assert_translated(&[("verifier.po", found, VERIFIER)]);
+}
+
+#[test]
+fn both_languages_have_the_same_arguments() {
+    for (file, text) in
+        SENTENCES.into_iter().chain([("console.po", PAGES), ("verifier.po", VERIFIER)])
+    {
+        for (en, zh) in catalogue::entries(text) {
+            let (Some(of_en), Some(of_zh)) = (Template::parse(&en), Template::parse(&zh)) else {
+                assert_eq!(Template::parse(&zh), None, "{file}: {zh}");
+                continue;
+            };
+            assert_eq!(of_zh.arguments(), of_en.arguments(), "{file}: {en}\n{zh}");
+        }
+    }
+}
+
+/// What a node and its part in the cluster are called on the wire.
+const STATES: [&str; 9] = [
+    "leader",
+    "follower",
+    "candidate",
+    "learner",
+    "aside",
+    "fenced",
+    "repairing",
+    "voter",
+    "retired",
+];
+
+/// The roles that a TLS certificate can name.
+const ROLES: &str =
+    "node exchange registry bank firm operator auditor province platform display bridge";
+
+/// The package that callers see.
+const PUBLIC: &str = "registry.v1";
+
+/// Keys that a table may have, and names of enumerated values: both stand in the protos, other
+/// keys in the code.
+fn fields() -> Found {
+    let mut found = Found::new();
+    let protos = DescriptorPool::decode(registry_proto::DESCRIPTORS).expect("our own protos");
+    for message in protos.all_messages().filter(|of| of.package_name() == PUBLIC) {
+        for field in message.fields() {
+            found.entry(field.name().to_owned()).or_insert_with(|| message.name().to_owned());
+        }
+    }
+    for values in protos.all_enums().filter(|of| of.package_name() == PUBLIC) {
+        for value in values.values() {
+            found.insert(value.name().to_owned(), values.name().to_owned());
+        }
+    }
+    for state in STATES {
+        found.insert(state.to_owned(), "proto/registry/v1/cluster.proto".to_owned());
+    }
+    for role in ROLES.split(' ') {
+        found.insert(format!("role_{role}"), "docs/reference/access.md".to_owned());
+    }
+    for reason in registry_presentation::output::HELD_FOR {
+        found.insert(reason.to_owned(), "docs/reference/errors.md".to_owned());
+    }
+    for key in registry_market_commands::query::view::STATEMENT_BALANCES.as_flattened() {
+        found.insert((*key).to_owned(), "client/market-commands/src/query/view.rs".to_owned());
+    }
+    for folder in COMMAND_LINE {
+        found_texts::keys_in_folder(&root(), folder, &mut found);
+    }
+    found
+}
+
+#[test]
+fn every_field_and_state_has_a_chinese_title() {
+    assert_translated(&[("fields.po", fields(), FIELDS)]);
+}
+
+/// What people get is mostly put together from several sentences.
+#[test]
+fn composed_texts_are_told_sentence_by_sentence() {
+    let cases = [
+        (
+            "the cluster does not serve: NO QUORUM IN wuhan; the cluster does not serve: NO LEADER",
+            "集群无法提供服务：wuhan 没有法定多数（NO QUORUM IN wuhan）; 集群无法提供服务：没有主节点（NO LEADER）",
+        ),
+        ("UNKNOWN_PLEDGE (pledge_id): no pledge 3", "UNKNOWN_PLEDGE (pledge_id): 质押 3 不存在"),
+        (
+            "deposit to account 17: UNKNOWN_BANK (bank_id): no settlement bank 102",
+            "为账户 17 入金: UNKNOWN_BANK (bank_id): 结算银行 102 不存在",
+        ),
+        (
+            "firm may not call registry.v1.BackupService/BeginBackup",
+            "firm 无权调用 registry.v1.BackupService/BeginBackup",
+        ),
+        ("Example: a firm of Wuhan", "Example: a firm of Wuhan"),
+        ("serving", "正常服务"),
+        (
+            "voters left: shanghai: 1 of 3 voters would be left, and 2 are needed; wuhan: 3 of 3 \
+             voters would be left, and 2 are needed",
+            "剩余投票节点: shanghai：3 个投票节点中将剩余 1 个，至少需要 2 个; wuhan：3 个投票节点中将剩余 3 个，至少需要 2 个",
+        ),
+        (
+            "shanghai: 1 of 3 voters would be left, and 2 are needed; wuhan: 3 of 3 voters would \
+             be left, and 2 are needed",
+            "shanghai：3 个投票节点中将剩余 1 个，至少需要 2 个; wuhan：3 个投票节点中将剩余 3 个，至少需要 2 个",
+        ),
+        (
+            "line 6 of /home/clerk/the books of last year/books-total.csv",
+            "/home/clerk/the books of last year/books-total.csv 第 6 行",
+        ),
+        (
+            "next: registryctl --lang zh account list --page-size 2 --after 2",
+            "下一页：registryctl --lang zh account list --page-size 2 --after 2",
+        ),
+        ("17 or 18", "17 或 18"),
+    ];
+    for (en, zh) in cases {
+        assert_eq!(Language::Zh.say(en), zh);
+    }
+}
+
+#[test]
+fn an_audit_finding_with_a_one_word_label_is_told_in_chinese() {
+    let mut labels = Vec::new();
+    found_texts::each_source(&root(), "client/audit/src", ".rs", &mut |_, source| {
+        let calls = source.split("Violation::new(").skip(1);
+        let quoted = calls.filter_map(|call| call.trim_start().strip_prefix('"')?.split_once('"'));
+        labels.extend(quoted.map(|(label, _)| label.to_owned()).filter(|of| !of.contains(' ')));
+    });
+    assert!(labels.iter().any(|label| label == "pledge"), "{labels:?}");
+    labels.retain(|label| {
+        Language::Zh.say(&format!("event 7: {label}: expected 1, found 2")).contains(label.as_str())
+    });
+    assert_eq!(labels, [""; 0], "add them to composed.po");
+    assert_eq!(Language::Zh.say("platform"), "platform", "a value that users type");
+}
+
+#[test]
+fn every_cluster_change_has_a_chinese_name() {
+    let source = root().join("node/ledger/src/cluster/topology.rs");
+    let source = std::fs::read_to_string(source).expect("the source");
+    let quoted = source.split("=> \"").skip(1).filter_map(|rest| rest.split('"').next());
+    let codes: Vec<&str> = quoted.filter(|code| *code == code.to_uppercase()).collect();
+    assert!(codes.contains(&"RULES_ACTIVATED"), "{codes:?}");
+    for code in codes {
+        assert!(!Language::Zh.say(code).is_ascii(), "add {code} to composed.po");
+    }
+}
+
+/// A text that stands in the catalogue is of no use unless it is found in what was made of it.
+#[test]
+fn every_text_is_found_again_with_long_arguments() {
+    const LONG: &str = "/home/clerk/2021/december/books-of-2021-12-16.csv";
+    let mut lost = Vec::new();
+    for (en, _) in SENTENCES.into_iter().flat_map(|(_, text)| catalogue::entries(text)) {
+        let Some(template) = Template::parse(&en) else { continue };
+        let arguments: Vec<_> = template.arguments().into_iter().map(|name| (name, LONG)).collect();
+        if catalogue::sentence(&template.filled(&arguments, str::to_owned)).is_none() {
+            lost.push(en);
+        }
+    }
+    assert_eq!(lost, [""; 0]);
+}
+
+#[test]
+fn what_others_say_is_translated_whole_or_not_at_all() {
+    let foreign = [
+        "Device or resource busy (os error 16)",
+        "read or write",
+        "failed to lookup address information",
+        "no such host is known",
+        "in the middle of a frame",
+        "node went away",
+    ];
+    for text in foreign {
+        assert_eq!(Language::Zh.say(text), text);
+    }
+    let missing = std::fs::read(root().join("nofile.csv")).expect_err("no such file");
+    assert_eq!(Language::Zh.say(&missing.to_string()), "没有该文件或目录（系统错误 2）");
+}
+
+#[test]
+fn a_title_has_the_unit_of_its_key() {
+    let is_bare = |(key, zh): &(String, String)| {
+        let is_ms = key.ends_with("_ms") && !registry_presentation::output::is_time_or_period(key);
+        (is_ms && !zh.contains("毫秒")) || (key.ends_with("_bp") && !zh.contains("基点"))
+    };
+    let bare: Vec<_> = catalogue::entries(FIELDS).into_iter().filter(is_bare).collect();
+    assert_eq!(bare, []);
+}
+
+/// 交收 is delivery, one step of the day.
+#[test]
+fn the_settlement_day_has_one_name() {
+    for (file, text) in SENTENCES.into_iter().chain([("fields.po", FIELDS), ("console.po", PAGES)])
+    {
+        assert!(!text.contains("交收日"), "{file}: say 结算日");
+    }
+}
