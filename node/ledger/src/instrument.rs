@@ -1,14 +1,19 @@
 //! Instruments and their issuance. Each vintage of allowances is a separate instrument.
 
+use std::collections::BTreeMap;
+
 use crate::amount::format_price;
+use crate::claims::{ClaimCheck, Claimant};
+use crate::encoding::codec::{Problem, Reader, Writer};
+use crate::encoding::stored::Stored;
 use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::{EventKind, GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
+use crate::records::tables;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
-use crate::types::{AccountId, Date, DayState, InstrumentCode, Price, Quantity};
+use crate::types::{AccountId, Date, InstrumentCode, Price, Quantity};
 use crate::validation::text;
 
 /// One instrument.
@@ -25,6 +30,19 @@ pub(crate) struct Instrument {
     pub(crate) last_close_date: Option<Date>,
 }
 
+tables! {
+    InstrumentTables in instrument;
+
+    Instrument(instrument: InstrumentCode) in instruments: BTreeMap<InstrumentCode, Instrument>;
+    /// The last day on which an instrument can be used for obligations. An instrument without a
+    /// limit has no record.
+    UsableUntil(instrument: InstrumentCode) in usable_until: BTreeMap<InstrumentCode, Date>;
+}
+
+impl Claimant for InstrumentTables {
+    const CLAIMS: &[ClaimCheck] = &[];
+}
+
 impl Ledger {
     /// Returns a registered instrument. Otherwise returns a rejection that reports `field` as the
     /// invalid field.
@@ -33,7 +51,7 @@ impl Ledger {
         instrument: InstrumentCode,
         field: &str,
     ) -> Result<&Instrument, Rejection> {
-        self.instruments.get(&instrument).ok_or_else(|| {
+        self.instrument.instruments.get(&instrument).ok_or_else(|| {
             Rejection::new(
                 Reason::WrongInstrument,
                 field,
@@ -57,7 +75,7 @@ impl Ledger {
                 ),
             ));
         }
-        if self.instruments.contains_key(&instrument) {
+        if self.instrument.instruments.contains_key(&instrument) {
             return Err(Rejection::new(
                 Reason::InstrumentExists,
                 "instrument",
@@ -76,13 +94,7 @@ impl Ledger {
             last_close_date: None,
         };
         self.put(record::Instrument(instrument), registered);
-        // A day that is already open also accepts trades of the new instrument.
-        let open = self.days.last_key_value().filter(|(_, day)| {
-            day.state == DayState::Open || day.suspended_from == Some(DayState::Open)
-        });
-        if let Some((&date, _)) = open {
-            self.put(record::Price(date, instrument), self.new_price_line(reference_price));
-        }
+        self.admit_to_open_day(instrument, reference_price);
         self.record(EventKind::InstrumentRegistered { instrument, reference_price }, Vec::new());
         Ok(Receipt::Done)
     }
@@ -135,6 +147,24 @@ impl Ledger {
         );
         Ok(Receipt::Holding(instrument, holding))
     }
+
+    pub(crate) fn all_instruments(&self) -> &BTreeMap<InstrumentCode, Instrument> {
+        &self.instrument.instruments
+    }
+
+    /// Returns the last day on which an instrument can be used for obligations, if it has one.
+    pub(crate) fn usable_until(&self, instrument: InstrumentCode) -> Option<Date> {
+        self.instrument.usable_until.get(&instrument).copied()
+    }
+
+    /// Changes the totals or the last close of a registered instrument.
+    pub(crate) fn change_instrument(
+        &mut self,
+        instrument: InstrumentCode,
+        change: impl FnOnce(&mut Instrument),
+    ) {
+        self.change(record::Instrument(instrument), change);
+    }
 }
 
 /// Returns the posting that balances an issuance: it debits `quantity` from the instrument's
@@ -142,4 +172,22 @@ impl Ledger {
 pub(crate) fn from_issuance(instrument: InstrumentCode, quantity: Quantity) -> Posting {
     let quantity = Quantity(quantity.0.saturating_neg());
     Posting::GoodsControl { instrument, control: GoodsControl::Issued, quantity }
+}
+
+impl Stored for Instrument {
+    fn write(&self, writer: &mut Writer) {
+        writer.i64(self.issued.0);
+        writer.i64(self.held.0);
+        writer.i64(self.last_close.0);
+        writer.option(self.last_close_date, Writer::date);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
+        Ok(Self {
+            issued: Quantity(reader.i64()?),
+            held: Quantity(reader.i64()?),
+            last_close: Price(reader.i64()?),
+            last_close_date: reader.option(Reader::date)?,
+        })
+    }
 }

@@ -28,6 +28,7 @@ pub mod amount;
 mod balances;
 pub mod calendar;
 mod cash;
+mod claims;
 mod cluster;
 mod collections;
 mod command;
@@ -36,6 +37,7 @@ mod controls;
 mod emissions;
 mod encoding;
 mod entry;
+mod facts;
 mod faults;
 pub mod formats;
 mod freeze;
@@ -68,6 +70,7 @@ mod types;
 pub mod uscc;
 mod validation;
 
+pub use crate::settlement::account_trades::{decode_trades, encode_trades};
 pub use cash::{
     BANK_REFERENCE_LIMIT, BankReference, BookedAs, ControlAccounts, LockedProceeds,
     OPEN_WITHDRAWALS_LIMIT, OpenWithdrawal, Payment, PaymentDay, PaymentInstructions, PaymentLine,
@@ -160,7 +163,6 @@ pub use query::views::{
 pub use receipt::{
     Answer, BankClearing, CashBalance, Clearing, DaySummary, Holding, Receipt, TradeResult,
 };
-pub use records::account_trades::{decode_trades, encode_trades};
 pub use records::{Changes, Loader, Sealed, is_dense};
 pub use rejection::{Reason, Rejection};
 pub use repo::{

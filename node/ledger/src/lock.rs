@@ -4,16 +4,18 @@
 //! pledged to banks. Once the clearing house has accepted a lock, only the house can release or
 //! take them.
 
+use crate::claims::{Claim, ClaimCheck, Claimant};
 use crate::compliance::{Book, Entry, EntryFilter, ProvinceCode, less_of, more_of};
 use crate::encoding::codec::Problem;
 use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::facts::{Commitment, Facts};
 use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::records::{Table, record};
+use crate::records::{Table, tables};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::types::{AccountId, AccountKind, InstrumentCode, LedgerTime, Quantity};
@@ -58,6 +60,20 @@ pub enum LockCommand {
     },
 }
 
+impl LockCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            Self::Offer { account, quantity, .. } => {
+                Facts::limited(Commitment::tonnes(*account, *quantity))
+                    .requests(Outflow::new(*account, Purpose::LockOffer))
+            }
+            Self::Accept { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::LockAcceptance]),
+            Self::Take { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::LockTaking]),
+            Self::Withdraw { .. } | Self::Release { .. } => Facts::ONE_PERSON,
+        }
+    }
+}
+
 /// The state of a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LockState {
@@ -86,6 +102,18 @@ pub struct Lock {
 stored_numbers!(LockState, "state of a lock": Offered = 1, Locked = 2, Ended = 3);
 stored_struct!(Lock:
     number, account, house, instrument, quantity, taken, state, reference, offered_at);
+
+tables! {
+    LockTables in lock;
+
+    Lock(number: u64) in locks: Book<Lock>;
+}
+
+impl Claimant for LockTables {
+    const CLAIMS: &[ClaimCheck] = &[(Claim::Lock, |ledger, account| {
+        ledger.locks_after(Some(account), 0, usize::MAX).iter().any(|lock| lock.quantity.0 > 0)
+    })];
+}
 
 impl Ledger {
     pub(crate) fn execute_lock_command(
@@ -136,7 +164,7 @@ impl Ledger {
         }
         text::check_line(reference, "reference")?;
 
-        let (number, reference) = (self.locks.next(), reference.to_owned());
+        let (number, reference) = (self.lock.locks.next(), reference.to_owned());
         let postings = vec![
             less_of(account, instrument, Position::Registered, quantity),
             more_of(account, instrument, Position::PendingOut, quantity),
@@ -225,7 +253,7 @@ impl Ledger {
         is_own: impl Fn(&Lock) -> bool,
         states: &[LockState],
     ) -> Result<Lock, Rejection> {
-        let Some(lock) = self.locks.get(number).filter(|lock| is_own(lock)) else {
+        let Some(lock) = self.lock.locks.get(number).filter(|lock| is_own(lock)) else {
             let message = format!("no lock {number} of yours");
             return Err(Rejection::new(Reason::UnknownLock, LOCK, message));
         };
@@ -246,7 +274,7 @@ impl Ledger {
     /// returns only the locks of that holder or clearing house.
     #[must_use]
     pub fn locks_after(&self, account: Option<AccountId>, after: u64, limit: usize) -> Vec<&Lock> {
-        self.locks.after(EntryFilter { account, province: None }, after, limit)
+        self.lock.locks.after(EntryFilter { account, province: None }, after, limit)
     }
 }
 

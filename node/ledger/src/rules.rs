@@ -252,17 +252,6 @@ pub const YEAR_FROM_FILES: u32 = 15;
 pub const TIME_CAN_BE_SET_BACK: u32 = 16;
 
 impl Ledger {
-    /// Returns the version of the rules in force. A restored registry keeps the version that was in
-    /// force in its backup.
-    #[must_use]
-    pub fn rules_version(&self) -> u32 {
-        match (&*self.topology, &*self.restoration) {
-            (Some(topology), _) => topology.rules_version,
-            (None, Some(restoration)) => restoration.rules_version,
-            (None, None) => FIRST_RULES,
-        }
-    }
-
     /// Checks that version 7 of the rules, which introduced dated parameters, is in force.
     ///
     /// # Errors
@@ -302,7 +291,7 @@ impl Ledger {
             return Ok(());
         }
         let today = beijing_day_number(self.now());
-        match self.usable_until.get(&instrument).filter(|until| day_number(**until) < today) {
+        match self.usable_until(instrument).filter(|until| day_number(*until) < today) {
             None => Ok(()),
             Some(until) => {
                 let message = format!(

@@ -11,16 +11,20 @@
 //! that has pending allowances.
 
 mod cash;
-mod records;
+mod invariants;
+pub(crate) mod records;
+mod tables;
 
 use prefetch_index::prefetch_index;
 use smallvec::SmallVec;
 
 use self::cash::CashByBank;
+pub(crate) use self::tables::{BalancesTables, record};
+use crate::collections::segmented::Segmented;
 use crate::holder::account::place;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
-use crate::records::record;
+use crate::records::{Marked, Opens};
 use crate::rules::COMPACT_RECORD_UPDATES;
 use crate::types::{AccountId, BankId, InstrumentCode, Quantity};
 
@@ -131,17 +135,17 @@ impl<'a> BalancesView<'a> {
 
 impl Ledger {
     pub(crate) fn days_opened(&self) -> u32 {
-        u32::try_from(self.days.len()).unwrap_or(u32::MAX)
+        u32::try_from(self.all_days().len()).unwrap_or(u32::MAX)
     }
 
     pub(crate) fn balances_at(&self, id: AccountId) -> Option<BalancesView<'_>> {
-        Some(self.balances.get(place(id)?)?.on(self.days_opened()))
+        Some(self.balances.accounts.get(place(id)?)?.on(self.days_opened()))
     }
 
     /// Iterates over the number and balances of every account.
     pub(crate) fn all_balances(&self) -> impl Iterator<Item = (u32, BalancesView<'_>)> {
         let days = self.days_opened();
-        (1_u32..).zip(self.balances.iter().map(move |balances| balances.on(days)))
+        (1_u32..).zip(self.balances.accounts.iter().map(move |balances| balances.on(days)))
     }
 
     /// Prefetches the balances of `accounts` into the CPU cache.
@@ -149,7 +153,7 @@ impl Ledger {
     /// Pass dozens of accounts per call. Most of the delay is address translation, and the CPU
     /// translates many addresses in about the time that it needs for one.
     pub(crate) fn read_ahead(&self, accounts: impl Iterator<Item = AccountId> + Clone) {
-        let all = accounts.filter_map(|id| self.balances.get(place(id)?));
+        let all = accounts.filter_map(|id| self.balances.accounts.get(place(id)?));
         all.clone().for_each(|balances| prefetch_index(std::slice::from_ref(balances), 0));
         all.for_each(|balances| prefetch_index(balances.summed.as_slice(), 0));
     }
@@ -159,11 +163,11 @@ impl Ledger {
     /// Every trade calls this twice, so it avoids the `Table` trait, which may copy the value.
     pub(crate) fn balances_mut(&mut self, id: AccountId) -> Option<&mut Balances> {
         let (days, says_day) = (self.days_opened(), self.rules_version() >= COMPACT_RECORD_UPDATES);
-        if place(id).is_none_or(|at| at >= self.balances.len()) {
+        if place(id).is_none_or(|at| at >= self.balances.accounts.len()) {
             self.report_missing(id);
         }
         let marked = self.mark(record::Balances(id));
-        let balances = self.balances.open(&marked).get_mut(place(id)?)?;
+        let balances = self.balances.accounts.open(&marked).get_mut(place(id)?)?;
         if balances.on(days).is_released {
             balances.release();
         }
@@ -175,21 +179,40 @@ impl Ledger {
     /// Only rules before version 10 need that list.
     pub(crate) fn note_pending_in(&mut self, buyer: AccountId) {
         if self.rules_version() < COMPACT_RECORD_UPDATES {
-            self.pending_in.push(buyer);
+            self.balances.pending_in.push(buyer);
         }
     }
 
     /// Makes the allowances that were bought on earlier days tradable. Called when a settlement day
     /// opens.
     pub(crate) fn release_pending_in(&mut self) {
-        for id in std::mem::take(&mut self.pending_in) {
-            let stored = place(id).and_then(|at| self.balances.get(at));
+        for id in std::mem::take(&mut self.balances.pending_in) {
+            let stored = place(id).and_then(|at| self.balances.accounts.get(at));
             if stored.is_some_and(Balances::needs_release_on_opening)
                 && let Some(balances) = self.balances_mut(id)
             {
                 balances.release();
             }
         }
-        self.totals.release();
+        self.balances.totals.release();
+    }
+
+    /// Marks the balances of a new account as changed.
+    pub(crate) fn mark_balances(&mut self, id: AccountId) -> Marked<record::Balances> {
+        self.mark(record::Balances(id))
+    }
+
+    /// Appends the balances of a new account.
+    pub(crate) fn push_balances(
+        &mut self,
+        marked: &Marked<impl Opens<Segmented<Balances>>>,
+        balances: Balances,
+    ) {
+        self.balances.accounts.open(marked).push(balances);
+    }
+
+    /// Returns the total holdings of all accounts in an instrument, as of the last seal.
+    pub(crate) fn position_totals(&self, instrument: InstrumentCode) -> Holding {
+        self.balances.totals.of(instrument)
     }
 }

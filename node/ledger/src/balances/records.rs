@@ -3,13 +3,13 @@
 //! This record changes more often than any other, so its encoding is compact. An account with one
 //! instrument and one bank fits in one SHA-256 block.
 
-use super::Balances;
+use super::{Balances, record};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::holder::account::place;
 use crate::ledger::Ledger;
-use crate::receipt::CashBalance;
-use crate::records::{Marked, Record, TYPICAL_RECORD_BYTES, holding_of, positions, record};
-use crate::types::{AccountId, BankId, Fen};
+use crate::receipt::{CashBalance, Holding};
+use crate::records::{Marked, Record, TYPICAL_RECORD_BYTES};
+use crate::types::{AccountId, BankId, Fen, Quantity};
 
 const FORMAT: u8 = 2;
 /// The format tag of a balances record that has one extra field at its start: the day on which the
@@ -18,7 +18,7 @@ const FORMAT_WITH_DAY: u8 = 3;
 
 impl Record for record::Balances {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-        let balances = ledger.balances.get(place(self.0)?)?;
+        let balances = ledger.balances.accounts.get(place(self.0)?)?;
         if balances.changed_on > 0 && balances.has_pending_in() {
             writer.u8(FORMAT_WITH_DAY);
             writer.short_count(usize::try_from(balances.changed_on).unwrap_or(usize::MAX));
@@ -39,7 +39,7 @@ impl Record for record::Balances {
     }
 
     fn load(self, ledger: &mut Ledger, value: &[u8], hash: &[u8; 32]) -> Result<(), Problem> {
-        let all = ledger.balances.open(&Marked::NOTHING);
+        let all = ledger.balances.accounts.open(&Marked::NOTHING);
         let balances = place(self.0).and_then(|at| all.get_mut(at));
         let balances = balances.ok_or("its account is missing")?;
         *balances = Balances { summed: *hash, ..read(value)? };
@@ -83,4 +83,87 @@ fn read(value: &[u8]) -> Result<Balances, Problem> {
         return Err("it names the day of a purchase, and has none".to_owned());
     }
     Ok(balances)
+}
+
+/// Returns a holding's positions in their encoding order.
+pub(crate) fn positions(holding: &Holding) -> [Quantity; 6] {
+    let Holding { registered, trading, pending_in, pledged, frozen, pending_out } = *holding;
+    [registered, trading, pending_in, pledged, frozen, pending_out]
+}
+
+pub(crate) fn write_holding(writer: &mut Writer, holding: &Holding) {
+    positions(holding).iter().for_each(|position| writer.i64(position.0));
+}
+
+pub(crate) fn read_holding(reader: &mut Reader<'_>) -> Result<Holding, Problem> {
+    holding_of(Reader::i64, reader)
+}
+
+pub(crate) fn holding_of<'a>(
+    number: impl Fn(&mut Reader<'a>) -> Result<i64, Problem>,
+    reader: &mut Reader<'a>,
+) -> Result<Holding, Problem> {
+    Ok(Holding {
+        registered: Quantity(number(reader)?),
+        trading: Quantity(number(reader)?),
+        pending_in: Quantity(number(reader)?),
+        pledged: Quantity(number(reader)?),
+        frozen: Quantity(number(reader)?),
+        pending_out: Quantity(number(reader)?),
+    })
+}
+
+pub(crate) fn write_cash(writer: &mut Writer, balance: &CashBalance) {
+    writer.i64(balance.available.0);
+    writer.i64(balance.pending_out.0);
+}
+
+pub(crate) fn read_cash(reader: &mut Reader<'_>) -> Result<CashBalance, Problem> {
+    Ok(CashBalance { available: Fen(reader.i64()?), pending_out: Fen(reader.i64()?) })
+}
+
+impl Ledger {
+    /// Takes the cached hash of balances that are about to change, and removes them from the
+    /// totals. The hash is all zeros if the balances have already changed since the last seal.
+    pub(crate) fn take_balances_hash(&mut self, id: AccountId) -> Option<[u8; 32]> {
+        let days = self.days_opened();
+        let balances = self.balances.accounts.open(&Marked::NOTHING).get_mut(place(id)?)?;
+        let old = std::mem::take(&mut balances.summed);
+        if old != [0; 32] {
+            self.balances.totals.subtract(balances.on(days));
+        }
+        Some(old)
+    }
+
+    /// Caches the hash of changed balances, and adds them to the totals. Returns whether this is
+    /// their first change in the given round of changes.
+    pub(crate) fn set_balances_hash(
+        &mut self,
+        id: AccountId,
+        hash: [u8; 32],
+        round: Option<u32>,
+    ) -> bool {
+        let days = self.days_opened();
+        let all = self.balances.accounts.open(&Marked::NOTHING);
+        let Some(balances) = place(id).and_then(|at| all.get_mut(at)) else { return false };
+        balances.summed = hash;
+        self.balances.totals.add(balances.on(days));
+        let before = std::mem::replace(&mut balances.changes_round, round.unwrap_or_default());
+        Some(before) != round
+    }
+
+    /// Rebuilds the totals and the list of accounts with pending purchases, after loading.
+    pub(crate) fn rebuild_balance_indexes(&mut self) {
+        let days = self.days_opened();
+        for (number, balances) in (1..).zip(self.balances.accounts.iter()) {
+            #[cfg(feature = "planted")]
+            if crate::planted::is(crate::planted::Bug::TotalsForgotten) {
+                self.balances.totals.subtract(balances.on(days));
+            }
+            self.balances.totals.add(balances.on(days));
+            if balances.needs_release_on_opening() {
+                self.balances.pending_in.push(AccountId(number));
+            }
+        }
+    }
 }

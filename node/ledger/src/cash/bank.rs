@@ -1,12 +1,13 @@
 //! Settlement banks and the money they report.
 
+use super::record;
 use crate::cash::{OwnMoney, positive_amount};
 use crate::encoding::codec::Problem;
 use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, EventKind, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::{Table, record};
+use crate::records::Table;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Fen};
 use crate::validation::text;
@@ -131,7 +132,7 @@ parts! {
 impl Ledger {
     /// Returns the bank, or a rejection that names `field`.
     pub(crate) fn known_bank(&self, bank: BankId, field: &str) -> Result<&Bank, Rejection> {
-        self.banks.get(bank).ok_or_else(|| {
+        self.cash.banks.get(bank).ok_or_else(|| {
             Rejection::new(Reason::UnknownBank, field, format!("no settlement bank {}", bank.0))
         })
     }
@@ -145,7 +146,7 @@ impl Ledger {
             ));
         }
         text::check_line(name, "name")?;
-        if let Some(existing) = self.banks.get(bank) {
+        if let Some(existing) = self.cash.banks.get(bank) {
             return Err(Rejection::new(
                 Reason::BankExists,
                 "bank_id",
@@ -182,6 +183,28 @@ impl Ledger {
         self.record(EventKind::Deposited {}, vec![paid_in, from_outside(bank, amount)]);
         Ok(Receipt::Cash(bank, balance))
     }
+
+    pub(crate) fn all_banks(&self) -> &Banks {
+        &self.cash.banks
+    }
+
+    /// Returns the actor that submitted a bank's latest balance report.
+    pub(crate) fn reporter_of(&self, bank: BankId) -> Option<&String> {
+        self.cash.reporters.get(&bank)
+    }
+
+    /// Stores a bank's position against the other banks.
+    pub(crate) fn set_interbank(&mut self, bank: BankId, interbank: Fen) {
+        self.change(record::Bank(bank), |books| books.interbank = interbank);
+    }
+
+    pub(crate) fn proceeds(&self, bank: BankId) -> Fen {
+        self.cash.banks.get(bank).map_or(Fen(0), |bank: &Bank| bank.proceeds)
+    }
+
+    pub(crate) fn set_proceeds(&mut self, bank: BankId, proceeds: Fen) {
+        self.put(record::Proceeds(bank), proceeds);
+    }
 }
 
 impl Ledger {
@@ -189,6 +212,7 @@ impl Ledger {
     /// later transfer between accounts, control accounts or banks can overflow.
     pub(crate) fn check_deposit_fits(&self, amount: Fen) -> Result<(), Rejection> {
         let sum = self
+            .cash
             .banks
             .iter()
             .try_fold(amount, |sum, (_, bank)| sum.checked_add(bank.books.deposited));

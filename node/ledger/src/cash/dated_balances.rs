@@ -1,9 +1,9 @@
 //! Remembers how much each bank had to hold at the end of each past day. A bank's balance report
 //! can then be compared with the books as they were on the report's date.
 
+use super::record;
 use crate::calendar::{beijing_day_number, day_number};
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rules::BALANCES_HAVE_DATES;
 use crate::types::{BankId, Date, Fen};
 
@@ -12,9 +12,10 @@ impl Ledger {
     /// Every rule must call this before it changes a bank's balance.
     pub(crate) fn note_opening_balances(&mut self) {
         let today = u32::try_from(beijing_day_number(self.now())).unwrap_or(u32::MAX);
-        let is_noted = self.opening_balances.last_key_value().is_some_and(|(day, _)| *day == today);
+        let is_noted =
+            self.cash.opening_balances.last_key_value().is_some_and(|(day, _)| *day == today);
         if !is_noted && self.rules_version() >= BALANCES_HAVE_DATES {
-            let balances = self.banks.iter().map(|(id, bank)| (id, bank.balance())).collect();
+            let balances = self.cash.banks.iter().map(|(id, bank)| (id, bank.balance())).collect();
             self.put(record::OpeningBalances(today), balances);
         }
     }
@@ -23,8 +24,9 @@ impl Ledger {
     /// was set back.
     pub(crate) fn redate_opening_balances(&mut self) {
         let today = u32::try_from(beijing_day_number(self.now())).unwrap_or(u32::MAX);
-        let days: Vec<u32> = self.opening_balances.range(today..).map(|(day, _)| *day).collect();
-        let first = days.first().and_then(|day| self.opening_balances.get(day)).cloned();
+        let days: Vec<u32> =
+            self.cash.opening_balances.range(today..).map(|(day, _)| *day).collect();
+        let first = days.first().and_then(|day| self.cash.opening_balances.get(day)).cloned();
         for day in days {
             self.remove(record::OpeningBalances(day));
         }
@@ -39,9 +41,9 @@ impl Ledger {
     /// returns the balance at the time when version 12 was activated.
     pub(crate) fn bank_balance_on(&self, bank: BankId, date: Date) -> Fen {
         let next_day = u32::try_from(day_number(date).saturating_add(1)).unwrap_or(u32::MAX);
-        let balance = match self.opening_balances.range(next_day..).next() {
+        let balance = match self.cash.opening_balances.range(next_day..).next() {
             Some((_, balances)) => balances.iter().find(|(id, _)| *id == bank).map(|(_, it)| *it),
-            None => self.banks.get(bank).map(|known| known.balance()),
+            None => self.cash.banks.get(bank).map(|known| known.balance()),
         };
         // A bank that was admitted after `date` held nothing on that date.
         balance.unwrap_or_default()

@@ -4,7 +4,7 @@ use std::ops::Bound;
 
 use super::{
     AMOUNT, ControlAccounts, cash_debit_posting, into_control_account, minus,
-    out_of_control_account, plus, positive_amount,
+    out_of_control_account, plus, positive_amount, record,
 };
 use crate::amount::format_yuan;
 use crate::holder::account::overflow;
@@ -14,7 +14,6 @@ use crate::market_receipt::MarketReceipt;
 use crate::outflow::Purpose;
 use crate::parameters::Percent;
 use crate::receipt::{CashBalance, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::settlement::price::divide_half_up;
@@ -57,7 +56,7 @@ impl Ledger {
         self.known_day(through)
             .and_then(|day| day.in_state(DayState::Final))
             .map_err(|refused| Rejection { field: THROUGH.to_owned(), ..refused })?;
-        let charged = self.fees_charged.get(&account).copied();
+        let charged = self.cash.fees_charged.get(&account).copied();
         if let Some(charged) = charged.filter(|charged| *charged >= through) {
             let message =
                 format!("account {} has paid for its trades through {charged}", account.0);
@@ -76,8 +75,8 @@ impl Ledger {
 
     /// Returns whether the account has trades for which it has not paid the trading fee.
     pub(crate) fn owes_trading_fees(&self, account: AccountId) -> bool {
-        let charged = self.fees_charged.get(&account).copied();
-        let last = self.days.last_key_value().map(|(last, _)| *last);
+        let charged = self.cash.fees_charged.get(&account).copied();
+        let last = self.all_days().last_key_value().map(|(last, _)| *last);
         last.is_some_and(|last| self.trading_fees(account, charged, last) != Some(Fen(0)))
     }
 
@@ -86,7 +85,7 @@ impl Ledger {
     /// rounded half up to the fen.
     fn trading_fees(&self, account: AccountId, after: Option<Date>, through: Date) -> Option<Fen> {
         let days = (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Included(through));
-        self.days.range(days).try_fold(Fen(0), |sum, (date, day)| {
+        self.all_days().range(days).try_fold(Fen(0), |sum, (date, day)| {
             // Skip a day whose fee rate is zero, so that its trades are not loaded from disk.
             let Some(rate) = Some(self.trading_fee(*date)).filter(|rate| rate.0 > 0) else {
                 return Some(sum);

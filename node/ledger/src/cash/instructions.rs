@@ -98,7 +98,7 @@ impl Ledger {
         let mut sides = Vec::new();
         let end = usize::try_from(after.saturating_add(count)).unwrap_or(usize::MAX);
         let places = usize::try_from(after).unwrap_or(usize::MAX)..end;
-        let Some(day) = self.days.get(&of.date) else { return sides };
+        let Some(day) = self.all_days().get(&of.date) else { return sides };
         for slot in day.whole().trades.slots.range(places).filter(|slot| slot.status.is_settled()) {
             let trade = &slot.trade;
             let amount = trade.amount().unwrap_or_default();

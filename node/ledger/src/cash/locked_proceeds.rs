@@ -4,7 +4,7 @@
 //! seller's `pending_out` position until the allowances are returned.
 
 use super::{
-    ControlAccounts, cash_debit_posting, into_control_account, minus, plus, release_money,
+    ControlAccounts, cash_debit_posting, into_control_account, minus, plus, record, release_money,
     reserve_money,
 };
 use crate::calendar::days_after;
@@ -13,7 +13,6 @@ use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::SELLERS_GIVE_SECURITY;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity, Trade};
@@ -39,13 +38,13 @@ impl Ledger {
         instrument: InstrumentCode,
     ) -> impl Iterator<Item = (BankId, LockedProceeds)> {
         let banks = (account, instrument, BankId(0))..=(account, instrument, BankId(u16::MAX));
-        self.locked_proceeds.range(banks).map(|((.., bank), locked)| (*bank, *locked))
+        self.cash.locked_proceeds.range(banks).map(|((.., bank), locked)| (*bank, *locked))
     }
 
     /// Limits each time to repay to a full period from today, after ledger time was set back.
     pub(crate) fn redate_locked_proceeds(&mut self) {
         let latest = days_after(self.today(), self.repayment_days());
-        let late = self.locked_proceeds.iter().filter(|(_, locked)| locked.repay_by > latest);
+        let late = self.cash.locked_proceeds.iter().filter(|(_, locked)| locked.repay_by > latest);
         for (account, instrument, bank) in late.map(|(key, _)| *key).collect::<Vec<_>>() {
             let key = record::LockedProceeds(account, instrument, bank);
             self.change(key, |locked| locked.repay_by = latest);
@@ -68,7 +67,7 @@ impl Ledger {
         let Trade { seller: account, seller_bank: bank, instrument, .. } = *trade;
         // Cannot overflow: the product is at most the trade's amount, which has been validated.
         let amount = Fen(lent.0.saturating_mul(trade.price.0));
-        let before = self.locked_proceeds.get(&(account, instrument, bank));
+        let before = self.cash.locked_proceeds.get(&(account, instrument, bank));
         let repay_by = before
             .map_or_else(|| days_after(self.today(), self.repayment_days()), |it| it.repay_by);
         let sum = Fen(before.map_or(0, |it| it.amount.0).saturating_add(amount.0));
@@ -115,7 +114,7 @@ impl Ledger {
         const ACCOUNT: &str = "account_id";
         self.require_rules(SELLERS_GIVE_SECURITY)?;
         text::check_line(document, "document")?;
-        let Some(&locked) = self.locked_proceeds.get(&(account, instrument, bank)) else {
+        let Some(&locked) = self.cash.locked_proceeds.get(&(account, instrument, bank)) else {
             let message = format!(
                 "account {} has no locked proceeds of {instrument} at bank {}",
                 account.0, bank.0

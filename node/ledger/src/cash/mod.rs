@@ -5,6 +5,7 @@ pub(crate) mod bank;
 mod dated_balances;
 pub(crate) mod fee;
 mod instructions;
+mod invariants;
 mod locked_proceeds;
 mod payment;
 mod records;
@@ -12,18 +13,18 @@ mod report;
 mod reserve;
 mod security;
 mod suspense;
+mod tables;
 mod withdrawal;
 
+pub(crate) use self::tables::{CashTables, record};
 use crate::amount::format_yuan;
 use crate::holder::account::overflow;
 use crate::journal::{CashControl, CashPosition, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::CashBalance;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date, Fen, LedgerTime};
-
 pub use instructions::{PaymentDay, PaymentInstructions, PaymentLine};
 pub use locked_proceeds::LockedProceeds;
 pub use payment::{BANK_REFERENCE_LIMIT, BankReference, BookedAs, Payment};
@@ -101,7 +102,7 @@ impl Ledger {
 
     /// Returns a bank's control accounts. The caller has checked that the bank exists.
     pub(crate) fn control_accounts(&self, bank: BankId) -> ControlAccounts {
-        self.banks.get(bank).map(|bank| bank.own.control_accounts).unwrap_or_default()
+        self.cash.banks.get(bank).map(|bank| bank.own.control_accounts).unwrap_or_default()
     }
 
     pub(crate) fn set_control_accounts(&mut self, bank: BankId, control_accounts: ControlAccounts) {

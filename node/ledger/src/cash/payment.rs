@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest as _, Sha256};
 
-use super::{AMOUNT, minus};
+use super::{AMOUNT, minus, record};
 use crate::amount::format_yuan;
 use crate::calendar::beijing_date;
 use crate::command::Command;
@@ -15,7 +15,7 @@ use crate::entry::Entry;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::{KeyPart, record};
+use crate::records::KeyPart;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::PAYMENTS_HAVE_REFERENCES;
 use crate::types::{AccountId, BankId, Fen, LedgerTime};
@@ -126,14 +126,14 @@ impl Ledger {
     /// Returns the payment that was booked under this reference at a bank, if any.
     #[must_use]
     pub fn payment(&self, bank: BankId, reference: &BankReference) -> Option<Payment> {
-        self.payments.get(&PaymentKey::of(bank, reference)).copied()
+        self.cash.payments.get(&PaymentKey::of(bank, reference)).copied()
     }
 
     /// Returns whether any payment was booked under a bank reference. If so, the store has a kind
     /// of record that older releases cannot read.
     #[must_use]
     pub fn has_payments(&self) -> bool {
-        !self.payments.is_empty()
+        !self.cash.payments.is_empty()
     }
 
     /// Executes `booking`, which books a payment or moves it out of suspense, and records the
@@ -236,6 +236,13 @@ impl Ledger {
         }
         let booked_as = BookedAs::Suspense { left: minus(left, amount)? };
         Ok(Payment { event, booked_at, booked_as })
+    }
+
+    /// Frees the bank reference of the payment that `event` booked, after its reversal.
+    pub(crate) fn forget_payment(&mut self, event: u64) {
+        if let Some((&key, _)) = self.cash.payments.iter().find(|(_, it)| it.event == event) {
+            self.remove(record::Payment(key));
+        }
     }
 }
 

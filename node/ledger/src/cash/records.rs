@@ -1,10 +1,12 @@
 //! Records of banks' control accounts and of open withdrawals.
 
-use super::{ControlAccounts, OpenWithdrawal, OwnMoney, ReportedBalance};
+use super::bank::BankBooks;
+use super::{ControlAccounts, OpenWithdrawal, OwnMoney, ReportedBalance, record};
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::ledger::Ledger;
-use crate::records::{FORMAT, Marked, Record, Table as _, TableRecord as _, record};
+use crate::records::{FORMAT, Marked, Record, Table as _, TableRecord as _};
+use crate::types::Fen;
 
 stored_struct!(ControlAccounts: fees, reserve, suspense, withdrawn);
 stored_struct!(ReportedBalance: as_of, balance, reported_at);
@@ -39,5 +41,21 @@ impl Record for record::Withdrawal {
 
     fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {
         Self::table(ledger).keys()
+    }
+}
+
+impl Stored for BankBooks {
+    fn write(&self, writer: &mut Writer) {
+        writer.text(&self.name);
+        writer.i64(self.deposited.0);
+        writer.i64(self.interbank.0);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Problem> {
+        Ok(Self {
+            name: reader.text()?,
+            deposited: Fen(reader.i64()?),
+            interbank: Fen(reader.i64()?),
+        })
     }
 }

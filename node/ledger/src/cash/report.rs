@@ -1,12 +1,11 @@
 //! Banks' balance reports, and their comparison with the expected balance.
 
-use super::ReportedBalance;
+use super::{ReportedBalance, record};
 use crate::amount::format_yuan;
 use crate::calendar::beijing_midnight;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::BALANCES_HAVE_DATES;
 use crate::types::{BankId, Date, Fen};

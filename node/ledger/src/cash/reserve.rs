@@ -5,7 +5,7 @@
 
 use super::{
     AMOUNT, ControlAccounts, Credit, cash_credit_posting, cash_debit_posting, into_control_account,
-    minus, out_of_control_account, plus,
+    minus, out_of_control_account, plus, record,
 };
 use crate::amount::format_yuan;
 use crate::cash::bank::from_outside;
@@ -13,7 +13,6 @@ use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::outflow::Purpose;
 use crate::receipt::{CashBalance, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::delivery::SettlementSupport;
 use crate::types::{
@@ -24,7 +23,7 @@ use crate::validation::text;
 impl Ledger {
     /// Iterates over the accounts' cash debts to the reserve, in order of account and bank.
     pub fn claims(&self) -> impl Iterator<Item = (AccountId, BankId, Fen)> {
-        self.claims.iter().map(|((account, bank), claim)| (*account, *bank, *claim))
+        self.cash.claims.iter().map(|((account, bank), claim)| (*account, *bank, *claim))
     }
 
     /// Like `claims`, but starts after the given account and bank. If `only` is set, only the debts
@@ -35,12 +34,12 @@ impl Ledger {
         account: AccountId,
         bank: BankId,
     ) -> impl Iterator<Item = (AccountId, BankId, Fen)> {
-        self.claims.after(only, (account, bank))
+        self.cash.claims.after(only, (account, bank))
     }
 
     /// Returns whether an account owes the reserve money or allowances.
     pub(crate) fn owes_reserve(&self, account: AccountId) -> bool {
-        self.claims.range((account, BankId(0))..=(account, BankId(u16::MAX))).next().is_some()
+        self.cash.claims.range((account, BankId(0))..=(account, BankId(u16::MAX))).next().is_some()
             || self.tonnes_owed_by(account).next().is_some()
     }
 
@@ -146,7 +145,7 @@ impl Ledger {
     }
 
     pub(super) fn claim(&self, account: AccountId, bank: BankId) -> Fen {
-        self.claims.get(&(account, bank)).copied().unwrap_or_default()
+        self.cash.claims.get(&(account, bank)).copied().unwrap_or_default()
     }
 
     pub(super) fn set_claim(&mut self, account: AccountId, bank: BankId, claim: Fen) {
@@ -226,6 +225,12 @@ impl Ledger {
             },
             shortfall,
         ))
+    }
+
+    /// Iterates over an account's cash debts to the reserve, by bank.
+    pub(crate) fn claims_of(&self, account: AccountId) -> impl Iterator<Item = (BankId, Fen)> {
+        let banks = (account, BankId(0))..=(account, BankId(u16::MAX));
+        self.cash.claims.range(banks).map(|((_, bank), claim)| (*bank, *claim))
     }
 }
 

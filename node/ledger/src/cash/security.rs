@@ -3,7 +3,7 @@
 //! When the reserve pays for a buyer, the purchased allowances stay in the buyer's `pledged`
 //! position until the buyer has repaid the debt.
 
-use super::minus;
+use super::{minus, record};
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::days_after;
 use crate::compliance::{less_of, more_of};
@@ -12,7 +12,6 @@ use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Price, Quantity, Trade};
 use crate::validation::text;
@@ -40,7 +39,7 @@ impl Ledger {
     /// Returns the security for an account's debt at a bank.
     #[must_use]
     pub fn security(&self, account: AccountId, bank: BankId) -> Option<&Security> {
-        self.securities.get(&(account, bank))
+        self.cash.securities.get(&(account, bank))
     }
 
     /// Returns an instrument's previous close on a settlement day, and the price band for block
@@ -112,7 +111,7 @@ impl Ledger {
     }
 
     pub(super) fn close_of(&self, instrument: InstrumentCode) -> Price {
-        self.instruments.get(&instrument).map_or(Price(0), |known| known.last_close)
+        self.all_instruments().get(&instrument).map_or(Price(0), |known| known.last_close)
     }
 
     /// Locks the allowances of a trade that the reserve has just paid for.
@@ -215,10 +214,14 @@ impl Ledger {
     /// Limits each time to repay to a full period from today, after ledger time was set back.
     pub(crate) fn redate_securities(&mut self) {
         let latest = days_after(self.today(), self.repayment_days());
-        let late = self.securities.iter().filter(|(_, security)| security.repay_by > latest);
+        let late = self.cash.securities.iter().filter(|(_, security)| security.repay_by > latest);
         for (account, bank) in late.map(|(key, _)| *key).collect::<Vec<_>>() {
             self.change(record::Security(account, bank), |security| security.repay_by = latest);
         }
+    }
+
+    pub(crate) fn all_securities(&self) -> impl Iterator<Item = (&(AccountId, BankId), &Security)> {
+        self.cash.securities.iter()
     }
 }
 

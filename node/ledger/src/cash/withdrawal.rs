@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     ControlAccounts, OpenWithdrawal, cash_credit_posting, cash_debit_posting, into_control_account,
-    minus, plus,
+    minus, plus, record,
 };
 use crate::collections::number_index::NumberIndex;
 use crate::holder::account::overflow;
@@ -13,7 +13,7 @@ use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Receipt};
-use crate::records::{Removable, Table, record};
+use crate::records::{Removable, Table};
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Fen};
 use crate::validation::text;
@@ -114,13 +114,13 @@ impl Ledger {
         after: u64,
         limit: usize,
     ) -> Vec<OpenWithdrawal> {
-        self.withdrawals.after(filter, after, limit)
+        self.cash.withdrawals.after(filter, after, limit)
     }
 
     /// Returns the number of withdrawals ever requested, which is also the last number assigned.
     pub(crate) fn withdrawals_requested(&self) -> u64 {
         // Cannot overflow: each withdrawal needed a command in the log.
-        self.banks.iter().fold(0, |sum, (_, bank)| sum.saturating_add(bank.own.withdrawals))
+        self.cash.banks.iter().fold(0, |sum, (_, bank)| sum.saturating_add(bank.own.withdrawals))
     }
 
     pub(crate) fn request_withdrawal(
@@ -130,7 +130,7 @@ impl Ledger {
         amount: Fen,
     ) -> Result<Receipt, Rejection> {
         let before = self.available_cash(Purpose::Withdrawal, account, bank, amount)?;
-        let open = self.withdrawals.of(account);
+        let open = self.cash.withdrawals.of(account);
         if open >= OPEN_WITHDRAWALS_LIMIT {
             return Err(Rejection::new(
                 Reason::WithdrawalsOpen,
@@ -226,6 +226,7 @@ impl Ledger {
         const FIELD: &str = "withdrawal_id";
         self.known_bank(bank, "bank_id")?;
         match self
+            .cash
             .withdrawals
             .get(record::Withdrawal(number))
             .filter(|withdrawal| withdrawal.bank == bank)
@@ -242,7 +243,7 @@ impl Ledger {
                 )?;
                 Ok((*withdrawal, balance))
             }
-            None if self.withdrawals.get(record::Withdrawal(number)).is_none()
+            None if self.cash.withdrawals.get(record::Withdrawal(number)).is_none()
                 && (1..=self.withdrawals_requested()).contains(&number) =>
             {
                 let message = format!("withdrawal {number} was paid out or refused already");

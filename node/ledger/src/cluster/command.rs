@@ -2,6 +2,7 @@
 //! them.
 
 use crate::cluster::voters::VoterSets;
+use crate::facts::Facts;
 
 /// A node that is to join the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -126,21 +127,20 @@ pub enum ClusterCommand {
 }
 
 impl ClusterCommand {
-    /// Returns whether the command can take effect only through an approved proposal.
-    pub(crate) fn needs_checker(&self) -> bool {
+    pub(crate) fn facts(&self) -> Facts {
         match self {
             Self::LeaveCity { .. }
             | Self::ReturnCity { .. }
             | Self::MoveRecoveryRight { .. }
             | Self::IssueOverride { .. }
-            | Self::ActivateRules { .. } => true,
+            | Self::ActivateRules { .. } => Facts::CHECKER,
             Self::AddLearner(_)
             | Self::PromoteToVoter { .. }
             | Self::RetireNode { .. }
             | Self::MoveNode { .. }
             | Self::ConfirmVoters { .. }
             | Self::PreferCity { .. }
-            | Self::RecordRecovery(_) => false,
+            | Self::RecordRecovery(_) => Facts::ONE_PERSON,
         }
     }
 }

@@ -6,12 +6,16 @@
 //! the next leader finishes the change.
 
 mod command;
+mod genesis;
 mod records;
 mod recovery;
 mod restoration;
 mod rules;
+mod tables;
 mod topology;
 mod voters;
+
+pub(crate) use self::tables::{ClusterTables, record};
 
 pub use command::{ClusterCommand, NodeDescription, Recovery};
 pub use restoration::{CutOff, Restoration};

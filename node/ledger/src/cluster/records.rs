@@ -3,12 +3,13 @@
 
 use std::sync::Arc;
 
+use super::record;
 use crate::cluster::topology::{ClusterMember, Topology};
 use crate::cluster::voters::VoterSets;
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::Stored;
 use crate::ledger::Ledger;
-use crate::records::{FORMAT, Marked, Record, record};
+use crate::records::{FORMAT, Marked, Record};
 
 fn write_voters(voters: &VoterSets, writer: &mut Writer) {
     let sets: Vec<Vec<u64>> = voters.iter().map(|set| set.iter().copied().collect()).collect();
@@ -29,8 +30,8 @@ fn in_order<T, K: Ord>(items: &[T], key: impl Fn(&T) -> K) -> Result<(), Problem
 
 impl Record for record::Topology {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-        let topology = ledger.topology.as_ref()?;
-        if **topology == Topology::founded(ledger.genesis.as_ref()?) {
+        let topology = ledger.cluster.topology.as_ref()?;
+        if **topology == Topology::founded(ledger.cluster.genesis.as_ref()?) {
             return None;
         }
         writer.u8(FORMAT);
@@ -48,7 +49,7 @@ impl Record for record::Topology {
     /// Loads the stored topology. The genesis record is loaded first and sets the initial topology,
     /// which this one replaces.
     fn load(self, ledger: &mut Ledger, value: &[u8], _: &[u8; 32]) -> Result<(), Problem> {
-        let founded = ledger.topology.as_ref().ok_or("comes without a genesis")?;
+        let founded = ledger.cluster.topology.as_ref().ok_or("comes without a genesis")?;
         let (layout, seats) = (founded.layout, founded.seats.clone());
         let mut reader = Reader::record(value, FORMAT)?;
         let members: Vec<ClusterMember> = Stored::read(&mut reader)?;
@@ -66,7 +67,7 @@ impl Record for record::Topology {
             rules_version: Stored::read(&mut reader)?,
         };
         reader.finish()?;
-        *ledger.topology.open(&Marked::NOTHING) = Some(Arc::new(topology));
+        *ledger.cluster.topology.open(&Marked::NOTHING) = Some(Arc::new(topology));
         Ok(())
     }
 

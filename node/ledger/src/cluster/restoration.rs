@@ -6,12 +6,12 @@
 //!
 //! A detached ledger rejects every command until a new cluster is bootstrapped on it.
 
+use super::record;
 use crate::cluster::topology::Topology;
 use crate::encoding::stored::stored_struct;
 use crate::entry::Genesis;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::LedgerTime;
 use crate::validation::text;
@@ -67,7 +67,7 @@ impl Ledger {
     /// Returns the origin of this registry, or `None` if it was never restored.
     #[must_use]
     pub fn restoration(&self) -> Option<&Restoration> {
-        self.restoration.as_ref()
+        self.cluster.restoration.as_ref()
     }
 
     /// Detaches the ledger from its cluster and records that cluster's id. Holdings, stored
@@ -76,13 +76,18 @@ impl Ledger {
     /// # Errors
     /// Fails if the ledger has no cluster, or if the new cluster's id was used before.
     pub fn cut_off(&mut self, cut: &CutOff) -> Result<Restoration, Rejection> {
-        let (Some(genesis), Some(topology)) = (&*self.genesis, &*self.topology) else {
+        let (Some(genesis), Some(topology)) = (&*self.cluster.genesis, &*self.cluster.topology)
+        else {
             let message = "the copy is of a registry that no cluster was founded on";
             return Err(Rejection::new(Reason::NotBootstrapped, "", message));
         };
         text::check_line(&cut.cluster_id, "cluster_id")?;
-        let mut former_cluster_ids =
-            self.restoration.as_ref().map(|of| of.former_cluster_ids.clone()).unwrap_or_default();
+        let mut former_cluster_ids = self
+            .cluster
+            .restoration
+            .as_ref()
+            .map(|of| of.former_cluster_ids.clone())
+            .unwrap_or_default();
         former_cluster_ids.push(genesis.cluster_id.clone());
         if former_cluster_ids.contains(&cut.cluster_id) {
             let message = format!(
@@ -107,8 +112,8 @@ impl Ledger {
         // Mark both records before changing either, because the topology's record depends on the
         // genesis.
         let (genesis, topology) = (self.mark(record::Genesis()), self.mark(record::Topology()));
-        *self.genesis.open(&genesis) = None;
-        *self.topology.open(&topology) = None;
+        *self.cluster.genesis.open(&genesis) = None;
+        *self.cluster.topology.open(&topology) = None;
         self.void_policies();
         self.put(record::Restoration(), restoration.clone());
         self.attribute_events_to(&cut.actor, cut.cut_log_index, &cut.salt);
@@ -132,7 +137,7 @@ impl Ledger {
     /// Fails if the registry was restored for a different cluster id.
     pub(crate) fn initial_topology(&self, genesis: &Genesis) -> Result<Topology, Rejection> {
         let mut topology = Topology::founded(genesis);
-        if let Some(restoration) = &*self.restoration {
+        if let Some(restoration) = &*self.cluster.restoration {
             if restoration.cluster_id != genesis.cluster_id {
                 let message = format!(
                     "this registry was restored for cluster {}; {} cannot be founded on it",

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::record;
 use crate::cluster::command::{ClusterCommand, NodeDescription};
 use crate::cluster::topology::{
     ClusterChange, ClusterMember, Layout, OneCity, SealedOverride, Standing, Topology,
@@ -10,7 +11,6 @@ use crate::cluster::voters::{VoterSets, sorted};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{CITY_OUT_PROMOTES_LEARNERS, REJOINING_CITY_CAN_LEAVE};
 use crate::validation::text;
@@ -46,7 +46,7 @@ impl Ledger {
     /// Returns the cluster topology, or `None` before the genesis.
     #[must_use]
     pub fn topology(&self) -> Option<&Arc<Topology>> {
-        self.topology.as_ref()
+        self.cluster.topology.as_ref()
     }
 
     /// Returns the member whose addresses a `MoveNode` command with these values would change, or
@@ -58,7 +58,7 @@ impl Ledger {
         peer_address: &str,
         client_address: &str,
     ) -> Option<&ClusterMember> {
-        let now = self.topology.as_ref()?;
+        let now = self.cluster.topology.as_ref()?;
         let (after, _) = relocate(now, node_id, peer_address, client_address).ok()?;
         now.members.get(&node_id).filter(|_| after != **now)
     }
@@ -67,7 +67,7 @@ impl Ledger {
         &mut self,
         command: &ClusterCommand,
     ) -> Result<Receipt, Rejection> {
-        let Some(now) = &*self.topology else {
+        let Some(now) = &*self.cluster.topology else {
             let message = "the cluster has no genesis yet; bootstrap it first";
             return Err(Rejection::new(Reason::NotBootstrapped, "", message));
         };
@@ -103,7 +103,7 @@ impl Ledger {
         }
         let recovery_epoch = after.recovery_epoch;
         let marked = self.mark(record::Topology());
-        *self.topology.open(&marked) = Some(Arc::new(after));
+        *self.cluster.topology.open(&marked) = Some(Arc::new(after));
         let ChangeDescription { change, node_id, city, note } = told;
         let what = EventKind::ClusterChanged { change, node_id, city, recovery_epoch, note };
         self.record(what, Vec::new());

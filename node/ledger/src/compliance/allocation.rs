@@ -2,13 +2,12 @@
 
 use super::{
     Allocation, AllocationKind, ComplianceReceipt, EntryFilter, ProvinceCode, QUANTITY,
-    into_control_account, less_of, minus, more_of, plus,
+    into_control_account, less_of, minus, more_of, plus, record,
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::DATED_PARAMETERS;
 use crate::types::{AccountId, InstrumentCode, Quantity};
@@ -48,7 +47,7 @@ impl Ledger {
             more_of(account, instrument, Position::Registered, quantity),
         ];
         let allocation = self.note_allocation(Allocation {
-            number: self.compliance.allocations.next(),
+            number: self.compliance.books.allocations.next(),
             province,
             account,
             instrument,
@@ -85,7 +84,7 @@ impl Ledger {
             into_control_account(instrument, GoodsControl::Recalled, quantity),
         ];
         let allocation = self.note_allocation(Allocation {
-            number: self.compliance.allocations.next(),
+            number: self.compliance.books.allocations.next(),
             province,
             account,
             instrument,

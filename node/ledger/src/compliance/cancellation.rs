@@ -1,11 +1,10 @@
 //! Voluntary cancellation, which is permanent and public.
 
-use super::{Cancellation, ComplianceReceipt, into_control_account, less_of, minus};
+use super::{Cancellation, ComplianceReceipt, into_control_account, less_of, minus, record};
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::Rejection;
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
@@ -26,7 +25,7 @@ impl Ledger {
         let after = Holding { registered: minus(holding.registered, quantity)?, ..holding };
 
         let cancellation = Cancellation {
-            number: self.compliance.cancellations.next(),
+            number: self.compliance.books.cancellations.next(),
             account,
             instrument,
             quantity,

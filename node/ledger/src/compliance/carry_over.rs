@@ -6,7 +6,7 @@
 
 use super::{
     CarryOver, Compliance, ComplianceCommand, ComplianceReceipt, ComplianceYear, QUANTITY, Sector,
-    into_control_account, less_of, minus, more_of, plus,
+    into_control_account, less_of, minus, more_of, plus, record,
 };
 use crate::calendar::{beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
@@ -15,7 +15,6 @@ use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{CARRY_OVER_EXCLUDES_OPENABLE_DAYS, RULES_V9};
 use crate::settlement::day::state_name;
@@ -51,7 +50,7 @@ impl Ledger {
             self.registered(account, from, quantity)?;
         }
         let net_sold = self.net_sold(account, vintage.year(), *sold_from, *sold_to);
-        let carried = self.compliance.carried_into(account, to);
+        let carried = self.compliance.books.carried_into(account, to);
         let limit =
             self.firms_limit(account, Sector::Power, vintage, net_sold, (*sold_from, *sold_to));
         let all = plus(carried, quantity)?;
@@ -65,7 +64,7 @@ impl Ledger {
         }
         if self.rules_version() >= RULES_V9 {
             self.require_may_carry_over(account, vintage)?;
-            if let Some(fixed) = self.carry_over_limits.get(&(account, to)) {
+            if let Some(fixed) = self.compliance.carry_over_limits.get(&(account, to)) {
                 Self::check_within_carry_over_limit(
                     fixed,
                     self.carry_over_used(account, to)?,
@@ -80,7 +79,7 @@ impl Ledger {
         let net_sold = i64::try_from(net_sold).map_err(|_| overflow("sold_to_date"))?;
 
         let carry_over = CarryOver {
-            number: self.compliance.carry_overs.next(),
+            number: self.compliance.books.carry_overs.next(),
             account,
             from,
             to,
@@ -94,7 +93,7 @@ impl Ledger {
         self.set_holding(account, from, old);
         self.set_holding(account, to, new);
         self.retire(from, quantity);
-        self.put(record::Instrument(to), minted);
+        self.change_instrument(to, |totals| *totals = minted);
         let number = carry_over.number;
         self.put(record::CarryOver(number), carry_over.clone());
         let postings = vec![
@@ -126,7 +125,7 @@ impl Ledger {
             let message = format!("{to} is not over in Beijing; wait until it is");
             return refuse(Reason::FutureDay, message);
         }
-        let mut days = self.days.range(from..=to);
+        let mut days = self.all_days().range(from..=to);
         if let Some((date, day)) = days.find(|(_, day)| day.state != DayState::Final) {
             let state = state_name(day.state);
             let message = format!("{date} is {state}; it must be FINAL first");
@@ -144,7 +143,7 @@ impl Ledger {
     /// Returns an account's sales minus its purchases on the finalized settlement days from `from`
     /// to `to`. Only vintages earlier than `before` count.
     pub(super) fn net_sold(&self, account: AccountId, before: u16, from: Date, to: Date) -> i128 {
-        let days = self.days.range(from..).take_while(|(date, _)| **date <= to);
+        let days = self.all_days().range(from..).take_while(|(date, _)| **date <= to);
         days.fold(0_i128, |net, (_, day)| net.saturating_add(day.net_sold(account, before)))
             .saturating_sub(self.reversed_net_sales(account, before, from..=to))
     }

@@ -7,7 +7,7 @@ use super::carry_over::check_vintages;
 use super::carry_over_limit::check_count;
 use super::{
     CarryOver, CarryOverApplication, CarryOverCommand, CarryOverLimit, CarryOverState, QUANTITY,
-    into_control_account, less_of, more_of, plus,
+    into_control_account, less_of, more_of, plus, record,
 };
 use crate::instrument::from_issuance;
 use crate::journal::{EventKind, GoodsControl, Position};
@@ -15,7 +15,6 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::types::{AccountId, InstrumentCode, Quantity};
@@ -78,7 +77,7 @@ impl Ledger {
         }
 
         let mut application = CarryOverApplication {
-            number: self.compliance.applications.next(),
+            number: self.compliance.books.applications.next(),
             account,
             from,
             to,
@@ -107,7 +106,7 @@ impl Ledger {
         account: AccountId,
         to: InstrumentCode,
     ) -> Result<&CarryOverLimit, Rejection> {
-        self.carry_over_limits.get(&(account, to)).ok_or_else(|| {
+        self.compliance.carry_over_limits.get(&(account, to)).ok_or_else(|| {
             let message = format!(
                 "the registry has not fixed what account {} may carry over into {to}; ask it to",
                 account.0
@@ -161,7 +160,7 @@ impl Ledger {
             self.require_may_carry_over(account, check_vintages(from, to)?)
                 .map_err(|refused| Rejection { field: field.clone(), ..refused })?;
             let used = carried.entry((account, to));
-            let used = used.or_insert_with(|| self.compliance.carried_into(account, to));
+            let used = used.or_insert_with(|| self.compliance.books.carried_into(account, to));
             Self::check_within_carry_over_limit(self.fixed_limit(account, to)?, *used, quantity)
                 .map_err(|refused| Rejection { field, ..refused })?;
             *used = plus(*used, quantity)?;
@@ -182,9 +181,9 @@ impl Ledger {
     ) -> CarryOverApplication {
         let CarryOverApplication { account, from, to, quantity, .. } = *open;
         let today = self.today();
-        let limit = self.carry_over_limits.get(&(account, to));
+        let limit = self.compliance.carry_over_limits.get(&(account, to));
         let carry_over = CarryOver {
-            number: self.compliance.carry_overs.next(),
+            number: self.compliance.books.carry_overs.next(),
             account,
             from,
             to,
@@ -202,7 +201,7 @@ impl Ledger {
         };
         self.put(record::CarryOver(carry_over.number), carry_over);
         self.retire(from, quantity);
-        self.change(record::Instrument(to), |minted| {
+        self.change_instrument(to, |minted| {
             minted.issued = minted.issued.checked_add(quantity).unwrap_or_default();
             minted.held = minted.held.checked_add(quantity).unwrap_or_default();
         });
@@ -236,7 +235,7 @@ impl Ledger {
         of: Option<AccountId>,
         field: &str,
     ) -> Result<&CarryOverApplication, Rejection> {
-        let found = self.compliance.applications.get(number);
+        let found = self.compliance.books.applications.get(number);
         let (reason, message) = match found.filter(|it| of.is_none_or(|of| it.account == of)) {
             Some(found) if found.state == CarryOverState::Pending => {
                 let (claim, of) =

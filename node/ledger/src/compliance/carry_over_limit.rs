@@ -6,14 +6,14 @@
 use std::collections::BTreeSet;
 
 use super::{
-    CARRY_OVERS_PER_ORDER, CarryOverFigures, CarryOverLimit, ComplianceYear, QUANTITY, Sector, plus,
+    CARRY_OVERS_PER_ORDER, CarryOverFigures, CarryOverLimit, ComplianceYear, QUANTITY, Sector,
+    plus, record,
 };
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::parameters::{CarryOverTerms, Vintages};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, AccountKind, Date, InstrumentCode, Quantity};
 use crate::validation::text;
@@ -46,7 +46,7 @@ impl Ledger {
         let terms = self.carry_over_terms(vintage);
         let net_sold = self.net_sold(account, vintage.year(), terms.sold_from, terms.cut_off);
         Ok(CarryOverStanding {
-            fixed: self.carry_over_limits.get(&(account, to)).cloned(),
+            fixed: self.compliance.carry_over_limits.get(&(account, to)).cloned(),
             used: self.carry_over_used(account, to)?,
             terms,
             net_sold: saturated(net_sold),
@@ -113,7 +113,7 @@ impl Ledger {
             return refuse(Reason::OutOfRange, "held_tco2e", message);
         }
         if figures.is_taken_over {
-            if self.days.keys().next().is_some_and(|first| *first <= terms.sold_from) {
+            if self.all_days().keys().next().is_some_and(|first| *first <= terms.sold_from) {
                 let message = format!(
                     "this registry has settled every day since {}; take its own figures",
                     terms.sold_from
@@ -203,8 +203,8 @@ impl Ledger {
         account: AccountId,
         to: InstrumentCode,
     ) -> Result<Quantity, Rejection> {
-        let applied = self.compliance.applied_into.get(&(account, to)).copied();
-        plus(self.compliance.carried_into(account, to), applied.unwrap_or_default())
+        let applied = self.compliance.books.applied_into.get(&(account, to)).copied();
+        plus(self.compliance.books.carried_into(account, to), applied.unwrap_or_default())
     }
 
     fn later_vintage(&self, to: InstrumentCode) -> Result<ComplianceYear, Rejection> {

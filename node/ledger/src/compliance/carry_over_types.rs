@@ -3,6 +3,8 @@
 use super::ProvinceCode;
 use super::book::Entry;
 use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::facts::Facts;
+use crate::outflow::Purpose;
 use crate::types::{AccountId, Date, InstrumentCode, LedgerTime, Quantity};
 
 /// Maximum number of carry-over limits that one command sets. It is also the maximum number of
@@ -20,6 +22,17 @@ pub enum CarryOverCommand {
     Decline { account: AccountId, application: u64, reason: String },
     /// Executes several carry-over applications atomically. Needs a checker.
     Process { applications: Vec<u64>, document: String },
+}
+
+impl CarryOverCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            Self::Apply { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::CarryOver]),
+            Self::Process { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::CarryOver]),
+            Self::FixLimits { .. } => Facts::CHECKER,
+            Self::Decline { .. } => Facts::SECOND_OFFICER,
+        }
+    }
 }
 
 /// An emitter's industry.
@@ -102,12 +115,6 @@ impl Sector {
             Self::Cement => "cement",
             Self::Aluminium => "aluminium",
         }
-    }
-}
-
-impl CarryOverCommand {
-    pub(crate) fn needs_checker(&self) -> bool {
-        matches!(self, Self::FixLimits { .. } | Self::Process { .. })
     }
 }
 

@@ -2,7 +2,10 @@
 //! and transfers.
 
 use super::types::{AllocationKind, ComplianceYear, ProvinceCode, TransferCause};
+use crate::facts::{Commitment, Facts};
 use crate::holder::Succession;
+use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::types::{AccountId, Date, InstrumentCode, Quantity};
 
 /// A command of the yearly compliance cycle, such as an allocation or a surrender.
@@ -173,27 +176,39 @@ pub enum ComplianceCommand {
 }
 
 impl ComplianceCommand {
-    /// Returns whether the command takes effect only through a checker's approval.
-    ///
-    /// A carry-over needs a checker because it issues new units.
-    #[must_use]
-    pub fn needs_checker(&self) -> bool {
+    pub(crate) fn facts(&self, ledger: &Ledger) -> Facts {
         match self {
-            Self::Allocate { .. }
-            | Self::Recall { .. }
-            | Self::CorrectEmissions { .. }
-            | Self::EntrustSurrender { .. }
-            | Self::CarryOver { .. }
-            | Self::Transfer { .. } => true,
-            Self::AssignProvince { .. }
-            | Self::RecordEmissions { .. }
-            | Self::ApplySurrender { .. }
-            | Self::ApproveSurrender { .. }
-            | Self::DeclineSurrender { .. }
-            | Self::AskHelp { .. }
-            | Self::GiveHelp { .. }
-            | Self::DeclineHelp { .. }
-            | Self::Cancel { .. } => false,
+            Self::Cancel { account, quantity, .. } => {
+                Facts::limited(Commitment::tonnes(*account, *quantity))
+                    .requests(Outflow::new(*account, Purpose::Cancellation))
+            }
+            Self::ApplySurrender { account, quantity, .. } => {
+                Facts::limited(Commitment::tonnes(*account, *quantity))
+                    .checked_by_rule(&[Purpose::Surrender])
+            }
+            Self::GiveHelp { helper, surrender } => {
+                let asked = ledger.compliance.books.surrenders.get(*surrender);
+                asked.filter(|it| it.helper() == Some(*helper)).map_or(Facts::OTHER_PARTY, |it| {
+                    Facts::limited(Commitment::tonnes(*helper, it.quantity))
+                        .requests(Outflow::new(*helper, Purpose::Help))
+                })
+            }
+            Self::Transfer { cause, from, .. } => {
+                Facts::CHECKER.requests_for("from_account_id", Outflow::of_transfer(*from, *cause))
+            }
+            Self::Allocate { .. } | Self::EntrustSurrender { .. } => {
+                Facts::CHECKER.checked_by_rule(&[Purpose::Allocation])
+            }
+            Self::Recall { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::Recall]),
+            Self::CarryOver { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::CarryOver]),
+            Self::CorrectEmissions { .. } => Facts::CHECKER,
+            Self::AssignProvince { .. } | Self::RecordEmissions { .. } => Facts::SECOND_OFFICER,
+            Self::ApproveSurrender { .. } => {
+                Facts::ONE_PERSON.checked_by_rule(&[Purpose::SurrenderApproval])
+            }
+            Self::DeclineSurrender { .. } | Self::AskHelp { .. } | Self::DeclineHelp { .. } => {
+                Facts::ONE_PERSON
+            }
         }
     }
 }

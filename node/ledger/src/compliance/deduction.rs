@@ -3,11 +3,10 @@
 //! A deduction comes off the pre-allocation first, and the rest off the true-up. What is left stays
 //! on record for later years. Withheld allowances stay in the province's account.
 
-use super::{ProvinceCode, QUANTITY};
+use super::{ProvinceCode, QUANTITY, record};
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text::comparable;
@@ -29,7 +28,10 @@ stored_struct!(Deduction: quantity, reason, document);
 impl Ledger {
     /// Iterates over a firm's deduction orders with the numbers of their events, oldest first.
     pub fn deductions_of(&self, account: AccountId) -> impl Iterator<Item = (u64, &Deduction)> {
-        self.deductions.range((account, 0)..=(account, u64::MAX)).map(|((_, id), it)| (*id, it))
+        self.compliance
+            .deductions
+            .range((account, 0)..=(account, u64::MAX))
+            .map(|((_, id), it)| (*id, it))
     }
 
     /// Returns what is still to be withheld from a firm's allocations.
@@ -37,13 +39,13 @@ impl Ledger {
     pub fn deduction_remaining(&self, account: AccountId) -> Quantity {
         let ordered =
             self.deductions_of(account).map(|(_, it)| it.quantity.0).fold(0, i64::saturating_add);
-        let withheld = self.instruments.keys().map(|code| self.withheld(account, *code).0);
+        let withheld = self.all_instruments().keys().map(|code| self.withheld(account, *code).0);
         Quantity(withheld.fold(ordered, i64::saturating_sub))
     }
 
     /// Returns what was withheld from a firm's allocation of one vintage.
     pub(super) fn withheld(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
-        self.withheld.get(&(account, instrument)).copied().unwrap_or_default()
+        self.compliance.withheld.get(&(account, instrument)).copied().unwrap_or_default()
     }
 
     /// Validates an order. Returns `false` if exactly this order is recorded already.

@@ -1,10 +1,9 @@
 //! Verified emissions. They are recorded once, and corrected only by adding a new entry.
 
-use super::{ComplianceReceipt, ComplianceYear, Emissions, ProvinceCode};
+use super::{ComplianceReceipt, ComplianceYear, Emissions, ProvinceCode, record};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, Quantity};
 use crate::validation::text;
@@ -23,7 +22,7 @@ impl Ledger {
             self.check_own_firm(by, account)?;
         }
         check_verified(verified)?;
-        if let Some(line) = self.compliance.years.get(&(year, account)) {
+        if let Some(line) = self.compliance.books.years.get(&(year, account)) {
             let message = format!(
                 "entry {} has the emissions of account {} in {year}; propose a correction of it",
                 line.emissions, account.0
@@ -31,7 +30,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::EmissionsRecorded, "year", message));
         }
         Ok(self.note_emissions(Emissions {
-            number: self.compliance.emissions.next(),
+            number: self.compliance.books.emissions.next(),
             account,
             province,
             year,
@@ -51,12 +50,13 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         const FIELD: &str = "corrects_emissions_id";
-        let Some(before) = self.compliance.emissions.get(corrects) else {
+        let Some(before) = self.compliance.books.emissions.get(corrects) else {
             let message = format!("no entry {corrects} of verified emissions");
             return Err(Rejection::new(Reason::UnknownEmissions, FIELD, message));
         };
         let (account, province, year) = (before.account, before.province, before.year);
-        let newest = self.compliance.years.get(&(year, account)).map_or(0, |line| line.emissions);
+        let newest =
+            self.compliance.books.years.get(&(year, account)).map_or(0, |line| line.emissions);
         if newest != corrects {
             let message = format!("entry {corrects} was corrected; correct entry {newest} instead");
             return Err(Rejection::new(Reason::EmissionsSuperseded, FIELD, message));
@@ -65,7 +65,7 @@ impl Ledger {
         check_verified(verified)?;
         text::check_line(document, "document")?;
         Ok(self.note_emissions(Emissions {
-            number: self.compliance.emissions.next(),
+            number: self.compliance.books.emissions.next(),
             account,
             province,
             year,

@@ -7,13 +7,12 @@
 use super::surrender::require_allowance;
 use super::{
     Allocation, AllocationKind, ComplianceReceipt, ComplianceYear, Giver, ProvinceCode, QUANTITY,
-    Surrender, SurrenderState, into_control_account, less_of, minus, more_of, plus,
+    Surrender, SurrenderState, into_control_account, less_of, minus, more_of, plus, record,
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, InstrumentCode, Quantity};
 use crate::validation::text;
@@ -70,7 +69,7 @@ impl Ledger {
         ];
         let mut allocation = 0;
         if surplus.0 > 0 {
-            allocation = self.compliance.allocations.next();
+            allocation = self.compliance.books.allocations.next();
             self.set_holding(account, instrument, more);
             self.note_allocation(Allocation {
                 number: allocation,
@@ -95,7 +94,7 @@ impl Ledger {
             document,
         };
         self.record(what, postings);
-        let line = self.compliance.years.get(&(year, account)).copied().unwrap_or_default();
+        let line = self.compliance.books.years.get(&(year, account)).copied().unwrap_or_default();
         Ok(ComplianceReceipt::Entrusted { surrender, surplus, shortfall: line.shortfall() }.into())
     }
 }

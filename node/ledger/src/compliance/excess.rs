@@ -3,12 +3,12 @@
 
 use super::{
     QUANTITY, Surrender, SurrenderState, into_control_account, minus, more_of, negative, plus,
+    record,
 };
 use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::Quantity;
 use crate::validation::text;
@@ -25,7 +25,8 @@ impl Ledger {
         const FIELD: &str = "surrender_id";
         let is_returnable =
             |it: &&Surrender| it.state == SurrenderState::Approved && it.offset().is_none();
-        let Some(surrender) = self.compliance.surrenders.get(number).filter(is_returnable) else {
+        let Some(surrender) = self.compliance.books.surrenders.get(number).filter(is_returnable)
+        else {
             let message = format!("there is no approved surrender {number} of units kept here");
             return Err(Rejection::new(Reason::NotSurrendered, FIELD, message));
         };
@@ -57,7 +58,7 @@ impl Ledger {
 
         let account = reduced.account;
         self.put(record::Surrender(number), reduced);
-        self.put(record::Instrument(instrument), known);
+        self.change_instrument(instrument, |totals| *totals = known);
         let postings = vec![
             more_of(holder, instrument, Position::Registered, quantity),
             into_control_account(instrument, GoodsControl::Surrendered, negative(quantity)),

@@ -9,14 +9,13 @@
 use super::surrender::require_allowance;
 use super::{
     ComplianceReceipt, ComplianceYear, Giver, QUANTITY, Surrender, SurrenderState, less_of, minus,
-    more_of, plus,
+    more_of, plus, record,
 };
 use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
 use crate::validation::text;
@@ -149,7 +148,7 @@ impl Ledger {
         let is_of_party = |found: &&Surrender| {
             found.helper().is_some_and(|of| [of, found.account].contains(&party))
         };
-        let Some(found) = self.compliance.surrenders.get(number).filter(is_of_party) else {
+        let Some(found) = self.compliance.books.surrenders.get(number).filter(is_of_party) else {
             let message = format!("account {} has no part in a request for help {number}", party.0);
             return Err(Rejection::new(Reason::UnknownSurrender, SURRENDER, message));
         };

@@ -20,7 +20,7 @@ impl Ledger {
     /// - Each province's own account is of the kind "province", and each of its firms is an
     ///   emitter.
     pub(crate) fn check_compliance(&self) -> Result<(), BrokenInvariant> {
-        let compliance = &self.compliance;
+        let compliance = &self.compliance.books;
         compliance.check_sums()?;
         compliance.check_years()?;
         compliance.check_offsets()?;
@@ -39,7 +39,10 @@ impl Ledger {
         let applied =
             compliance.applications.iter().filter(|it| it.state == CarryOverState::Pending);
         let applied = applied.map(|it| (it.account, it.from, it.quantity));
-        let locked = self.locks.iter().map(|it| (it.account, it.instrument, it.quantity));
+        let locked = self
+            .locks_after(None, 0, usize::MAX)
+            .into_iter()
+            .map(|it| (it.account, it.instrument, it.quantity));
         for (account, instrument, quantity) in applied.chain(locked).filter(|it| it.2.0 != 0) {
             let sum = pending.entry((account.0, instrument)).or_default();
             *sum = sum.saturating_add(quantity.0.into());

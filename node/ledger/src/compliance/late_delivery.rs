@@ -4,8 +4,8 @@
 //! For example, a firm buys 100 t on 31 December, and that day's trades are delivered on 4 January.
 //! With 30 days of grace, those 100 t of its obligation are due on 3 February.
 
+use super::record;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rules::DELAYS_ARE_EXCUSED;
 use crate::types::{AccountId, Date, DayState};
 
@@ -41,7 +41,7 @@ impl Ledger {
     /// Returns whether any trades made on or before `due` are still undelivered or held. Until
     /// those trades are resolved, the ledger cannot tell whether a firm missed that deadline.
     pub(super) fn awaits_delivery(&self, due: Date, today: Date) -> bool {
-        self.days.last_key_value().is_some_and(|(date, day)| {
+        self.all_days().last_key_value().is_some_and(|(date, day)| {
             let is_delivered =
                 matches!(day.underlying_state(), DayState::Delivered | DayState::Final);
             (!is_delivered || day.held > 0)
@@ -57,7 +57,7 @@ impl Ledger {
         let spans_a_due_date = |(traded_on, delivered_on): &(&Date, &Date)| {
             dues.iter().any(|due| (**traded_on..**delivered_on).contains(due))
         };
-        let late = self.late_deliveries.iter().filter(spans_a_due_date);
+        let late = self.compliance.late_deliveries.iter().filter(spans_a_due_date);
         let purchases = late.filter_map(|(&traded_on, &delivered_on)| {
             let bought = self.net_sold(account, u16::MAX, traded_on, traded_on).saturating_neg();
             let tonnes = i64::try_from(bought).ok().filter(|tonnes| *tonnes > 0)?;

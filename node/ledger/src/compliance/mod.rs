@@ -39,19 +39,19 @@ mod report;
 mod sectors;
 mod standing;
 mod surrender;
+mod tables;
 mod transfer;
 mod types;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(crate) use self::tables::{ComplianceTables, record};
 use crate::holder::account::{overflow, positive_quantity};
 use crate::journal::{GoodsControl, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, InstrumentCode, Quantity};
-
 pub(crate) use book::{Book, Entry};
 pub use carry_over_limit::CarryOverStanding;
 pub use carry_over_types::{
@@ -242,7 +242,7 @@ impl Ledger {
     /// Subtracts retired units from the total that all accounts hold of an instrument. The matching
     /// control account is credited separately, when the surrender or other entry is stored.
     fn retire(&mut self, instrument: InstrumentCode, quantity: Quantity) {
-        self.change(record::Instrument(instrument), |known| {
+        self.change_instrument(instrument, |known| {
             // This cannot underflow, because the account's holding was part of the total.
             known.held = known.held.checked_sub(quantity).unwrap_or_default();
         });

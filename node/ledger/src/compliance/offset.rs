@@ -10,14 +10,13 @@
 use super::surrender::check_within;
 use super::{
     ComplianceReceipt, ComplianceYear, Giver, InstructionKind, Offset, OffsetCommand, OffsetItem,
-    OffsetRefusal, QUANTITY, Surrender, minus,
+    OffsetRefusal, QUANTITY, Surrender, minus, record,
 };
 use crate::holder::account::positive_quantity;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{OFFSET_REFERENCES_ARE_COMPARED, RULES_V9};
 use crate::types::{AccountId, AccountKind, InstrumentCode, Quantity};
@@ -47,14 +46,15 @@ impl Ledger {
     }
 
     fn receive_offset(&mut self, item: &OffsetItem) -> Result<Receipt, Rejection> {
-        let known = self.compliance.offsets_by_reference.get(&item.reference).or_else(|| {
+        let known = self.compliance.books.offsets_by_reference.get(&item.reference).or_else(|| {
             let similar = self
                 .compliance
+                .books
                 .offsets_by_comparable_reference
                 .get(&text::comparable(&item.reference));
             similar.filter(|_| self.rules_version() >= OFFSET_REFERENCES_ARE_COMPARED)
         });
-        if let Some(known) = known.and_then(|number| self.compliance.offsets.get(*number)) {
+        if let Some(known) = known.and_then(|number| self.compliance.books.offsets.get(*number)) {
             if known.item == *item {
                 return Ok(MarketReceipt::Offset { offset: known.clone() }.into());
             }
@@ -68,7 +68,7 @@ impl Ledger {
         self.require_bridge()?;
         check_item(item).map_err(|refused| refused.inside("item"))?;
 
-        let (number, refusal) = (self.compliance.offsets.next(), self.refusal_of(item));
+        let (number, refusal) = (self.compliance.books.offsets.next(), self.refusal_of(item));
         let mut offset = Offset {
             number,
             item: item.clone(),
@@ -99,7 +99,7 @@ impl Ledger {
     }
 
     fn emitter_with(&self, code: &str) -> Option<AccountId> {
-        let account = self.by_uscc.get(&uscc::check(code).ok()?, &self.accounts)?;
+        let account = self.account_with_code(code)?;
         (self.account_at(account)?.kind == AccountKind::Emitter).then_some(account)
     }
 
@@ -181,7 +181,7 @@ impl Ledger {
         number: u64,
         quantity: Quantity,
     ) -> Result<Offset, Rejection> {
-        let found = self.compliance.offsets.get(number);
+        let found = self.compliance.books.offsets.get(number);
         let Some(offset) = found.filter(|offset| offset.holder() == Some(account)) else {
             let message = format!("account {} has no offset {number}", account.0);
             return Err(Rejection::new(Reason::UnknownOffset, OFFSET, message));

@@ -3,13 +3,12 @@
 
 use super::{
     ComplianceReceipt, InstructionKind, InstructionState, Offset, OffsetInstruction, Surrender,
-    SurrenderState,
+    SurrenderState, record,
 };
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::Quantity;
 use crate::validation::text;
@@ -43,7 +42,7 @@ impl Ledger {
 
     /// Returns the offset that a surrender uses, if any.
     pub(super) fn offset_of(&self, surrender: &Surrender) -> Option<Offset> {
-        self.compliance.offsets.get(surrender.offset()?).cloned()
+        self.compliance.books.offsets.get(surrender.offset()?).cloned()
     }
 
     /// Instructs the CCER registry to cancel or release `quantity` of an offset. Also increments
@@ -57,7 +56,7 @@ impl Ledger {
     ) -> OffsetInstruction {
         offset.parts = offset.parts.saturating_add(1);
         let instruction = OffsetInstruction {
-            number: self.compliance.instructions.next(),
+            number: self.compliance.books.instructions.next(),
             offset: offset.number,
             reference: offset.item.reference.clone(),
             part: offset.parts,
@@ -94,7 +93,7 @@ impl Ledger {
         is_refused: bool,
         answer: &str,
     ) -> Result<Receipt, Rejection> {
-        let Some(known) = self.compliance.instructions.get(number) else {
+        let Some(known) = self.compliance.books.instructions.get(number) else {
             let message = format!("no instruction {number}");
             return Err(Rejection::new(Reason::UnknownOffset, INSTRUCTION, message));
         };
@@ -116,8 +115,9 @@ impl Ledger {
             OffsetInstruction { state, answer: answer.clone(), answered_at, ..known.clone() };
         let cancelled =
             instruction.surrender.filter(|_| instruction.kind == InstructionKind::Cancel);
-        let waiting = cancelled.and_then(|of| self.compliance.surrenders.get(of)).cloned();
-        let account = self.compliance.offsets.get(instruction.offset).and_then(Offset::holder);
+        let waiting = cancelled.and_then(|of| self.compliance.books.surrenders.get(of)).cloned();
+        let account =
+            self.compliance.books.offsets.get(instruction.offset).and_then(Offset::holder);
 
         self.put(record::OffsetInstruction(number), instruction.clone());
         match waiting {
@@ -141,7 +141,7 @@ impl Ledger {
     /// Iterates over the instructions that the CCER registry has not answered yet, in order,
     /// starting after number `after`.
     pub fn open_instructions(&self, after: u64) -> impl Iterator<Item = &OffsetInstruction> {
-        let open = self.compliance.open_instructions.range(after.saturating_add(1)..);
-        open.filter_map(|number| self.compliance.instructions.get(*number))
+        let open = self.compliance.books.open_instructions.range(after.saturating_add(1)..);
+        open.filter_map(|number| self.compliance.books.instructions.get(*number))
     }
 }

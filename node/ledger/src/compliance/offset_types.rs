@@ -4,6 +4,7 @@
 use super::book::Entry;
 use super::{ComplianceYear, ProvinceCode};
 use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::facts::{Commitment, Facts};
 use crate::types::{AccountId, Date, LedgerTime, Quantity};
 
 /// A command about offsets. It comes from a firm, or from the bridge program that connects this
@@ -19,6 +20,18 @@ pub enum OffsetCommand {
     Release { account: AccountId, offset: u64, quantity: Quantity },
     /// Reports that the CCER registry has executed an instruction, or refused it permanently.
     Answer { instruction: u64, is_refused: bool, answer: String },
+}
+
+impl OffsetCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            // Offsets are not part of any account's holdings, so nothing can block them.
+            Self::Surrender { account, quantity, .. } => {
+                Facts::limited(Commitment::tonnes(*account, *quantity))
+            }
+            Self::Receive(_) | Self::Release { .. } | Self::Answer { .. } => Facts::ONE_PERSON,
+        }
+    }
 }
 
 /// CCER from one project that the CCER registry has frozen for a firm. Each text field is 1 to 200

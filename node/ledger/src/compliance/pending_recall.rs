@@ -4,11 +4,10 @@
 //! as still owed. Until later recalls have collected that quantity, the account must leave it in
 //! `registered`.
 
-use super::QUANTITY;
+use super::{QUANTITY, record};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RECALLS_CAN_BE_PENDING;
 use crate::types::{AccountId, InstrumentCode, Quantity};
@@ -22,9 +21,9 @@ impl Ledger {
         account: AccountId,
     ) -> impl Iterator<Item = (InstrumentCode, Quantity)> {
         let pending = move |code: &InstrumentCode| {
-            Some((*code, *self.pending_recalls.get(&(account, *code))?))
+            Some((*code, *self.compliance.pending_recalls.get(&(account, *code))?))
         };
-        self.instruments.keys().filter_map(pending)
+        self.all_instruments().keys().filter_map(pending)
     }
 
     pub(crate) fn set_pending_recall(
@@ -42,7 +41,8 @@ impl Ledger {
             let message = format!("{QUANTITY} is {} t, it must be at least 0 t", quantity.0);
             return Err(Rejection::new(Reason::OutOfRange, QUANTITY, message));
         }
-        if quantity.0 == 0 && !self.pending_recalls.contains_key(&(account, instrument)) {
+        if quantity.0 == 0 && !self.compliance.pending_recalls.contains_key(&(account, instrument))
+        {
             let message = format!("account {} has no pending recall of {instrument}", account.0);
             return Err(Rejection::new(Reason::UnknownClaim, "account_id", message));
         }
@@ -61,7 +61,7 @@ impl Ledger {
         instrument: InstrumentCode,
         recalled: Quantity,
     ) {
-        if let Some(pending) = self.pending_recalls.get(&(account, instrument)) {
+        if let Some(pending) = self.compliance.pending_recalls.get(&(account, instrument)) {
             let rest = Quantity(pending.0.saturating_sub(recalled.0));
             self.store_pending_recall(account, instrument, rest);
         }

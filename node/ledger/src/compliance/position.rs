@@ -73,7 +73,7 @@ impl Ledger {
 
     pub(crate) fn year_position(&self, account: AccountId, year: ComplianceYear) -> YearPosition {
         let (terms, vintage) = (self.surrender_terms(year), year.vintage());
-        let line = self.compliance.years.get(&(year, account)).copied();
+        let line = self.compliance.books.years.get(&(year, account)).copied();
         let asked = line.and_then(|it| it.asked().ok()).unwrap_or_default();
         let is_accepted = |code: &InstrumentCode| {
             code.vintage().is_some_and(|it| terms.vintages.contains(it))
@@ -90,12 +90,12 @@ impl Ledger {
         if self.is_frozen(account) {
             (usable, encumbered) = (0, encumbered.saturating_add(usable));
         }
-        let accepted = self.instruments.iter().filter(|(code, _)| is_accepted(code));
+        let accepted = self.all_instruments().iter().filter(|(code, _)| is_accepted(code));
         let closes =
             accepted.filter_map(|(code, it)| Some((*code, it.last_close, it.last_close_date?)));
         YearPosition {
             obligation: line.map(|it| it.verified),
-            final_allocation: self.final_allocations.get(&(account, vintage)).copied(),
+            final_allocation: self.compliance.final_allocations.get(&(account, vintage)).copied(),
             received: self.received(account, vintage),
             withheld: self.withheld(account, vintage),
             deduction_remaining: self.deduction_remaining(account),
@@ -122,7 +122,7 @@ impl Ledger {
                 held.registered.0.saturating_add(held.trading.0).saturating_add(held.pending_in.0),
             )
         };
-        let mut holdings: Vec<_> = self.instruments.keys().map(free).collect();
+        let mut holdings: Vec<_> = self.all_instruments().keys().map(free).collect();
         for earlier in self.obligations_of(account).iter().filter(|it| it.year < year) {
             let vintages = self.surrender_terms(earlier.year).vintages;
             let mut owed = super::types::left_of(earlier.shortfall(), earlier.pending.total()).0;

@@ -1,11 +1,10 @@
 //! The assignment of accounts to provinces.
 
-use super::{Compliance, ProvinceCode};
+use super::{Compliance, ProvinceCode, record};
 use crate::holder::account::Account;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, AccountKind};
 use crate::validation::text;
@@ -20,7 +19,7 @@ impl Ledger {
         const FIELD: &str = "account_id";
         let kind = self.known_account(account, FIELD)?.kind;
         text::check_line(document, "document")?;
-        let own = self.compliance.own_accounts.get(&province).copied();
+        let own = self.compliance.books.own_accounts.get(&province).copied();
         match kind {
             AccountKind::Emitter => {}
             AccountKind::Province if own.is_none_or(|own| own == account) => {}
@@ -46,7 +45,7 @@ impl Ledger {
         }
 
         let marked = self.mark(record::Province(account));
-        self.compliance.open(&marked).put_province(account, province, kind);
+        self.compliance.books.open(&marked).put_province(account, province, kind);
         let document = document.to_owned();
         self.record(EventKind::ProvinceAssigned { account, province, document }, Vec::new());
         Ok(Receipt::Done)
@@ -60,7 +59,7 @@ impl Ledger {
     }
 
     pub(super) fn own_account(&self, province: ProvinceCode) -> Result<AccountId, Rejection> {
-        self.compliance.own_accounts.get(&province).copied().ok_or_else(|| {
+        self.compliance.books.own_accounts.get(&province).copied().ok_or_else(|| {
             let message = format!(
                 "province {province} has no account yet; open one of the kind province and assign it"
             );
@@ -75,7 +74,7 @@ impl Ledger {
         field: &str,
     ) -> Result<ProvinceCode, Rejection> {
         self.known_account(account, field)?;
-        self.compliance.provinces.get(&account).copied().ok_or_else(|| {
+        self.compliance.books.provinces.get(&account).copied().ok_or_else(|| {
             let message = format!(
                 "account {} belongs to no province yet; have the registry assign it to one",
                 account.0

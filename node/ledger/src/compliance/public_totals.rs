@@ -36,11 +36,12 @@ impl Ledger {
     /// totals.
     #[must_use]
     pub fn unpublished_surrenders(&self, instrument: InstrumentCode, today: Date) -> Quantity {
-        let published = self.compliance.public.by_instrument.get(&instrument).map_or(0, |days| {
-            days.tonnes_before(days.cut_off(today, |date| self.minimum_group(date)))
-        });
+        let published =
+            self.compliance.books.public.by_instrument.get(&instrument).map_or(0, |days| {
+                days.tonnes_before(days.cut_off(today, |date| self.minimum_group(date)))
+            });
         let published = i64::try_from(published).unwrap_or(i64::MAX);
-        Quantity(self.compliance.retired(instrument).surrendered.0.saturating_sub(published))
+        Quantity(self.compliance.books.retired(instrument).surrendered.0.saturating_sub(published))
     }
 
     /// Returns an instrument's totals for publication. Surrenders that are not yet published still
@@ -67,7 +68,7 @@ impl Ledger {
     /// firms, because the figures are shared and not copied.
     #[must_use]
     pub fn public_figures(&self, year: ComplianceYear, today: Date) -> PublicFigures {
-        let figures = self.compliance.public.by_year.get(&year).cloned().unwrap_or_default();
+        let figures = self.compliance.books.public.by_year.get(&year).cloned().unwrap_or_default();
         let minimums =
             figures.dates.iter().map(|date| (*date, self.minimum_group(*date))).collect();
         PublicFigures { figures, today, minimum_group: self.minimum_group(today), minimums }

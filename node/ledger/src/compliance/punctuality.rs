@@ -10,10 +10,9 @@
 //! For example, a firm surrenders 500,000 t in time, and its emissions are corrected to 500,001 t
 //! on 10 January. With 30 days of grace, it is still on time if it applies for 1 t by 9 February.
 
-use super::{EntryFilter, Giver, Obligation, Surrender, SurrenderState};
+use super::{EntryFilter, Giver, Obligation, Surrender, SurrenderState, record};
 use crate::calendar::{beijing_date, beijing_day_end, days_after};
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::types::{Date, LedgerTime};
 
 /// The facts about a surrender application that decide whether the firm was on time.
@@ -93,7 +92,7 @@ impl Ledger {
                 && it.state != SurrenderState::Asked
                 && (it.state != SurrenderState::Declined
                     || it.helper().is_none()
-                    || self.refused_help.contains_key(&it.number))
+                    || self.compliance.refused_help.contains_key(&it.number))
         };
         let own = self.surrenders_after(filter, 0, usize::MAX).into_iter().filter(counts);
         let application = |it: &Surrender| {
@@ -123,7 +122,7 @@ impl Ledger {
     /// Otherwise a firm that applied in time would count as late.
     pub(crate) fn redate_surrenders(&mut self) {
         let now = self.now();
-        let all = self.compliance.surrenders.iter();
+        let all = self.compliance.books.surrenders.iter();
         let late = all.filter(|it| it.applied_at > now || it.decided_at > Some(now));
         for mut surrender in late.cloned().collect::<Vec<_>>() {
             surrender.applied_at = surrender.applied_at.min(now);

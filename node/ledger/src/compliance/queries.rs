@@ -2,22 +2,23 @@
 
 use std::ops::Bound::{Excluded, Unbounded};
 
+use super::obligation_index::ObligationIndex;
 use super::province::same_province;
 use super::{
     Allocation, Cancellation, CarryOver, CarryOverApplication, Compliance, ComplianceYear,
     Emissions, EntryFilter, Obligation, Offset, OffsetInstruction, ProvinceCode, ProvinceView,
-    Surrender, YearLine,
+    Retired, Surrender, YearLine,
 };
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
-use crate::types::AccountId;
+use crate::types::{AccountId, InstrumentCode};
 
 macro_rules! pages {
     ($($(#[$doc:meta])+ $name:ident: $book:ident -> $entry:ident;)+) => {$(
         $(#[$doc])+
         #[must_use]
         pub fn $name(&self, filter: EntryFilter, after: u64, limit: usize) -> Vec<&$entry> {
-            self.compliance.$book.after(filter, after, limit)
+            self.compliance.books.$book.after(filter, after, limit)
         }
     )+};
 }
@@ -50,7 +51,7 @@ impl Ledger {
     /// Returns the province of an account, if it has one.
     #[must_use]
     pub fn province_of(&self, account: AccountId) -> Option<ProvinceCode> {
-        self.compliance.provinces.get(&account).copied()
+        self.compliance.books.provinces.get(&account).copied()
     }
 
     /// # Errors
@@ -67,10 +68,10 @@ impl Ledger {
     /// Returns a province's own account and its number of firms.
     #[must_use]
     pub fn province(&self, province: ProvinceCode) -> ProvinceView {
-        let firms = self.compliance.firms.get(&province).map_or(0, |firms| firms.len());
+        let firms = self.compliance.books.firms.get(&province).map_or(0, |firms| firms.len());
         ProvinceView {
             province,
-            account: self.compliance.own_accounts.get(&province).copied(),
+            account: self.compliance.books.own_accounts.get(&province).copied(),
             firms: u64::try_from(firms).unwrap_or(u64::MAX),
         }
     }
@@ -94,7 +95,7 @@ impl Ledger {
             (None, _) if self.is_closed(account) => {}
             (None, _) => self.known_account(account, "account_id").map(drop)?,
         }
-        let line = self.compliance.years.get(&(year, account));
+        let line = self.compliance.books.years.get(&(year, account));
         line.and_then(|line| self.obligation_of(year, account, line)).ok_or_else(|| {
             let message =
                 format!("the emissions of account {} in {year} are not verified", account.0);
@@ -105,7 +106,7 @@ impl Ledger {
     /// Returns a firm's obligations for all years with verified emissions, in order.
     #[must_use]
     pub fn obligations_of(&self, account: AccountId) -> Vec<Obligation> {
-        let years = &self.compliance.years;
+        let years = &self.compliance.books.years;
         let mut found = Vec::new();
         let mut next = years.keys().next().map(|(year, _)| *year);
         while let Some(year) = next {
@@ -122,8 +123,11 @@ impl Ledger {
     #[must_use]
     pub fn surrenders_waiting(&self, account: AccountId, limit: usize) -> Vec<&Surrender> {
         let all = (account, 0)..=(account, u64::MAX);
-        let numbers = self.compliance.waiting.range(all).map(|(_, number)| *number);
-        numbers.filter_map(|number| self.compliance.surrenders.get(number)).take(limit).collect()
+        let numbers = self.compliance.books.waiting.range(all).map(|(_, number)| *number);
+        numbers
+            .filter_map(|number| self.compliance.books.surrenders.get(number))
+            .take(limit)
+            .collect()
     }
 
     /// Returns a page of a year's obligations, in order of account, starting after the account
@@ -140,7 +144,7 @@ impl Ledger {
         after: AccountId,
         limit: usize,
     ) -> Vec<Obligation> {
-        let Compliance { years, obligations, .. } = &*self.compliance;
+        let Compliance { years, obligations, .. } = &*self.compliance.books;
         let accounts = obligations.accounts_after(year, province, only_short, after);
         let line = |account| self.obligation_of(year, account, years.get(&(year, account))?);
         accounts.filter_map(line).take(limit).collect()
@@ -155,5 +159,28 @@ impl Ledger {
         let YearLine { emissions, verified, surrendered, pending } = *line;
         let province = self.province_of(account)?;
         Some(Obligation { account, province, year, emissions, verified, surrendered, pending })
+    }
+
+    /// Returns the quantities of an instrument that were permanently retired.
+    pub(crate) fn retired(&self, instrument: InstrumentCode) -> Retired {
+        self.compliance.books.retired(instrument)
+    }
+
+    pub(crate) fn has_final_allocation(
+        &self,
+        account: AccountId,
+        instrument: InstrumentCode,
+    ) -> bool {
+        self.compliance.final_allocations.contains_key(&(account, instrument))
+    }
+
+    pub(crate) fn obligation_index(&self) -> &ObligationIndex {
+        &self.compliance.books.obligations
+    }
+
+    /// Returns the first year for which an account still owes allowances.
+    pub(crate) fn first_unmet_year(&self, account: AccountId) -> Option<ComplianceYear> {
+        let mut years = self.obligations_of(account).into_iter();
+        years.find(|line| line.shortfall().0 > 0).map(|line| line.year)
     }
 }

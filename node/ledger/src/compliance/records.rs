@@ -6,13 +6,14 @@ use super::types::{
 };
 use super::{
     CarryOverApplication, CarryOverState, Compliance, InstructionState, Offset, OffsetInstruction,
+    record,
 };
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::journal::GoodsControl;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding};
-use crate::records::{FORMAT, Marked, Record, Table, record};
+use crate::records::{FORMAT, Marked, Record, Table};
 
 impl Stored for ProvinceCode {
     fn write(&self, writer: &mut Writer) {
@@ -200,7 +201,7 @@ impl Compliance {
 /// needs the account's kind.
 impl Record for record::Province {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-        let province = ledger.compliance.provinces.get(&self.0)?;
+        let province = ledger.compliance.books.provinces.get(&self.0)?;
         writer.u8(FORMAT);
         province.write(writer);
         Some(())
@@ -211,11 +212,11 @@ impl Record for record::Province {
         let province = Stored::read(&mut reader)?;
         reader.finish()?;
         let kind = ledger.account_at(self.0).ok_or("its account is missing")?.kind;
-        ledger.compliance.open(&Marked::NOTHING).put_province(self.0, province, kind);
+        ledger.compliance.books.open(&Marked::NOTHING).put_province(self.0, province, kind);
         Ok(())
     }
 
     fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {
-        ledger.compliance.provinces.keys().copied().map(Self)
+        ledger.compliance.books.provinces.keys().copied().map(Self)
     }
 }

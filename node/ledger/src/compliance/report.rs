@@ -57,12 +57,13 @@ impl Ledger {
                 Box::new((account > after).then_some(account).into_iter())
             }
             (None, Some(province)) => {
-                let firms = self.compliance.firms.get(&province).into_iter();
+                let firms = self.compliance.books.firms.get(&province).into_iter();
                 Box::new(firms.flat_map(move |firms| firms.range(later)).copied())
             }
             (None, None) => {
-                let assigned = self.compliance.provinces.range(later).map(|(account, _)| *account);
-                Box::new(assigned.filter(|account| !self.provincial_accounts.contains(account)))
+                let assigned =
+                    self.compliance.books.provinces.range(later).map(|(account, _)| *account);
+                Box::new(assigned.filter(|account| !self.is_provincial(*account)))
             }
         };
         let identity = |account| {

@@ -1,11 +1,10 @@
 //! The industry sectors of a firm. They determine how much it may be pre-allocated and the base
 //! quantity that it may carry over.
 
-use super::Sector;
+use super::{Sector, record};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, AccountKind};
 use crate::validation::text;
@@ -14,7 +13,7 @@ impl Ledger {
     /// Returns a firm's sectors, sorted. The list is empty if no sectors are recorded for the firm.
     #[must_use]
     pub fn sectors_of(&self, account: AccountId) -> &[Sector] {
-        self.sectors.get(&account).map_or(&[], Vec::as_slice)
+        self.compliance.sectors.get(&account).map_or(&[], Vec::as_slice)
     }
 
     pub(crate) fn set_sectors(

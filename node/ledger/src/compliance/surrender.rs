@@ -4,14 +4,13 @@
 use super::{
     Compliance, ComplianceReceipt, ComplianceYear, ProvinceCode, QUANTITY, Surrender,
     SurrenderQuantities, SurrenderState, YearLine, help, into_control_account, less_of, minus,
-    more_of, negative, plus,
+    more_of, negative, plus, record,
 };
 use crate::journal::{EventKind, GoodsControl, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::parameters::{Percent, Vintages};
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{DATED_PARAMETERS, FIRMS_STAY_PUNCTUAL};
 use crate::types::{AccountId, DayState, InstrumentCode, Quantity};
@@ -70,7 +69,7 @@ impl Ledger {
     ) -> Quantity {
         let held = self.balances_at(account).map(|it| it.holding(instrument)).unwrap_or_default();
         let missing = Quantity(quantity.0.saturating_sub(held.registered.0).max(0));
-        let last = self.days.last_key_value();
+        let last = self.all_days().last_key_value();
         let is_closed = last.is_some_and(|(_, day)| day.underlying_state() != DayState::Open);
         let may_use = is_closed && self.rules_version() >= FIRMS_STAY_PUNCTUAL;
         #[cfg(feature = "planted")]
@@ -113,7 +112,7 @@ impl Ledger {
     /// emissions may have been corrected since.
     pub(super) fn check_still_owed(&self, open: &Surrender) -> Result<(), Rejection> {
         let Surrender { account, year, instrument, quantity, .. } = *open;
-        let line = self.compliance.years.get(&(year, account)).copied().unwrap_or_default();
+        let line = self.compliance.books.years.get(&(year, account)).copied().unwrap_or_default();
         let share = self.surrender_terms(year).ccer_share;
         let decided = self.decided_means(account, year, line.surrendered)?;
         check_within(&line, decided, share, instrument, quantity, "surrender_id")
@@ -228,7 +227,7 @@ impl Ledger {
         account: AccountId,
         year: ComplianceYear,
     ) -> Result<YearLine, Rejection> {
-        self.compliance.years.get(&(year, account)).copied().ok_or_else(|| {
+        self.compliance.books.years.get(&(year, account)).copied().ok_or_else(|| {
             let message = format!(
                 "the emissions of account {} in {year} are not verified yet; have them recorded \
                  first",
@@ -249,7 +248,7 @@ impl Ledger {
         quantity: Quantity,
     ) -> Surrender {
         Surrender {
-            number: self.compliance.surrenders.next(),
+            number: self.compliance.books.surrenders.next(),
             account,
             province,
             year,
@@ -279,7 +278,7 @@ impl Ledger {
         number: u64,
     ) -> Result<(Surrender, Holding), Rejection> {
         const FIELD: &str = "surrender_id";
-        let found = self.compliance.surrenders.get(number);
+        let found = self.compliance.books.surrenders.get(number);
         let Some(found) = found.filter(|found| found.province == province) else {
             let message = format!("no firm of province {province} asked for surrender {number}");
             return Err(Rejection::new(Reason::UnknownSurrender, FIELD, message));

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use sha2::{Digest as _, Sha256};
 
+use super::record;
 use crate::collections::digest::Digest;
 use crate::command::Command;
 use crate::controls::proposals::Share;
@@ -17,12 +18,11 @@ use crate::holder::is_of_another_firm;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::{Table as _, record};
+use crate::records::Table as _;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{ACCOUNT_LIFECYCLE, PER_MAKER_PROPOSAL_LIMITS};
 use crate::types::{LedgerTime, ProposalId};
-use crate::validation::span;
-use crate::validation::text;
+use crate::validation::{span, text};
 
 /// Maximum size of a proposal's content, in bytes.
 pub const PROPOSAL_BYTES_LIMIT: usize = 1 << 20;
@@ -89,7 +89,7 @@ impl Ledger {
             return Err(Rejection::new(Reason::TooLong, FIELD, message));
         }
         span::check(time_to_live_ms, PROPOSAL_LIFE_LIMIT_MS, "time_to_live_ms")?;
-        let bytes = self.proposals.bytes().saturating_add(content.len());
+        let bytes = self.controls.proposals.bytes().saturating_add(content.len());
         if bytes > OPEN_PROPOSALS_BYTES_LIMIT {
             let message = format!(
                 "open proposals would hold {bytes} bytes, {OPEN_PROPOSALS_BYTES_LIMIT} are allowed; approve or decline some first"
@@ -99,7 +99,8 @@ impl Ledger {
         if self.rules_version() >= PER_MAKER_PROPOSAL_LIMITS {
             self.check_makers_share(maker, content.len(), FIELD)?;
         }
-        let number = self.counters.proposals.checked_add(1).ok_or_else(|| overflow(FIELD))?;
+        let number =
+            self.controls.counters.proposals.checked_add(1).ok_or_else(|| overflow(FIELD))?;
         let id = ProposalId(number);
         let content_sha256 = Sha256::digest(content).into();
         let expires_at = LedgerTime(self.now().0.saturating_add(time_to_live_ms));
@@ -119,7 +120,7 @@ impl Ledger {
     }
 
     fn check_makers_share(&self, maker: &str, more: usize, field: &str) -> Result<(), Rejection> {
-        let Share { proposals, bytes } = self.proposals.of(maker);
+        let Share { proposals, bytes } = self.controls.proposals.of(maker);
         let bytes = bytes.saturating_add(more);
         if proposals < MAKERS_PROPOSALS_LIMIT && bytes <= MAKERS_PROPOSALS_BYTES_LIMIT {
             return Ok(());
@@ -235,7 +236,7 @@ impl Ledger {
 
     fn open_proposal(&self, id: ProposalId) -> Result<&Proposal, Rejection> {
         let refuse = |reason, message| Err(Rejection::new(reason, "proposal_id", message));
-        match self.proposals.get(record::Proposal(id)) {
+        match self.controls.proposals.get(record::Proposal(id)) {
             Some(proposal) if self.now() < proposal.expires_at => Ok(proposal),
             Some(proposal) => refuse(
                 Reason::ProposalExpired,
@@ -256,7 +257,7 @@ impl Ledger {
     /// Processes the deadlines that have passed. The leader proposes this command when a deadline
     /// is due.
     pub(crate) fn expire_due(&mut self) -> Result<Receipt, Rejection> {
-        for id in self.proposals.ended_by(self.now(), EXPIRED_PER_ENTRY) {
+        for id in self.controls.proposals.ended_by(self.now(), EXPIRED_PER_ENTRY) {
             self.close_proposal(id, EventKind::ProposalExpired { proposal: id });
         }
         self.expire_offers(EXPIRED_PER_ENTRY);
@@ -271,7 +272,8 @@ impl Ledger {
     /// Returns the next time at which [`Command::ExpireDue`] has work to do.
     #[must_use]
     pub fn next_due(&self) -> Option<LedgerTime> {
-        let (proposals, pledges) = (self.proposals.next_end(), self.pledges.next_end());
+        let (proposals, pledges) =
+            (self.controls.proposals.next_end(), self.next_pledge_offer_due());
         let ends = [proposals, pledges, self.next_voucher_due(), self.next_repo_due()];
         let others = [self.next_freeze_due(), self.next_file_due(), self.next_undertaking_due()];
         ends.into_iter().chain(others).flatten().min()
@@ -279,25 +281,25 @@ impl Ledger {
 
     /// Iterates over the open proposals with ids above `after`, in order.
     pub fn proposals_after(&self, after: ProposalId) -> impl Iterator<Item = &Proposal> {
-        self.proposals.after(after)
+        self.controls.proposals.after(after)
     }
 
     /// Returns the open proposals with ids above `after`, in order, except for those that a firm
     /// other than `actor`'s firm made. No content is copied.
     #[must_use]
     pub fn proposals_for(&self, actor: &str, after: ProposalId) -> Vec<Arc<Proposal>> {
-        self.proposals.except_of_other_firms(actor, after)
+        self.controls.proposals.except_of_other_firms(actor, after)
     }
 
     /// Returns whether this id was ever assigned to a proposal.
     #[must_use]
     pub fn was_proposed(&self, id: ProposalId) -> bool {
-        (1..=self.counters.proposals).contains(&id.0)
+        (1..=self.controls.counters.proposals).contains(&id.0)
     }
 
     /// Returns the proposal with this id, if it is open.
     #[must_use]
     pub fn proposal(&self, id: ProposalId) -> Option<&Proposal> {
-        self.proposals.get(record::Proposal(id))
+        self.controls.proposals.get(record::Proposal(id))
     }
 }

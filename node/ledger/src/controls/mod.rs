@@ -5,24 +5,28 @@ pub(crate) mod maker_checker;
 mod persons;
 mod procedure;
 pub(crate) mod proposals;
+mod records;
 mod references;
 mod reversal;
+mod tables;
 mod time_setback;
 mod trade_reversal;
 
+pub(crate) use self::tables::{ControlsTables, record};
 use crate::command::Command;
 use crate::compliance::Sector;
 use crate::entry::Entry;
+use crate::facts::Facts;
 use crate::journal::{EventKind, Posting};
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
+use crate::outflow::Purpose;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
 use crate::rules::FINANCIAL_CONTROLS;
 use crate::types::{
     AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity, TradeNumber,
 };
-
 pub use persons::IDENTITIES_PER_PERSON_LIMIT;
 pub(crate) use persons::PersonOf;
 pub use procedure::SOLO_TOPUP_WINDOW_LIMIT_MS;
@@ -82,6 +86,26 @@ pub enum ControlsCommand {
         stated: LedgerTime,
         document: String,
     },
+}
+
+impl ControlsCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            Self::Reverse { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::Reversal]),
+            Self::ReverseTrade { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::TradeReversal]),
+            Self::TakeSecurity { .. } | Self::TakeLockedProceeds { .. } => {
+                Facts::CHECKER.checked_by_rule(&[Purpose::SecurityTaking])
+            }
+            Self::Order(_)
+            | Self::SetPendingRecall { .. }
+            | Self::ReturnExcess { .. }
+            | Self::ShortenTopups { .. }
+            | Self::SetPledgeCeiling { .. }
+            | Self::SetSectors { .. }
+            | Self::RegisterPerson { .. }
+            | Self::SetTimeBack { .. } => Facts::CHECKER,
+        }
+    }
 }
 
 impl Ledger {

@@ -3,13 +3,12 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::ControlsCommand;
+use super::{ControlsCommand, record};
 use crate::command::Command;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::validation::text;
 
@@ -61,7 +60,7 @@ impl Ledger {
         }
         text::check_line(document, "document")?;
 
-        let former = self.persons.iter().filter(|(_, known)| known.person == person);
+        let former = self.controls.persons.iter().filter(|(_, known)| known.person == person);
         for key in former.map(|(key, _)| *key).collect::<Vec<_>>() {
             self.remove(record::Person(key));
         }
@@ -78,7 +77,7 @@ impl Ledger {
     }
 
     fn person_of(&self, identity: &str) -> Option<&str> {
-        self.persons.get(&key_of(identity)).map(|known| &*known.person)
+        self.controls.persons.get(&key_of(identity)).map(|known| &*known.person)
     }
 
     /// Rejects an approval if the maker and the checker are the same person, or if this command

@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
+use super::record;
 use crate::collections::number_index::NumberIndex;
 use crate::controls::maker_checker::Proposal;
 use crate::holder::firm_of;
-use crate::records::{Removable, Table, record};
+use crate::records::{Removable, Table};
 use crate::types::{LedgerTime, ProposalId};
 
 /// Commands that are waiting for a checker.

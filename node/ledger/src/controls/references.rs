@@ -3,9 +3,9 @@
 
 use sha2::{Digest as _, Sha256};
 
+use super::record;
 use crate::compliance::{AllocationKind, EntryFilter};
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{EVERY_ISSUANCE_USES_ITS_DOCUMENT, FINANCIAL_CONTROLS};
 use crate::types::{AccountId, InstrumentCode};
@@ -26,7 +26,7 @@ impl Ledger {
         instrument: InstrumentCode,
         document: &str,
     ) -> Option<u64> {
-        self.issuances.get(&issuance_key(account, instrument, document)).copied()
+        self.controls.issuances.get(&issuance_key(account, instrument, document)).copied()
     }
 
     pub(crate) fn check_new_issuance(
@@ -61,7 +61,7 @@ impl Ledger {
             return;
         }
         let (key, event) = (issuance_key(account, instrument, document), self.next_event());
-        if let Some(&earlier) = self.issuances.get(&key)
+        if let Some(&earlier) = self.controls.issuances.get(&key)
             && self.rules_version() >= EVERY_ISSUANCE_USES_ITS_DOCUMENT
         {
             self.put(record::EarlierIssuance(event), earlier);
@@ -72,12 +72,13 @@ impl Ledger {
     /// Forgets an issuance that is being reversed, so that its document can be used again. The
     /// document stays in use if an earlier issuance that was not reversed also cites it.
     pub(super) fn forget_issuance(&mut self, event: u64) {
-        let Some((&key, _)) = self.issuances.iter().find(|(_, issued)| **issued == event) else {
+        let Some((&key, _)) = self.controls.issuances.iter().find(|(_, issued)| **issued == event)
+        else {
             return;
         };
-        let previous = |event: &u64| self.earlier_issuances.get(event).copied();
+        let previous = |event: &u64| self.controls.earlier_issuances.get(event).copied();
         let mut earlier = std::iter::successors(previous(&event), previous);
-        match earlier.find(|event| !self.reversals.contains_key(event)) {
+        match earlier.find(|event| !self.controls.reversals.contains_key(event)) {
             Some(earlier) => self.put(record::Issuance(key), earlier),
             None => self.remove(record::Issuance(key)),
         }

@@ -1,6 +1,7 @@
 //! Reverses a mistaken deposit, fee or issuance with a new event that has the opposite postings.
 //! Both events stay in the journal.
 
+use super::record;
 use crate::amount::format_yuan;
 use crate::cash::bank::from_outside;
 use crate::cash::{
@@ -14,7 +15,6 @@ use crate::journal::{CashControl, CashPosition, Event, EventKind, Position, Post
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::validation::text;
@@ -62,7 +62,7 @@ impl Ledger {
             let message = format!("the journal has no event {event}");
             return Err(Rejection::new(Reason::NotReversible, EVENT, message));
         }
-        if let Some(reversal) = self.reversals.get(&event) {
+        if let Some(reversal) = self.controls.reversals.get(&event) {
             let message = format!("event {reversal} has already reversed event {event}");
             return Err(Rejection::new(Reason::AlreadyReversed, EVENT, message));
         }
@@ -100,9 +100,7 @@ impl Ledger {
 
         self.set_deposited(bank, deposited);
         self.set_cash(account, bank, after);
-        if let Some((&key, _)) = self.payments.iter().find(|(_, it)| it.event == event) {
-            self.remove(record::Payment(key));
-        }
+        self.forget_payment(event);
         Ok(vec![
             cash_debit_posting(account, bank, CashPosition::Available, amount),
             from_outside(bank, Fen(amount.0.saturating_neg())),
@@ -153,7 +151,7 @@ impl Ledger {
             |sum: Quantity| sum.checked_sub(quantity).ok_or_else(|| overflow("quantity_tco2e"));
         (known.issued, known.held) = (less(known.issued)?, less(known.held)?);
 
-        self.put(record::Instrument(instrument), known);
+        self.change_instrument(instrument, |totals| *totals = known);
         self.forget_issuance(event);
         Ok(vec![
             less_of(account, instrument, Position::Registered, quantity),

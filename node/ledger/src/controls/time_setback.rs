@@ -7,11 +7,11 @@
 //! Every booking stays, and events keep their recorded times. Afterwards, no running period ends
 //! later than it would if it had begun at the new time.
 
+use super::record;
 use crate::calendar::beijing_midnight;
 use crate::journal::{Event, EventKind};
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::TIME_CAN_BE_SET_BACK;
 use crate::types::LedgerTime;
@@ -36,8 +36,7 @@ impl Ledger {
         self.check_setback(to, stated)?;
 
         let from = self.now();
-        let marked = self.mark(record::Clock());
-        *self.now.open(&marked) = to;
+        self.set_time(to);
         self.put(record::TimeSetback(self.next_event()), to);
         self.redate_topups();
         self.redate_opening_balances();
@@ -64,7 +63,7 @@ impl Ledger {
                            it need not be set back";
             return refuse(Reason::OutOfRange, message.to_owned());
         }
-        match self.days.last_key_value().filter(|(date, _)| beijing_midnight(**date) > to) {
+        match self.all_days().last_key_value().filter(|(date, _)| beijing_midnight(**date) > to) {
             None => Ok(()),
             Some((date, _)) => refuse(
                 Reason::FutureDay,
@@ -81,7 +80,7 @@ impl Ledger {
     /// An event cannot have happened after a later setback, so it counts at the latest at that
     /// setback's time. These times never decrease along the journal, unlike the recorded times.
     pub(crate) fn corrected_time(&self, event: &Event) -> LedgerTime {
-        let later_setbacks = self.time_setbacks.range(event.ordinal..);
+        let later_setbacks = self.controls.time_setbacks.range(event.ordinal..);
         later_setbacks.fold(event.ledger_time, |time, (_, to)| time.min(*to))
     }
 
@@ -93,6 +92,6 @@ impl Ledger {
         if decided_at <= self.now() {
             return decided_at;
         }
-        self.time_setbacks.last_key_value().map_or(decided_at, |(_, to)| *to)
+        self.controls.time_setbacks.last_key_value().map_or(decided_at, |(_, to)| *to)
     }
 }

@@ -3,6 +3,7 @@
 
 use std::ops::RangeInclusive;
 
+use super::record;
 use crate::cash::{cash_credit_posting, cash_debit_posting, minus, plus};
 use crate::compliance::{less_of, more_of};
 use crate::encoding::stored::stored_struct;
@@ -11,7 +12,6 @@ use crate::journal::{CashControl, CashPosition, EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::repo::RepoPayment;
 use crate::rules::TRADES_CAN_BE_REVERSED;
@@ -39,7 +39,7 @@ impl Ledger {
     /// Returns the number of the event that reversed a trade, if any.
     #[must_use]
     pub fn trade_reversal(&self, date: Date, number: TradeNumber) -> Option<u64> {
-        self.reversed_trades.get(&(date, number.0)).map(|reversed| reversed.event)
+        self.controls.reversed_trades.get(&(date, number.0)).map(|reversed| reversed.event)
     }
 
     pub(super) fn reverse_trade(
@@ -65,7 +65,7 @@ impl Ledger {
         if buyer_bank != seller_bank {
             self.note_opening_balances();
             for (bank, position) in positions {
-                self.change(record::Bank(bank), |known| known.interbank = position);
+                self.set_interbank(bank, position);
             }
             let control = CashControl::Interbank;
             postings.push(Posting::CashControl { bank: seller_bank, control, amount });
@@ -132,7 +132,7 @@ impl Ledger {
     }
 
     fn reversed_on(&self, dates: RangeInclusive<Date>) -> impl Iterator<Item = &ReversedTrade> {
-        let later = self.reversed_trades.range((*dates.start(), 0)..);
+        let later = self.controls.reversed_trades.range((*dates.start(), 0)..);
         later.take_while(move |((date, _), _)| date <= dates.end()).map(|(_, reversed)| reversed)
     }
 

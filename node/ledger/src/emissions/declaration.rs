@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::flags::{has_jumped, has_unusual_intensity, is_above_capacity};
-use super::{Activity, EmissionsFlag, Figure, InstallationActivity};
+use super::{Activity, EmissionsFlag, Figure, InstallationActivity, record};
 use crate::calendar::day_number;
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
@@ -12,7 +12,6 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, Date, LedgerTime, Quantity};
 
@@ -61,7 +60,10 @@ impl Ledger {
         after: u32,
     ) -> impl DoubleEndedIterator<Item = &Declaration> {
         let key = |number| (account, year.into(), number);
-        self.declarations.range(key(after.saturating_add(1))..=key(u32::MAX)).map(|(_, it)| it)
+        self.emissions
+            .declarations
+            .range(key(after.saturating_add(1))..=key(u32::MAX))
+            .map(|(_, it)| it)
     }
 
     pub(super) fn declared_year(

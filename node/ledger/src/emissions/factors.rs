@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use super::Figure;
 use super::default_factors::DEFAULT_FACTORS;
+use super::{Figure, record};
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::validation::text;
 
@@ -79,7 +78,7 @@ impl Factor {
 impl Ledger {
     pub(super) fn set_factor(&mut self, factor: &Factor) -> Result<Receipt, Rejection> {
         factor.check()?;
-        if self.factors.len() >= FACTOR_ROWS_LIMIT {
+        if self.emissions.factors.len() >= FACTOR_ROWS_LIMIT {
             let message = format!("at most {FACTOR_ROWS_LIMIT} rows of factors can be set");
             return Err(Rejection::new(Reason::TooLong, "name", message));
         }
@@ -101,7 +100,7 @@ impl Ledger {
             })
         });
         let mut by_name = BTreeMap::new();
-        for factor in defaults.chain(self.factors.values().cloned()) {
+        for factor in defaults.chain(self.emissions.factors.values().cloned()) {
             if (factor.first_year..=factor.last_year).contains(&year) {
                 by_name.insert(factor.name.clone(), factor);
             }
@@ -116,7 +115,7 @@ impl Ledger {
         name: &str,
         year: ComplianceYear,
     ) -> Option<(Figure, bool)> {
-        let set = self.factors.values().rev().filter(|it| it.name == name);
+        let set = self.emissions.factors.values().rev().filter(|it| it.name == name);
         let set = set.map(|it| (it.first_year.year()..=it.last_year.year(), it.value));
         let defaults = DEFAULT_FACTORS.iter().filter(|row| row.0 == name);
         let rows = set.chain(defaults.map(|(_, first, last, value, _)| (*first..=*last, *value)));

@@ -1,8 +1,9 @@
 //! A firm's generating units, lines and processes, and what they emit and produce.
 
-use super::Figure;
+use super::{Figure, record};
 use crate::compliance::{ComplianceYear, Sector};
 use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::rejection::{Reason, Rejection};
 use crate::types::AccountId;
@@ -166,7 +167,7 @@ impl Ledger {
     /// Returns a firm's installations in the order in which they were registered.
     #[must_use]
     pub fn installations_of(&self, account: AccountId) -> &[Installation] {
-        self.installations.get(&account).map_or(&[], Vec::as_slice)
+        self.emissions.installations.get(&account).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the verified figures of a firm's installations for a year, if any are recorded.
@@ -176,7 +177,7 @@ impl Ledger {
         account: AccountId,
         year: ComplianceYear,
     ) -> &[InstallationActivity] {
-        self.verified_figures.get(&(account, year.into())).map_or(&[], Vec::as_slice)
+        self.emissions.verified_figures.get(&(account, year.into())).map_or(&[], Vec::as_slice)
     }
 
     pub(crate) fn known_installation(
@@ -198,5 +199,30 @@ impl Ledger {
             );
             Rejection::new(Reason::UnknownInstallation, "installation", message)
         })
+    }
+
+    /// Stores a firm's installations and records the event, unless they are unchanged.
+    pub(crate) fn set_installations(
+        &mut self,
+        account: AccountId,
+        installations: Vec<Installation>,
+    ) {
+        if installations != self.installations_of(account) {
+            self.put(record::Installations(account), installations.clone());
+            self.record(EventKind::InstallationsSet { account, installations }, Vec::new());
+        }
+    }
+
+    /// Stores a firm's verified figures and records the event, unless they are unchanged.
+    pub(crate) fn set_verified_figures(
+        &mut self,
+        account: AccountId,
+        year: ComplianceYear,
+        verified: Vec<InstallationActivity>,
+    ) {
+        if verified != self.verified_figures(account, year) {
+            self.put(record::VerifiedFigures(account, year.into()), verified.clone());
+            self.record(EventKind::InstallationsVerified { account, year, verified }, Vec::new());
+        }
     }
 }

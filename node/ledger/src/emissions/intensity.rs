@@ -2,14 +2,15 @@
 //!
 //! A certificate states intensities only. It reveals neither tonnes nor output.
 
-use super::{AllocationPlan, EmissionsFlag, Figure, InstallationActivity, InstallationClass};
+use super::{
+    AllocationPlan, EmissionsFlag, Figure, InstallationActivity, InstallationClass, record,
+};
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date};
 
@@ -87,7 +88,7 @@ impl Ledger {
         bank: Option<BankId>,
         after: AccountId,
     ) -> impl Iterator<Item = (AccountId, BankId, Date)> {
-        self.intensity_consents.after(bank, (after, BankId(u16::MAX)))
+        self.emissions.intensity_consents.after(bank, (after, BankId(u16::MAX)))
     }
 
     /// Rejects a bank that has no intensity consent of the account. An unknown or closed account gets
@@ -99,8 +100,10 @@ impl Ledger {
     ) -> Result<(), Rejection> {
         self.require_year_from_files()?;
         let Some(bank) = actor.strip_prefix("bank/") else { return Ok(()) };
-        let until =
-            bank.parse().ok().and_then(|it| self.intensity_consents.get(&(account, BankId(it))));
+        let until = bank
+            .parse()
+            .ok()
+            .and_then(|it| self.emissions.intensity_consents.get(&(account, BankId(it))));
         if until.is_some_and(|until| self.today() <= *until) && !self.is_closed(account) {
             return Ok(());
         }

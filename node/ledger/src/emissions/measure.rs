@@ -2,12 +2,12 @@
 //! intensity since a measure. A measure never creates allowances.
 
 use super::intensity::INTENSITY_DECIMALS;
+use super::record;
 use crate::compliance::ComplianceYear;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, Date};
 use crate::validation::text;
@@ -38,7 +38,10 @@ impl Measure {
 impl Ledger {
     /// Iterates over a firm's measures with their ids, oldest first.
     pub fn measures_of(&self, account: AccountId) -> impl Iterator<Item = (u64, &Measure)> {
-        self.measures.range((account, 0)..=(account, u64::MAX)).map(|((_, id), it)| (*id, it))
+        self.emissions
+            .measures
+            .range((account, 0)..=(account, u64::MAX))
+            .map(|((_, id), it)| (*id, it))
     }
 
     pub(super) fn record_measure(
@@ -75,7 +78,7 @@ impl Ledger {
     ) -> Result<EventKind, Rejection> {
         self.require_intensity_reader(actor, account)?;
         let (uscc, name) = self.code_and_name(account)?;
-        let Some(measure) = self.measures.get(&(account, id)) else {
+        let Some(measure) = self.emissions.measures.get(&(account, id)) else {
             let message = format!("account {} has no measure {id}", account.0);
             return Err(Rejection::new(Reason::UnknownMeasure, "measure_id", message));
         };

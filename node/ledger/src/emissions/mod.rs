@@ -15,13 +15,23 @@ mod intensity;
 mod measure;
 mod peak_factor;
 mod plan;
+mod tables;
 
+pub(crate) use self::tables::{EmissionsTables, record};
+use crate::compliance::ComplianceYear;
+use crate::facts::Facts;
+use crate::ledger::Ledger;
+use crate::receipt::Receipt;
+use crate::rejection::Rejection;
+use crate::rules::YEAR_FROM_FILES;
+use crate::types::{AccountId, BankId, Date};
 pub use declaration::{
     DECLARATIONS_PER_REQUEST_LIMIT, DECLARATIONS_PER_YEAR_LIMIT, Declaration, MonthFigures,
 };
 pub use factors::{FACTOR_ROWS_LIMIT, Factor};
 pub use figure::Figure;
 pub use flags::EmissionsFlag;
+pub(crate) use flags::has_unusual_intensity;
 pub use forecast::{
     Estimate, Forecast, ForecastBasis, ForecastInput, ForecastMonth, ShortfallRisk,
 };
@@ -31,17 +41,8 @@ pub use installation::{
 pub use intensity::{ClassIntensity, Intensity, IntensityPeriod};
 pub use measure::{MEASURES_LIMIT, Measure};
 pub use peak_factor::peak_factor;
-pub use plan::{AllocationPlan, total_emissions};
-
-pub(crate) use flags::has_unusual_intensity;
 pub(crate) use plan::sector_emissions;
-
-use crate::compliance::ComplianceYear;
-use crate::ledger::Ledger;
-use crate::receipt::Receipt;
-use crate::rejection::Rejection;
-use crate::rules::YEAR_FROM_FILES;
-use crate::types::{AccountId, BankId, Date};
+pub use plan::{AllocationPlan, total_emissions};
 
 /// A command about emission figures.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,6 +62,17 @@ pub enum EmissionsCommand {
     SetIntensityConsent { account: AccountId, bank: BankId, until: Option<Date> },
     /// Records a reduction measure.
     RecordMeasure { account: AccountId, measure: Measure },
+}
+
+impl EmissionsCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            Self::SetFactor(_) => Facts::CHECKER,
+            Self::Declare { .. }
+            | Self::SetIntensityConsent { .. }
+            | Self::RecordMeasure { .. } => Facts::ONE_PERSON,
+        }
+    }
 }
 
 impl Ledger {

@@ -138,6 +138,18 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// Decodes a record's whole value with `read`, and fails if bytes are left over.
+    pub(crate) fn whole_record<T>(
+        bytes: &'a [u8],
+        format: u8,
+        read: impl FnOnce(&mut Self) -> Result<T, Problem>,
+    ) -> Result<T, Problem> {
+        let mut reader = Self::record(bytes, format)?;
+        let value = read(&mut reader)?;
+        reader.finish()?;
+        Ok(value)
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -3,7 +3,7 @@
 
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::formats::{kind_from_number, trade_bytes};
-use crate::records::{read_trade, status_from_number, status_number};
+use crate::settlement::trade_records::{read_trade, status_from_number, status_number};
 use crate::types::{
     AccountId, AccountKind, BankId, Date, Fen, FreePosition, FreezeId, InstrumentCode, LedgerTime,
     PledgeId, Price, ProposalId, Quantity, Trade, TradeNumber, TradeStatus,

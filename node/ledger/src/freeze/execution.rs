@@ -1,13 +1,13 @@
 //! Court-ordered transfer of frozen allowances (扣划). It is atomic, so the holder cannot use the
 //! allowances between the freeze and the transfer.
 
+use super::record;
 use super::state::{Freeze, FreezeTarget};
 use crate::holder::account::positive_quantity;
 use crate::journal::{EventKind, Position};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, FreezeId, InstrumentCode, Quantity};
 use crate::validation::text;

@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::record;
 use crate::calendar::{beijing_day_end, days_after};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::{Removable, Table, record};
+use crate::records::{Removable, Table};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::FREEZES_HAVE_TERMS;
 use crate::types::{AccountId, Date, FreezeId, LedgerTime};
@@ -54,7 +55,7 @@ impl Ledger {
     /// Returns the last day of a freeze, if it has one.
     #[must_use]
     pub fn freeze_expiry(&self, id: FreezeId) -> Option<Date> {
-        self.freeze_expiries.by_id.get(&id).copied()
+        self.freeze.expiries.by_id.get(&id).copied()
     }
 
     pub(super) fn check_expiry(&self, expires_on: Date) -> Result<(), Rejection> {
@@ -94,13 +95,13 @@ impl Ledger {
 
     /// Returns the time at which the next freeze expires.
     pub(crate) fn next_freeze_due(&self) -> Option<LedgerTime> {
-        self.freeze_expiries.by_date.first().map(|(date, _)| beijing_day_end(*date))
+        self.freeze.expiries.by_date.first().map(|(date, _)| beijing_day_end(*date))
     }
 
     /// Ends at most `most` freezes whose last day has passed.
     pub(crate) fn expire_freezes(&mut self, most: usize) {
         let today = self.today();
-        let due = self.freeze_expiries.by_date.iter().take_while(|(date, _)| *date < today);
+        let due = self.freeze.expiries.by_date.iter().take_while(|(date, _)| *date < today);
         for id in due.map(|(_, id)| *id).take(most).collect::<Vec<_>>() {
             let Some(freeze) = self.freeze(id).cloned() else { return self.report_missing(id) };
             let (account, stayed) = (freeze.account, self.named(&freeze.stayed));

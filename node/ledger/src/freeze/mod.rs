@@ -14,6 +14,9 @@ mod queue;
 mod records;
 mod rules;
 mod state;
+mod tables;
+
+pub(crate) use self::tables::{FreezeTables, record};
 
 pub use expiry::FREEZE_TERM_LIMIT_DAYS;
 pub use rules::FreezeCommand;

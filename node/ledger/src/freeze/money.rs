@@ -1,6 +1,7 @@
 //! Freezes of money. A frozen amount is held in the account's `pending_out` position at its bank.
 //! While a whole account is frozen, its open withdrawals cannot be paid out.
 
+use super::record;
 use super::state::FreezeTarget;
 use crate::amount::format_yuan;
 use crate::cash::{
@@ -11,7 +12,6 @@ use crate::journal::{CashControl, CashPosition, EventKind};
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{BANKS_LEARN_OF_FREEZES, FREEZES_HAVE_TERMS};
 use crate::types::{AccountId, BankId, Fen, FreezeId};
@@ -23,13 +23,13 @@ impl Ledger {
     /// Returns the money that a freeze holds.
     #[must_use]
     pub fn frozen_money(&self, id: FreezeId) -> Fen {
-        self.frozen_money.get(&id).copied().unwrap_or_default()
+        self.freeze.frozen_money.get(&id).copied().unwrap_or_default()
     }
 
     pub(super) fn set_frozen_money(&mut self, id: FreezeId, amount: Fen) {
         if amount.0 > 0 {
             self.put(record::FrozenMoney(id), amount);
-        } else if self.frozen_money.contains_key(&id) {
+        } else if self.freeze.frozen_money.contains_key(&id) {
             self.remove(record::FrozenMoney(id));
         }
     }
@@ -123,5 +123,10 @@ impl Ledger {
             };
             self.record(what, Vec::new());
         }
+    }
+
+    /// Iterates over the freezes that hold money, with their amounts.
+    pub(crate) fn frozen_amounts(&self) -> impl Iterator<Item = (FreezeId, Fen)> {
+        self.freeze.frozen_money.iter().map(|(id, amount)| (*id, *amount))
     }
 }

@@ -3,10 +3,10 @@
 //! When a freeze ends, the queued freezes take the released assets, in the order of their numbers
 //! and in the same log entry. The holder therefore never regains the assets in between.
 
+use super::record;
 use super::state::{Freeze, FreezeTarget};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::types::{AccountId, Fen, FreezeId, Quantity};
 
 impl FreezeTarget {
@@ -42,7 +42,7 @@ impl Ledger {
     /// Returns the allowances and the money for which a freeze is still queued.
     #[must_use]
     pub fn queued_for(&self, freeze: &Freeze) -> (Quantity, Fen) {
-        freeze.target.split(self.freeze_queue.get(&freeze.id).copied().unwrap_or(0))
+        freeze.target.split(self.freeze.queue.get(&freeze.id).copied().unwrap_or(0))
     }
 
     pub(super) fn enqueue(
@@ -61,7 +61,7 @@ impl Ledger {
     /// Hands the assets that a freeze has just released to the freezes that are queued for them.
     /// `released` is in tonnes or fen, depending on `target`.
     pub(super) fn advance_queue(&mut self, target: FreezeTarget, mut released: i64) {
-        let queued = self.freeze_queue.iter().filter_map(|(id, missing)| {
+        let queued = self.freeze.queue.iter().filter_map(|(id, missing)| {
             let freeze = self.freeze(*id).filter(|it| it.target.has_same_asset(target))?;
             Some((*id, freeze.account, *missing))
         });

@@ -1,13 +1,15 @@
 //! Imposes and lifts court freezes. Every command about freezes needs two officers.
 
+use super::record;
 use super::state::{Freeze, FreezeTarget, FreezeTerms};
 use crate::cash::{release_money, reserve_money};
+use crate::facts::Facts;
 use crate::holder::account::{insufficient_holding, overflow, positive_quantity};
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
+use crate::outflow::Purpose;
 use crate::pledge::{PledgeRef, PledgeState};
 use crate::receipt::{Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::FREEZES_HAVE_TERMS;
 use crate::types::{AccountId, Date, Fen, FreezeId, InstrumentCode, PledgeId, Quantity};
@@ -56,6 +58,17 @@ pub enum FreezeCommand {
         /// SHA-256 of the document.
         document_sha256: [u8; 32],
     },
+}
+
+impl FreezeCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            Self::Execute { .. } | Self::Pay { .. } => {
+                Facts::CHECKER.checked_by_rule(&[Purpose::CourtOrder])
+            }
+            Self::Impose { .. } | Self::Renew { .. } | Self::Lift { .. } => Facts::CHECKER,
+        }
+    }
 }
 
 /// The sources from which a new freeze will take its assets.
@@ -112,12 +125,12 @@ impl Ledger {
         text::check_line(court, "court")?;
         text::check_line(document, "document")?;
         let number =
-            self.pledge_numbers.freezes.checked_add(1).ok_or_else(|| overflow("account_id"))?;
+            self.last_freeze_number().checked_add(1).ok_or_else(|| overflow("account_id"))?;
         let (id, was_frozen) = (FreezeId(number), self.is_frozen(account));
 
         plan.offers.iter().for_each(|offer| self.end_offer(*offer, PledgeState::Declined));
         plan.substitutions.iter().for_each(|of| self.end_substitution(*of));
-        self.change(record::PledgeNumbers(), |last| last.freezes = number);
+        self.set_last_freeze_number(number);
         for pledge in &plan.stays {
             let stays = self.pledge(*pledge).map_or(0, |pledge| pledge.stays);
             self.set_stays(*pledge, stays.saturating_add(1));
@@ -203,7 +216,7 @@ impl Ledger {
         let free = held.registered.checked_add(held.trading).unwrap_or_default();
         let mut within_reach = free;
         let more = |reach: Quantity, tonnes| reach.checked_add(tonnes).unwrap_or(quantity);
-        let own = || self.pledges.open_pledges(Some(account));
+        let own = || self.open_pledges_of(account);
         for pledge in own() {
             if within_reach >= quantity {
                 break;
@@ -287,7 +300,7 @@ impl Ledger {
         if self.freeze_expiry(id).is_some() {
             self.remove(record::FreezeExpiry(id));
         }
-        if self.freeze_queue.contains_key(&id) {
+        if self.freeze.queue.contains_key(&id) {
             self.remove(record::FreezeQueue(id));
         }
         for pledge in &freeze.stayed {

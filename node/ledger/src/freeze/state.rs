@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use super::record;
 use crate::collections::number_index::NumberIndex;
 use crate::encoding::codec::Problem;
 use crate::encoding::stored::stored_enum;
 use crate::journal::Position;
 use crate::ledger::Ledger;
-use crate::records::{Removable, Table, record};
+use crate::records::{Removable, Table};
 use crate::rejection::{Reason, Rejection};
 use crate::types::{
     AccountId, BankId, Date, Fen, FreezeId, InstrumentCode, LedgerTime, PledgeId, Quantity,
@@ -146,13 +147,14 @@ impl Ledger {
     /// Returns whether a court has frozen the whole account.
     #[must_use]
     pub fn is_frozen(&self, account: AccountId) -> bool {
-        !self.freezes.accounts.is_empty() && self.freezes.accounts.contains_key(&account)
+        !self.freeze.freezes.accounts.is_empty()
+            && self.freeze.freezes.accounts.contains_key(&account)
     }
 
     /// Returns a freeze, unless it has ended.
     #[must_use]
     pub fn freeze(&self, id: FreezeId) -> Option<&Freeze> {
-        self.freezes.by_id.get(&id)
+        self.freeze.freezes.by_id.get(&id)
     }
 
     pub(super) fn active_freeze(&self, id: FreezeId) -> Result<&Freeze, Rejection> {
@@ -185,7 +187,7 @@ impl Ledger {
         after: FreezeId,
     ) -> Box<dyn Iterator<Item = &Freeze> + '_> {
         use std::ops::Bound::{Excluded, Unbounded};
-        let Freezes { by_id, by_account, .. } = &*self.freezes;
+        let Freezes { by_id, by_account, .. } = &*self.freeze.freezes;
         let Some(account) = account else {
             return Box::new(by_id.range((Excluded(after), Unbounded)).map(|(_, freeze)| freeze));
         };

@@ -112,13 +112,14 @@ impl Ledger {
 
 impl Present {
     pub(super) fn read<S: Source>(source: &S, account: AccountId) -> Result<Self, S::Error> {
-        if let Some(latest) = source.ledger(|ledger| ledger.days.keys().next_back().copied()) {
+        if let Some(latest) = source.ledger(|ledger| ledger.all_days().keys().next_back().copied())
+        {
             index_day(source, latest);
         }
         let read = source.ledger(|ledger| {
-            let last_day = ledger.days.values().next_back();
+            let last_day = ledger.all_days().values().next_back();
             let last_trades = last_day.map(|day| day.whole().trades_of(account));
-            let dates: Vec<_> = ledger.days.keys().copied().collect();
+            let dates: Vec<_> = ledger.all_days().keys().copied().collect();
             Some(Self {
                 balances: ledger.account_balances(account)?,
                 last_event: ledger.journal().leaves(),

@@ -25,8 +25,10 @@ pub fn carry_over_standing<S: Source>(
         let terms = to.vintage_year().map(|vintage| ledger.carry_over_terms(vintage));
         let counts =
             |date: &Date| terms.is_some_and(|it| (it.sold_from..=it.cut_off).contains(date));
-        let days =
-            ledger.days.iter().filter(|(date, day)| counts(date) && day.sums_need_disk_read());
+        let days = ledger
+            .all_days()
+            .iter()
+            .filter(|(date, day)| counts(date) && day.sums_need_disk_read());
         days.map(|(date, _)| *date).collect()
     });
     for date in dates {

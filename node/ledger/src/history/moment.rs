@@ -101,7 +101,7 @@ fn settlement_day<S: Source>(
     edge: Edge,
     field: &str,
 ) -> Result<u64, S::Error> {
-    let dates: Vec<_> = source.ledger(|ledger| ledger.days.keys().copied().collect());
+    let dates: Vec<_> = source.ledger(|ledger| ledger.all_days().keys().copied().collect());
     let Ok(at) = dates.binary_search(&date) else {
         let message = format!("{date} is no settlement day of this registry");
         return Err(Rejection::new(Reason::UnknownDay, field, message).into());

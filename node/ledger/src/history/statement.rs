@@ -43,7 +43,7 @@ impl Ledger {
     /// date that is not a settlement day has no trades.
     #[must_use]
     pub fn own_trades(&self, date: Date, account: AccountId) -> OwnTrades {
-        let Some(day) = self.days.get(&date) else { return OwnTrades::InMemory(Vec::new()) };
+        let Some(day) = self.all_days().get(&date) else { return OwnTrades::InMemory(Vec::new()) };
         match day.evicted_version() {
             Some(version) => OwnTrades::Evicted(version, account),
             None => OwnTrades::InMemory(day.whole().trades_of(account)),
@@ -55,7 +55,7 @@ impl Ledger {
 /// the first query after millions of new trades would index all of them while the ledger is locked.
 pub fn index_day<S: Source>(source: &S, date: Date) {
     let is_complete = |ledger: &Ledger| {
-        let open = ledger.days.get(&date).filter(|day| day.clearing.is_none());
+        let open = ledger.all_days().get(&date).filter(|day| day.clearing.is_none());
         open.is_none_or(|day| {
             day.trades.by_account_so_far.extend(&day.trades.slots, TRADES_PER_LOCK)
         })

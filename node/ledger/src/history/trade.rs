@@ -75,7 +75,7 @@ pub fn own_trade_steps<S: Source>(
     date: Date,
     number: TradeNumber,
 ) -> Result<Vec<TradeStep>, S::Error> {
-    let evicted = source.ledger(|ledger| ledger.days.get(&date)?.evicted_version());
+    let evicted = source.ledger(|ledger| ledger.all_days().get(&date)?.evicted_version());
     let indexed = evicted.map(|day| source.indexed_trades(day, account)).transpose()?.flatten();
     let Some(own) = indexed else { return trade_steps(source, date, number) };
     let record = own.into_iter().find(|record| record.trade.number == number);

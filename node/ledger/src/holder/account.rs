@@ -1,12 +1,13 @@
 //! Accounts: one per legal entity, with its holdings and its cash.
 
+use super::record;
 use crate::balances::{Balances, BalancesView};
 use crate::collections::segmented::Segmented;
 use crate::journal::{EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::Outflow;
 use crate::receipt::{Holding, Receipt};
-use crate::records::{Marked, Opens, record};
+use crate::records::{Marked, Opens};
 use crate::rejection::{Reason, Rejection};
 use crate::rules::ACCOUNT_IDENTITY_CAN_CHANGE;
 use crate::types::{AccountId, AccountKind, FreePosition, InstrumentCode, Quantity};
@@ -40,7 +41,7 @@ impl Holding {
 
 impl Ledger {
     pub(crate) fn account_at(&self, id: AccountId) -> Option<&Account> {
-        self.accounts.get(place(id)?)
+        self.holder.accounts.get(place(id)?)
     }
 
     /// Stores an account's holding of an instrument.
@@ -149,13 +150,15 @@ impl Ledger {
         };
         let code_changes = account.uscc != known.uscc;
         let marked = self.mark(record::Account(id));
-        if let Some(holder) = place(id).and_then(|at| self.accounts.open(&marked).get_mut(at)) {
+        if let Some(holder) =
+            place(id).and_then(|at| self.holder.accounts.open(&marked).get_mut(at))
+        {
             *holder = account;
         }
         if code_changes {
             // Index the new credit code. The old entry may remain, but it matches nothing, because
             // lookups compare the account's current code.
-            self.by_uscc.insert(id, &self.accounts);
+            self.holder.by_uscc.insert(id, &self.holder.accounts);
         }
         self.record(changed, Vec::new());
         Ok(Receipt::Account(id))
@@ -167,7 +170,7 @@ impl Ledger {
         code: &[u8; uscc::LENGTH],
         own: Option<AccountId>,
     ) -> Result<(), Rejection> {
-        match self.by_uscc.get(code, &self.accounts) {
+        match self.holder.by_uscc.get(code, &self.holder.accounts) {
             Some(other) if Some(other) != own => {
                 let code = String::from_utf8_lossy(code);
                 let message = format!("{code} has account {} already", other.0);
@@ -179,7 +182,7 @@ impl Ledger {
 
     /// Returns the id of the first of `count` new accounts.
     pub(crate) fn next_account(&self, count: usize) -> Result<AccountId, Rejection> {
-        let last = self.accounts.len().checked_add(count);
+        let last = self.holder.accounts.len().checked_add(count);
         match last.and_then(|last| u32::try_from(last).ok()) {
             Some(_) => Ok(AccountId(self.account_count().saturating_add(1))),
             None => Err(Rejection::new(Reason::OutOfRange, "", "all account numbers are used")),
@@ -188,7 +191,7 @@ impl Ledger {
 
     /// Adds an account. `id` must be the next free account number.
     pub(crate) fn add_account(&mut self, id: AccountId, account: Account, balances: Balances) {
-        let marked = (self.mark(record::Account(id)), self.mark(record::Balances(id)));
+        let marked = (self.mark(record::Account(id)), self.mark_balances(id));
         self.push_account(&marked, id, account, balances);
     }
 
@@ -201,11 +204,11 @@ impl Ledger {
         balances: Balances,
     ) {
         if account.kind == AccountKind::Province {
-            self.provincial_accounts.insert(id);
+            self.holder.provincial_accounts.insert(id);
         }
-        self.accounts.open(&marked.0).push(account);
-        self.balances.open(&marked.1).push(balances);
-        self.by_uscc.insert(id, &self.accounts);
+        self.holder.accounts.open(&marked.0).push(account);
+        self.push_balances(&marked.1, balances);
+        self.holder.by_uscc.insert(id, &self.holder.accounts);
     }
 
     pub(crate) fn move_holding(
@@ -244,6 +247,22 @@ impl Ledger {
         };
         self.record(EventKind::HoldingMoved {}, changed.map(line).to_vec());
         Ok(Receipt::Holding(instrument, after))
+    }
+
+    /// Returns the number of accounts ever opened, which is also the last number assigned.
+    #[must_use]
+    pub fn account_count(&self) -> u32 {
+        u32::try_from(self.holder.accounts.len()).unwrap_or(u32::MAX)
+    }
+
+    /// Returns the account with this credit code, which may be written in any accepted form.
+    pub(crate) fn account_with_code(&self, code: &str) -> Option<AccountId> {
+        self.holder.by_uscc.get(&uscc::check(code).ok()?, &self.holder.accounts)
+    }
+
+    /// Returns whether the account belongs to a provincial authority.
+    pub(crate) fn is_provincial(&self, account: AccountId) -> bool {
+        self.holder.provincial_accounts.contains(&account)
     }
 }
 

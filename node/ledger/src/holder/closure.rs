@@ -1,13 +1,15 @@
 //! Account closure. It is permanent, and requires that the account holds and owes nothing.
 
 use super::Closure;
-use crate::compliance::{ComplianceYear, EntryFilter};
+use crate::claims::Claim;
+use crate::compliance::ComplianceYear;
+use crate::invariants::BrokenInvariant;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::Slot;
-use crate::types::{AccountId, Date, DayState, FreezeId, TradeStatus};
+use crate::types::{AccountId, Date, DayState, TradeStatus};
 use crate::validation::text;
 
 const ACCOUNT: &str = "account_id";
@@ -54,9 +56,6 @@ impl Ledger {
     }
 
     /// Returns a message that describes the first obstacle to closing the account, if there is one.
-    ///
-    /// Pledges and open withdrawals need no check of their own, because they leave the account with
-    /// allowances or money.
     pub(crate) fn closure_obstacle(&self, account: AccountId) -> Option<String> {
         let (id, balances) = (account.0, self.balances_at(account)?);
         let mut holdings = balances.holdings();
@@ -67,50 +66,32 @@ impl Ledger {
             let bank = bank.0;
             return Some(format!("account {id} still has money at bank {bank}; pay it out first"));
         }
-        if self.owes_reserve(account) {
-            return Some(format!("account {id} still owes the reserve"));
-        }
-        if self.pending_recalls_of(account).next().is_some() {
-            return Some(format!("allowances are still to be recalled from account {id}"));
-        }
-        if self.freezes_after(Some(account), FreezeId(0)).next().is_some() {
-            return Some(format!("a court's freeze still stands on account {id}"));
-        }
-        if !self.restrictions(account).is_empty() {
-            return Some(format!("a restriction still stands on account {id}"));
-        }
-        if !self.surrenders_waiting(account, 1).is_empty() {
-            return Some(format!("a surrender of account {id}, or with its help, still waits"));
-        }
-        if let Some(year) = self.first_unmet_year(account) {
-            return Some(format!("account {id} still owes allowances for {year}"));
-        }
-        if self.repos.waiting(account).next().is_some() {
-            return Some(format!("a repo of account {id} is still offered or open"));
-        }
-        let own = EntryFilter { account: Some(account), province: None };
-        if self.offsets_after(own, 0, usize::MAX).iter().any(|offset| offset.left.0 > 0) {
-            return Some(format!("account {id} still has offsets; give them back first"));
-        }
-        if self.locks_after(Some(account), 0, usize::MAX).iter().any(|lock| lock.quantity.0 > 0) {
-            return Some(format!("tonnes are still locked for account {id}"));
-        }
-        if self.undertakings_of(account).next().is_some() {
-            return Some(format!("account {id} has an open undertaking to pledge; end it first"));
-        }
-        if self.deduction_remaining(account).0 > 0 {
-            return Some(format!(
-                "account {id} has a deduction on record; its province must cancel it first"
-            ));
-        }
-        if self.holds_insured_claim(account) {
-            return Some(format!("account {id} holds the claim of an open pledge"));
-        }
-        let own_of = |province| self.province(province).account == Some(account);
-        if self.province_of(account).is_some_and(own_of) {
-            return Some(format!("account {id} is a province's own"));
-        }
-        None
+        Some(match self.first_claim(account, |_| true)? {
+            Claim::ReserveDebt => format!("account {id} still owes the reserve"),
+            Claim::PendingRecall => {
+                format!("allowances are still to be recalled from account {id}")
+            }
+            Claim::Freeze => format!("a court's freeze still stands on account {id}"),
+            Claim::Restriction => format!("a restriction still stands on account {id}"),
+            Claim::PendingSurrender => {
+                format!("a surrender of account {id}, or with its help, still waits")
+            }
+            Claim::UnmetObligation => {
+                let year = self.first_unmet_year(account)?;
+                format!("account {id} still owes allowances for {year}")
+            }
+            Claim::Repo => format!("a repo of account {id} is still offered or open"),
+            Claim::Offsets => format!("account {id} still has offsets; give them back first"),
+            Claim::Lock => format!("tonnes are still locked for account {id}"),
+            Claim::Undertaking => {
+                format!("account {id} has an open undertaking to pledge; end it first")
+            }
+            Claim::Deduction => {
+                format!("account {id} has a deduction on record; its province must cancel it first")
+            }
+            Claim::InsuredPledge => format!("account {id} holds the claim of an open pledge"),
+            Claim::ProvincesOwnAccount => format!("account {id} is a province's own"),
+        })
     }
 
     /// Returns the reason why the account cannot be closed yet, if it has an undelivered trade or
@@ -156,12 +137,25 @@ impl Ledger {
     /// Iterates over the buyer and the seller of every trade that is not yet delivered or is held,
     /// each with the trade's day.
     pub(crate) fn waiting_parties(&self) -> impl Iterator<Item = (Date, AccountId)> {
-        let unfinished = self.days.values().filter(|day| day.state != DayState::Final);
+        let unfinished = self.all_days().values().filter(|day| day.state != DayState::Final);
         unfinished.flat_map(|day| {
             let waits =
                 |it: &&Slot| matches!(it.status, TradeStatus::Accepted | TradeStatus::Held(_));
             let waiting = day.trades.slots.iter().filter(waits);
             waiting.flat_map(|it| [it.trade.buyer, it.trade.seller].map(|party| (day.date, party)))
         })
+    }
+}
+
+impl Ledger {
+    /// Checks that no closed account has assets, debts or undelivered trades.
+    pub(crate) fn check_closed(&self) -> Result<(), BrokenInvariant> {
+        if let Some((date, id)) = self.waiting_parties().find(|(_, id)| self.is_closed(*id)) {
+            let what = format!("a trade of account {} on {date} is not delivered yet", id.0);
+            return Err(BrokenInvariant(format!("{what}, though closed")));
+        }
+        let closed = self.holder.holders.iter().filter(|(_, holder)| holder.closure.is_some());
+        let mut kept = closed.filter_map(|(account, _)| self.closure_obstacle(account));
+        kept.next().map_or(Ok(()), |what| Err(BrokenInvariant(format!("{what}, though closed"))))
     }
 }

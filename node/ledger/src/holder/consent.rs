@@ -1,12 +1,12 @@
 //! A firm's time-limited consent for a bank to see its verified emissions and its shortfall.
 
+use super::record;
 use crate::calendar::day_number;
 use crate::compliance::Obligation;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::types::{AccountId, BankId, Date};
@@ -59,7 +59,7 @@ impl Ledger {
         bank: Option<BankId>,
         after: AccountId,
     ) -> impl Iterator<Item = (AccountId, BankId, Date)> {
-        self.consents.after(bank, (after, BankId(u16::MAX)))
+        self.holder.consents.after(bank, (after, BankId(u16::MAX)))
     }
 
     /// Returns the last day of the consent that a firm gave to a bank, and the firm's obligations
@@ -74,7 +74,7 @@ impl Ledger {
         bank: BankId,
         today: Date,
     ) -> Result<(Date, Vec<Obligation>), Rejection> {
-        match self.consents.get(&(account, bank)) {
+        match self.holder.consents.get(&(account, bank)) {
             Some(until) if today <= *until && !self.is_closed(account) => {
                 Ok((*until, self.obligations_of(account)))
             }

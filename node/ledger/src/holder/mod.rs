@@ -6,20 +6,23 @@ mod closure;
 pub(crate) mod code_index;
 pub(crate) mod consent;
 pub(crate) mod opening;
+mod records;
 mod reorganisation;
 mod representatives;
 mod restriction;
 pub(crate) mod search;
 mod state;
+mod tables;
 
+pub(crate) use self::tables::{HolderTables, record};
 use crate::command::Command;
 use crate::entry::Entry;
+use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
 use crate::rules::ACCOUNT_LIFECYCLE;
 use crate::types::AccountId;
-
 pub use reorganisation::{Reorganisation, Succession};
 pub(crate) use representatives::{firm_of, is_of_another_firm, is_of_firm, is_officer};
 pub use restriction::RESTRICTIONS_LIMIT;
@@ -69,6 +72,19 @@ pub enum HolderCommand {
     /// Executes an operation such as a withdrawal or a pledge with a checker's approval. The
     /// account's daily limits, which bind a person acting alone, do not apply.
     Order { account: AccountId, command: Box<Command> },
+}
+
+impl HolderCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            // The ordered command is checked when it is executed.
+            Self::Order { .. } => Facts::CHECKER,
+            Self::Restrict { .. }
+            | Self::Lift { .. }
+            | Self::SetLimits { .. }
+            | Self::Close { .. } => Facts::CHECKER,
+        }
+    }
 }
 
 impl Ledger {

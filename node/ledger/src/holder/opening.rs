@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sha2::{Digest as _, Sha256};
+
 use crate::amount::format_yuan;
 use crate::balances::{Balances, BalancesView};
 use crate::cash::bank::from_outside;
@@ -11,13 +13,11 @@ use crate::instrument::from_issuance;
 use crate::journal::{CashPosition, EventKind, Position, Posting};
 use crate::ledger::Ledger;
 use crate::receipt::{CashBalance, Holding, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::IMPORTS_BRING_NO_MONEY;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 use crate::uscc;
 use crate::validation::text;
-use sha2::{Digest as _, Sha256};
 
 /// Maximum number of accounts in one import request.
 pub const OPENING_ACCOUNTS_LIMIT: usize = 8_192;
@@ -54,7 +54,7 @@ impl Ledger {
         }
         for (code, issued) in checked.issued {
             postings.push(from_issuance(code, issued));
-            self.change(record::Instrument(code), |instrument| {
+            self.change_instrument(code, |instrument| {
                 // Cannot overflow: `check_sums` has checked that the new issued total fits, and the
                 // held total is no larger.
                 instrument.issued = instrument.issued.checked_add(issued).unwrap_or_default();
@@ -63,10 +63,8 @@ impl Ledger {
         }
         for (id, deposited) in checked.deposited {
             postings.push(from_outside(id, deposited));
-            self.note_opening_balances();
-            self.change(record::Bank(id), |bank| {
-                bank.deposited = bank.deposited.checked_add(deposited).unwrap_or_default();
-            });
+            let before = self.all_banks().get(id).map_or(Fen(0), |bank| bank.books.deposited);
+            self.set_deposited(id, before.checked_add(deposited).unwrap_or_default());
         }
         let count = u32::try_from(books.len()).unwrap_or(u32::MAX);
         let (accounts_sha256, document) = (hasher.finalize().into(), document.to_owned());
@@ -183,10 +181,10 @@ impl Ledger {
     fn check_sums(&self, checked: &ValidatedImport) -> Result<(), Rejection> {
         const FIELD: &str = "accounts";
         for (code, more) in &checked.issued {
-            let issued = self.instruments.get(code).map_or(Quantity(0), |known| known.issued);
+            let issued = self.all_instruments().get(code).map_or(Quantity(0), |known| known.issued);
             issued.checked_add(*more).ok_or_else(|| overflow(FIELD))?;
         }
-        self.banks
+        self.all_banks()
             .iter()
             .map(|(_, bank)| bank.books.deposited)
             .chain(checked.deposited.values().copied())

@@ -4,14 +4,15 @@
 //! account is named as liable for the firm's outstanding obligations. All three kinds of transfer
 //! are entered in a public register.
 
+use super::record;
+use crate::claims::Claim;
 use crate::command::Command;
 use crate::compliance::{
-    ComplianceCommand, ComplianceStep, ComplianceYear, FileCommand, ProvinceCode, TransferCause,
+    ComplianceCommand, ComplianceStep, FileCommand, ProvinceCode, TransferCause,
 };
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::ACCOUNT_LIFECYCLE;
 use crate::types::{AccountId, AccountKind, LedgerTime};
@@ -75,7 +76,8 @@ impl Ledger {
             }
         }
         let is_court = cause == TransferCause::Court;
-        match (succession.liable, self.first_unmet_year(from).filter(|_| !is_court)) {
+        let inherited = self.first_claim(from, needs_heir).filter(|_| !is_court);
+        match (succession.liable, inherited.and_then(|_| self.first_unmet_year(from))) {
             (Some(liable), _) if is_court || ![from, to].contains(&liable) => {
                 let message = "the giver or the receiver answers for obligations, and a court's \
                                transfer changes nothing of them";
@@ -130,7 +132,7 @@ impl Ledger {
         if self.rules_version() < ACCOUNT_LIFECYCLE || cause == TransferCause::Court {
             return;
         }
-        let last = self.reorganisations.last_key_value().map_or(0, |(number, _)| *number);
+        let last = self.holder.reorganisations.last_key_value().map_or(0, |(number, _)| *number);
         let (number, document) = (last.saturating_add(1), document.to_owned());
         let registered_at = self.now();
         let entry = Reorganisation { number, cause, from, to, succession, document, registered_at };
@@ -144,17 +146,32 @@ impl Ledger {
     /// after number `after`.
     pub fn reorganisations_after(&self, after: u64) -> impl Iterator<Item = &Reorganisation> {
         use std::ops::Bound::{Excluded, Unbounded};
-        self.reorganisations.range((Excluded(after), Unbounded)).map(|(_, entry)| entry)
-    }
-
-    pub(super) fn first_unmet_year(&self, account: AccountId) -> Option<ComplianceYear> {
-        let mut years = self.obligations_of(account).into_iter();
-        years.find(|line| line.shortfall().0 > 0).map(|line| line.year)
+        self.holder.reorganisations.range((Excluded(after), Unbounded)).map(|(_, entry)| entry)
     }
 
     fn deciding_province(&self, cause: TransferCause, from: AccountId) -> Option<ProvinceCode> {
         let is_firm = self.account_at(from)?.kind == AccountKind::Emitter;
         let is_reviewed = matches!(cause, TransferCause::Merger | TransferCause::Division);
         self.province_of(from).filter(|_| is_firm && is_reviewed)
+    }
+}
+
+/// Returns whether a merger, division or succession must name the account that is liable for a claim
+/// on the sender. Every other claim stays with the sender's account.
+fn needs_heir(claim: Claim) -> bool {
+    match claim {
+        Claim::UnmetObligation => true,
+        Claim::ReserveDebt
+        | Claim::PendingRecall
+        | Claim::Freeze
+        | Claim::Restriction
+        | Claim::PendingSurrender
+        | Claim::Repo
+        | Claim::Offsets
+        | Claim::Lock
+        | Claim::Undertaking
+        | Claim::Deduction
+        | Claim::InsuredPledge
+        | Claim::ProvincesOwnAccount => false,
     }
 }

@@ -11,25 +11,16 @@ use crate::amount::format_yuan;
 use crate::command::Command;
 use crate::compliance::{ComplianceCommand, OffsetCommand};
 use crate::entry::Entry;
+use crate::facts::Commitment;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::lock::LockCommand;
-use crate::pledge::{PledgeCommand, PledgeProductCommand};
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::repo::RepoCommand;
 use crate::rules::ACCOUNT_LIFECYCLE;
-use crate::types::{AccountId, Fen, PledgeId, Quantity};
+use crate::types::{AccountId, Fen, Quantity};
 use crate::validation::text;
 
 const ACCOUNT: &str = "account_id";
-
-/// An operation that counts against an account's daily limits, such as a withdrawal or a pledge,
-/// with the tonnes and money that it would commit.
-struct LimitedOperation {
-    account: AccountId,
-    commits: DailyTotals,
-}
 
 /// Returns whether an actor is the account's firm, such as `firm/17`, or one of its
 /// representatives, such as `firm/17-a`.
@@ -83,25 +74,27 @@ impl Ledger {
         if self.rules_version() < ACCOUNT_LIFECYCLE {
             return self.dispatch(entry, command);
         }
-        self.check_requested_outflows(&entry.actor, command)?;
+        let facts = command.facts(self, &entry.actor);
+        self.check_requested_outflows(&facts)?;
         // Skip the limits for a closed or unknown account. The command's own handler gives the
         // right rejection, whereas asking for a checker would not help.
-        let is_open = |deed: &LimitedOperation| self.known_balances(deed.account, ACCOUNT).is_ok();
-        let Some(deed) = self.deed(&entry.actor, command).filter(is_open) else {
+        let is_open =
+            |commitment: &Commitment| self.known_balances(commitment.account, ACCOUNT).is_ok();
+        let Some(commitment) = facts.commitment().filter(is_open) else {
             return self.dispatch(entry, command);
         };
-        if is_cancellation(command) && !is_of_firm(&entry.actor, deed.account) {
+        if is_cancellation(command) && !is_of_firm(&entry.actor, commitment.account) {
             let message = "no officer alone cancels a firm's units; propose it as an order, for \
                            a second officer to approve";
             return Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message));
         }
-        self.check_strict_second_person(&entry.actor, command, deed.account)?;
-        let used = self.usage_including(&deed)?;
+        self.check_strict_second_person(&entry.actor, command, commitment.account)?;
+        let used = self.usage_including(&commitment)?;
 
         let receipt = self.dispatch(entry, command)?;
-        if self.holder(deed.account).is_some_and(|holder| holder.limits.is_some()) {
+        if self.holder(commitment.account).is_some_and(|holder| holder.limits.is_some()) {
             let today = self.today();
-            self.change_holder(deed.account, |holder| holder.used = Some((today, used)));
+            self.change_holder(commitment.account, |holder| holder.used = Some((today, used)));
         }
         Ok(receipt)
     }
@@ -142,11 +135,12 @@ impl Ledger {
         account: AccountId,
         command: &Command,
     ) -> Result<Receipt, Rejection> {
-        if self.deed(&entry.actor, command).is_none_or(|deed| deed.account != account) {
+        let facts = command.facts(self, &entry.actor);
+        if facts.commitment().is_none_or(|commitment| commitment.account != account) {
             let message = format!("the order is about nothing of account {}", account.0);
             return Err(Rejection::new(Reason::NotCounterparty, ACCOUNT, message));
         }
-        self.check_requested_outflows(&entry.actor, command)?;
+        self.check_requested_outflows(&facts)?;
         self.dispatch(entry, command)
     }
 
@@ -214,7 +208,7 @@ impl Ledger {
     /// Counts the usage of daily limits on a later day as today's usage, after a setback of time.
     pub(crate) fn redate_daily_usage(&mut self) {
         let today = self.today();
-        let late = self.holders.iter().filter_map(|(account, holder)| {
+        let late = self.holder.holders.iter().filter_map(|(account, holder)| {
             holder.used.filter(|(date, _)| *date > today).map(|(_, used)| (account, used))
         });
         for (account, used) in late.collect::<Vec<_>>() {
@@ -224,8 +218,8 @@ impl Ledger {
 
     /// Returns today's usage of the account's daily limits, including this operation. Rejects the
     /// operation if a total would exceed its daily limit.
-    fn usage_including(&self, deed: &LimitedOperation) -> Result<DailyTotals, Rejection> {
-        let LimitedOperation { account, commits, .. } = *deed;
+    fn usage_including(&self, commits: &Commitment) -> Result<DailyTotals, Rejection> {
+        let account = commits.account;
         let before = self.holder(account).map(|it| it.used_on(self.today())).unwrap_or_default();
         let used = DailyTotals {
             quantity: Quantity(before.quantity.0.saturating_add(commits.quantity.0)),
@@ -246,79 +240,5 @@ impl Ledger {
             format_yuan(used.amount)
         );
         Err(Rejection::new(Reason::SecondPersonNeeded, ACCOUNT, message))
-    }
-
-    /// Returns the account and the amounts that a command would commit, or `None` if daily limits
-    /// do not apply to the command.
-    ///
-    /// It also returns `None` if the command refers to another party's pledge, repo or surrender.
-    /// The command's own handler then rejects it without revealing anything about that contract.
-    #[expect(
-        clippy::wildcard_enum_match_arm,
-        reason = "a command is a deed only if it is named here"
-    )]
-    fn deed(&self, actor: &str, command: &Command) -> Option<LimitedOperation> {
-        let tonnes = |account, quantity| {
-            Some(LimitedOperation { account, commits: DailyTotals { quantity, amount: Fen(0) } })
-        };
-        let money = |account, amount| {
-            let commits = DailyTotals { quantity: Quantity(0), amount };
-            Some(LimitedOperation { account, commits })
-        };
-        let own = |account| Some(account).filter(|account| is_of_firm(actor, *account));
-        let pledgor = |id: &PledgeId| own(self.pledge_parties(*id)?.pledgor);
-        match command {
-            Command::RequestWithdrawal { account, amount, .. } => money(*account, *amount),
-            Command::Compliance(ComplianceCommand::ApplySurrender {
-                account, quantity, ..
-            })
-            | Command::Offset(OffsetCommand::Surrender { account, quantity, .. }) => {
-                tonnes(*account, *quantity)
-            }
-            Command::Compliance(ComplianceCommand::Cancel { account, quantity, .. })
-            | Command::Lock(LockCommand::Offer { account, quantity, .. }) => {
-                tonnes(*account, *quantity)
-            }
-            Command::Compliance(ComplianceCommand::GiveHelp { helper, surrender }) => {
-                let asked = self.compliance.surrenders.get(*surrender);
-                tonnes(*helper, asked.filter(|it| it.helper() == Some(*helper))?.quantity)
-            }
-            Command::Pledge(PledgeCommand::Propose(offer)) => {
-                tonnes(own(offer.pledgor)?, offer.quantity)
-            }
-            Command::Pledge(PledgeCommand::Add { pledge, quantity, .. }) => {
-                tonnes(pledgor(pledge)?, *quantity)
-            }
-            Command::Pledge(PledgeCommand::Substitute { pledge, offer, .. }) => {
-                tonnes(pledgor(pledge)?, offer.quantity)
-            }
-            Command::Pledge(PledgeCommand::PayClaim { pledge, amount, .. }) => {
-                money(pledgor(pledge)?, *amount)
-            }
-            Command::PledgeProduct(PledgeProductCommand::MakeUndertaking { account, terms }) => {
-                tonnes(own(*account)?, terms.quantity)
-            }
-            Command::PledgeProduct(PledgeProductCommand::TakeOverClaim {
-                insurer, amount, ..
-            }) => money(own(*insurer)?, *amount),
-            Command::PledgeProduct(PledgeProductCommand::WaiveClaim { insurer, pledge }) => {
-                let pledge = self.insured_pledge(own(*insurer)?, *pledge).ok()?;
-                money(*insurer, pledge.claim.checked_sub(pledge.proceeds)?)
-            }
-            Command::Repo(RepoCommand::Propose { terms, .. }) => {
-                // The repo's interest counts against the account's daily limit on money. Otherwise
-                // a repo could drain the account, because the return leg settles automatically and
-                // its price has no upper bound.
-                let more = terms.return_price.0.saturating_sub(terms.opening_price.0).max(0);
-                let amount = Fen(more.saturating_mul(terms.quantity.0));
-                let commits = DailyTotals { quantity: terms.quantity, amount };
-                Some(LimitedOperation { account: terms.seller, commits })
-            }
-            Command::Repo(RepoCommand::Accept { repo, account }) => {
-                let repo = self.repos.get(*repo).filter(|repo| repo.terms.buyer == *account)?;
-                money(*account, repo.terms.opening_amount()?)
-            }
-            _ => None,
-        }
     }
 }

@@ -6,7 +6,7 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
-use crate::types::AccountId;
+use crate::types::{AccountId, LedgerTime};
 use crate::validation::text;
 
 /// Maximum number of active restrictions on one account.
@@ -96,7 +96,7 @@ impl Ledger {
     /// of trading blocks only trades that were made after it began.
     pub(crate) fn redate_restrictions(&mut self) {
         let now = self.now();
-        let late = self.holders.iter().filter_map(|(account, holder)| {
+        let late = self.holder.holders.iter().filter_map(|(account, holder)| {
             holder.restrictions.iter().any(|it| it.imposed_at > now).then_some(account)
         });
         for account in late.collect::<Vec<_>>() {
@@ -106,5 +106,10 @@ impl Ledger {
                 }
             });
         }
+    }
+
+    /// Returns whether the account is closed, or was barred from trading at the time of a trade.
+    pub(crate) fn is_barred(&self, account: AccountId, traded_at: LedgerTime) -> bool {
+        self.holder.holders.bars(account, traded_at)
     }
 }

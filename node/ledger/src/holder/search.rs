@@ -68,7 +68,7 @@ impl Ledger {
     /// Returns the account whose complete credit code equals the text.
     #[must_use]
     pub fn account_of_code(&self, text: &SearchText) -> Option<AccountId> {
-        self.by_uscc.get(&text.code()?, &self.accounts)
+        self.holder.by_uscc.get(&text.code()?, &self.holder.accounts)
     }
 
     /// Returns up to `limit` accounts whose holder's name contains the text, starting after account

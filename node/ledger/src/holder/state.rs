@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use super::record;
 use crate::encoding::stored::{stored_numbers, stored_struct};
 use crate::ledger::Ledger;
-use crate::records::{Removable, Table, record};
+use crate::records::{Removable, Table};
 use crate::types::{AccountId, Date, Fen, LedgerTime, Quantity};
 
 /// The body that imposes a restriction.
@@ -146,7 +147,7 @@ impl Ledger {
     /// Returns an account's restrictions, limits and closure, if it has any.
     #[must_use]
     pub fn holder(&self, account: AccountId) -> Option<&Holder> {
-        self.holders.get(record::Holder(account))
+        self.holder.holders.get(record::Holder(account))
     }
 
     pub(super) fn change_holder(&mut self, account: AccountId, change: impl FnOnce(&mut Holder)) {

@@ -5,11 +5,10 @@ use std::collections::BTreeSet;
 use sha2::{Digest as _, Sha256};
 
 use super::state::PersonAccount;
-use super::{Grams, InclusiveAccountId, InclusiveReceipt, OwnerId, check_count};
+use super::{Grams, InclusiveAccountId, InclusiveReceipt, OwnerId, check_count, record};
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 
 impl Ledger {
@@ -21,11 +20,11 @@ impl Ledger {
         const FIELD: &str = "owner_ids";
         let platform = self.known_platform(platform)?;
         let count = check_count(owners.len(), FIELD)?;
-        let last = self.inclusive.account_count();
+        let last = self.inclusive.books.account_count();
         last.checked_add(count).ok_or_else(|| overflow(FIELD))?;
         let mut seen = BTreeSet::new();
         for (at, owner) in owners.iter().enumerate() {
-            let known = self.inclusive.account_of(platform, *owner);
+            let known = self.inclusive.books.account_of(platform, *owner);
             let problem = match known {
                 Some(account) => format!("the person has account {} already", account.0),
                 None if !seen.insert(owner) => "the person stands in this request twice".to_owned(),

@@ -2,12 +2,11 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::{Grams, InclusiveReceipt, OwnerId, check_count, positive_grams};
+use super::{Grams, InclusiveReceipt, OwnerId, check_count, positive_grams, record};
 use crate::collections::digest::Digest;
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 
 /// A batch of credits for a platform's users. It also declares its own line count, total and hash,
@@ -59,7 +58,7 @@ impl Ledger {
     ) -> Result<InclusiveReceipt, Rejection> {
         const TOTAL: &str = "total_grams";
         let platform = self.known_platform(&batch.platform)?;
-        let known = self.inclusive.view(platform).ok_or_else(|| overflow(TOTAL))?;
+        let known = self.inclusive.books.view(platform).ok_or_else(|| overflow(TOTAL))?;
         let next = known.last_batch.checked_add(1).ok_or_else(|| overflow("batch_number"))?;
         if batch.number != next {
             let message = format!("batch {} was sent, {next} is next", batch.number);
@@ -71,10 +70,11 @@ impl Ledger {
         for (at, line) in batch.lines.iter().enumerate() {
             let field = |name: &str| format!("lines[{at}].{name}");
             positive_grams(line.grams, &field("quantity_grams"))?;
-            let account = self.inclusive.account_of(platform, line.owner).ok_or_else(|| {
-                let message = "the platform has no account of this person; open it first";
-                Rejection::new(Reason::UnknownInclusiveAccount, field("owner_id"), message)
-            })?;
+            let account =
+                self.inclusive.books.account_of(platform, line.owner).ok_or_else(|| {
+                    let message = "the platform has no account of this person; open it first";
+                    Rejection::new(Reason::UnknownInclusiveAccount, field("owner_id"), message)
+                })?;
             let sum = total.checked_add(line.grams);
             total = sum.ok_or_else(|| overflow(&field("quantity_grams")))?;
             accounts.push(account);

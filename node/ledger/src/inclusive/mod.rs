@@ -10,14 +10,16 @@ mod queries;
 mod quota;
 mod records;
 mod state;
+mod tables;
 mod types;
 mod voucher;
 
+pub(crate) use self::tables::{InclusiveTables, record};
+use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::{Reason, Rejection};
 use crate::types::BankId;
-
 pub use credit::{CreditBatch, CreditLine, credit_sha256};
 pub use queries::VoucherFilter;
 pub(crate) use state::Inclusive;
@@ -76,6 +78,18 @@ pub enum InclusiveCommand {
     },
 }
 
+impl InclusiveCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            Self::GrantQuota { .. } => Facts::CHECKER,
+            Self::OpenAccounts { .. }
+            | Self::Credit(_)
+            | Self::IssueVoucher { .. }
+            | Self::RedeemVoucher { .. } => Facts::ONE_PERSON,
+        }
+    }
+}
+
 /// The result of a command about personal carbon credits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InclusiveReceipt {
@@ -89,13 +103,6 @@ pub enum InclusiveReceipt {
     Platform(PlatformView),
     /// The voucher after the change.
     Voucher(Voucher),
-}
-
-impl InclusiveCommand {
-    /// Returns whether the command takes effect only through a checker's approval.
-    pub(crate) fn needs_checker(&self) -> bool {
-        matches!(self, Self::GrantQuota { .. })
-    }
 }
 
 impl Ledger {

@@ -30,7 +30,7 @@ impl Ledger {
         platform: PlatformId,
         owner: OwnerId,
     ) -> Result<InclusiveAccountId, Rejection> {
-        self.inclusive.account_of(platform, owner).ok_or_else(|| {
+        self.inclusive.books.account_of(platform, owner).ok_or_else(|| {
             let message = "the platform has no account of this person; open it first";
             Rejection::new(Reason::UnknownInclusiveAccount, "owner_id", message)
         })
@@ -39,8 +39,8 @@ impl Ledger {
     /// Returns one person's account.
     #[must_use]
     pub fn inclusive_account(&self, id: InclusiveAccountId) -> Option<InclusiveAccountView> {
-        let account = self.inclusive.account(id)?;
-        let platform_name = self.inclusive.platform(account.platform)?.name.clone();
+        let account = self.inclusive.books.account(id)?;
+        let platform_name = self.inclusive.books.platform(account.platform)?.name.clone();
         Some(InclusiveAccountView {
             id,
             platform: account.platform,
@@ -54,7 +54,7 @@ impl Ledger {
     #[must_use]
     pub fn inclusive_accounts_after(&self, after: u32, limit: usize) -> Vec<InclusiveAccountView> {
         let Some(first) = after.checked_add(1) else { return Vec::new() };
-        (first..=self.inclusive.account_count())
+        (first..=self.inclusive.books.account_count())
             .take(limit)
             .filter_map(|number| self.inclusive_account(InclusiveAccountId(number)))
             .collect()
@@ -63,8 +63,8 @@ impl Ledger {
     /// Returns all platforms, in the order in which they were admitted.
     #[must_use]
     pub fn platforms(&self) -> Vec<PlatformView> {
-        let all = (1..=self.inclusive.platform_count()).map(PlatformId);
-        all.filter_map(|id| self.inclusive.view(id)).collect()
+        let all = (1..=self.inclusive.books.platform_count()).map(PlatformId);
+        all.filter_map(|id| self.inclusive.books.view(id)).collect()
     }
 
     /// Makes a page of up to `limit` matching vouchers with numbers greater than `after`. It does
@@ -76,7 +76,7 @@ impl Ledger {
         after: u32,
         limit: usize,
     ) -> EntryPage<Voucher> {
-        self.inclusive.vouchers.page(self.inclusive.matching(filter, after).take(limit))
+        self.inclusive.books.vouchers.page(self.inclusive.books.matching(filter, after).take(limit))
     }
 
     /// Makes a page like [`Ledger::voucher_page`], and reads it.

@@ -1,11 +1,10 @@
 //! Carbon inclusion platforms, and the quotas up to which they may credit their users.
 
 use super::state::Platform;
-use super::{Grams, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, positive_grams};
+use super::{Grams, InclusiveReceipt, PLATFORM_NAME_LIMIT, PlatformId, positive_grams, record};
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::validation::text;
 
@@ -23,14 +22,14 @@ impl Ledger {
         text::check_line(document, "document")?;
         // The sum of all platforms' quotas must fit in an `i64`. Every later sum of grams is
         // smaller, and so cannot overflow.
-        let mut quotas = self.inclusive.platforms.iter().map(|platform| platform.quota);
+        let mut quotas = self.inclusive.books.platforms.iter().map(|platform| platform.quota);
         let all = quotas.try_fold(grams, Grams::checked_add);
         all.ok_or_else(|| overflow(FIELD))?;
-        let known = self.inclusive.platform_named(name);
+        let known = self.inclusive.books.platform_named(name);
         let platform = match known {
             Some(known) => known,
             None => {
-                let next = self.inclusive.platform_count().checked_add(1);
+                let next = self.inclusive.books.platform_count().checked_add(1);
                 PlatformId(next.ok_or_else(|| overflow("platform"))?)
             }
         };
@@ -61,7 +60,7 @@ impl Ledger {
         &self,
         platform: PlatformId,
     ) -> Result<InclusiveReceipt, Rejection> {
-        let view = self.inclusive.view(platform).ok_or_else(|| unknown_platform(""))?;
+        let view = self.inclusive.books.view(platform).ok_or_else(|| unknown_platform(""))?;
         Ok(InclusiveReceipt::Platform(view))
     }
 
@@ -70,7 +69,7 @@ impl Ledger {
     /// # Errors
     /// Rejects with `UNKNOWN_PLATFORM` if no platform with this name has been admitted.
     pub fn known_platform(&self, name: &str) -> Result<PlatformId, Rejection> {
-        self.inclusive.platform_named(name).ok_or_else(|| unknown_platform(name))
+        self.inclusive.books.platform_named(name).ok_or_else(|| unknown_platform(name))
     }
 }
 

@@ -8,6 +8,8 @@ use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
+use crate::records::Marked;
+use crate::spill::Entries;
 
 stored_struct!(PersonAccount: platform, owner, balance);
 stored_struct!(Platform: name, quota, credited, burned, accounts, last_batch);
@@ -51,7 +53,7 @@ impl Ledger {
     /// Checks that each platform's total credits equal its users' balances plus the credits
     /// exchanged for vouchers, and do not exceed its quota.
     pub(crate) fn check_inclusive(&self) -> Result<(), BrokenInvariant> {
-        let inclusive = &self.inclusive;
+        let inclusive = &self.inclusive.books;
         let broken = |problem: String| Err(BrokenInvariant(problem));
         let mut sums = vec![(0_u32, 0_i128, 0_i128); inclusive.platforms.len()];
         for (number, account) in (1..).zip(inclusive.accounts.iter()) {
@@ -77,7 +79,7 @@ impl Ledger {
                 && of == Some(voucher.platform)
                 && voucher.grams.0 > 0
                 && voucher.grams.0.checked_rem(Grams::PER_FEN) == Some(0)
-                && self.banks.get(voucher.bank).is_some()
+                && self.all_banks().get(voucher.bank).is_some()
                 && inclusive.is_indexed(&voucher)
                 && is_open == listed
                 && is_open == voucher.closed_at.is_none();
@@ -106,5 +108,16 @@ impl Ledger {
             }
         }
         Ok(())
+    }
+}
+
+impl Ledger {
+    /// Gives the eviction access to the vouchers. It must not change their content.
+    pub(crate) fn evictable_vouchers(&mut self) -> &mut Entries<Voucher> {
+        &mut self.inclusive.books.open(&Marked::NOTHING).vouchers
+    }
+
+    pub(crate) fn voucher_entries(&self) -> &Entries<Voucher> {
+        &self.inclusive.books.vouchers
     }
 }

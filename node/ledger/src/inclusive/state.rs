@@ -7,13 +7,14 @@ use std::hash::{DefaultHasher, Hasher as _};
 use hashbrown::HashTable;
 
 use super::queries::VoucherFilter;
+use super::record;
 use super::types::{
     Grams, InclusiveAccountId, OwnerId, PlatformId, PlatformView, Voucher, VoucherId, VoucherStatus,
 };
 use crate::collections::number_index::NumberIndex;
 use crate::collections::segmented::Segmented;
 use crate::encoding::codec::Problem;
-use crate::records::{RecordKey, TYPICAL_RECORD_BYTES, Table, record};
+use crate::records::{RecordKey, TYPICAL_RECORD_BYTES, Table};
 use crate::spill::{Entries, Evictable};
 use crate::types::{BankId, LedgerTime};
 

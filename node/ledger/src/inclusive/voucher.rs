@@ -3,12 +3,11 @@
 
 use super::{
     Grams, InclusiveReceipt, OwnerId, VOUCHER_LIFE_LIMIT_MS, Voucher, VoucherId, VoucherStatus,
-    positive_grams,
+    positive_grams, record,
 };
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{BankId, LedgerTime};
 use crate::validation::span;
@@ -32,15 +31,16 @@ impl Ledger {
         positive_grams(grams, FIELD)?;
         check_whole_fen(grams)?;
         span::check(valid_for_ms, VOUCHER_LIFE_LIMIT_MS, "valid_for_ms")?;
-        let before = self.inclusive.account(account).map_or(Grams(0), |account| account.balance);
+        let before =
+            self.inclusive.books.account(account).map_or(Grams(0), |account| account.balance);
         if before < grams {
             let message = format!("the person has {} g, {} g were asked", before.0, grams.0);
             return Err(Rejection::new(Reason::InsufficientGrams, FIELD, message));
         }
         let balance = before.checked_sub(grams).ok_or_else(|| overflow(FIELD))?;
-        let burned = self.inclusive.view(platform).and_then(|p| p.burned.checked_add(grams));
+        let burned = self.inclusive.books.view(platform).and_then(|p| p.burned.checked_add(grams));
         let burned = burned.ok_or_else(|| overflow(FIELD))?;
-        let next = self.inclusive.voucher_count().checked_add(1);
+        let next = self.inclusive.books.voucher_count().checked_add(1);
         let id = VoucherId(next.ok_or_else(|| overflow(FIELD))?);
         let expires_at = LedgerTime(self.now().0.saturating_add(valid_for_ms));
         let voucher = Voucher {
@@ -82,7 +82,7 @@ impl Ledger {
         const FIELD: &str = "voucher_id";
         self.known_bank(bank, "bank_id")?;
         let refuse = |reason, message| Err(Rejection::new(reason, FIELD, message));
-        let own = self.inclusive.voucher(id).filter(|voucher| voucher.bank == bank);
+        let own = self.inclusive.books.voucher(id).filter(|voucher| voucher.bank == bank);
         let Some(voucher) = own else {
             let message = format!("bank {} has no voucher {}", bank.0, id.0);
             return refuse(Reason::UnknownVoucher, message);
@@ -110,7 +110,7 @@ impl Ledger {
     /// Expires the vouchers that are due, and records one event for all of them.
     pub(crate) fn expire_vouchers(&mut self) {
         let now = self.now();
-        let due = self.inclusive.due().iter().take_while(|(at, _)| *at <= now);
+        let due = self.inclusive.books.due().iter().take_while(|(at, _)| *at <= now);
         let vouchers: Vec<_> = due.map(|(_, id)| *id).take(EXPIRED_PER_ENTRY).collect();
         if vouchers.is_empty() {
             return;
@@ -125,7 +125,7 @@ impl Ledger {
 
     /// Returns the time at which the next voucher expires.
     pub(crate) fn next_voucher_due(&self) -> Option<LedgerTime> {
-        self.inclusive.due().first().map(|(at, _)| *at)
+        self.inclusive.books.due().first().map(|(at, _)| *at)
     }
 }
 

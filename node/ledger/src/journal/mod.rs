@@ -15,15 +15,21 @@ use crate::encoding::stored::Stored;
 use crate::entry::Entry;
 use crate::formats::TradesHasher;
 use crate::ledger::Ledger;
-use crate::records::{FORMAT, Marked, Record, Recorded, record};
+use crate::records::{FORMAT, Marked, Opens, Record, Recorded, record_keys};
 use crate::rules::SALTED_EVENTS;
 use crate::types::Date;
-use salt::Salt;
-
 pub use event::{Event, EventKind};
 pub use posting::{CashControl, CashPosition, GoodsControl, Position, Posting};
+use salt::Salt;
 pub use subject::Subject;
 pub use tree::{Tree, leaf_hash};
+
+record_keys! {
+    /// The Merkle tree over all events.
+    Journal();
+}
+
+impl Opens<Tree> for record::Journal {}
 
 /// The Merkle tree, and the events that have not been handed to the store yet.
 #[derive(Clone, Debug, Default)]
@@ -147,7 +153,7 @@ impl Ledger {
         let first = first_sequence.saturating_sub(1);
         let end = first.saturating_add(count.into());
         if let (Some(day), Ok(first), Ok(end)) =
-            (self.days.get(&date), usize::try_from(first), usize::try_from(end))
+            (self.all_days().get(&date), usize::try_from(first), usize::try_from(end))
         {
             day.whole().trades.slots.range(first..end).for_each(|slot| hasher.add(&slot.trade));
         }

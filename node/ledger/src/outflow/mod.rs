@@ -2,22 +2,23 @@
 //! in it (an outflow).
 //!
 //! Conditions such as a freeze or a debt are claims on the account. [`table`] defines which claims
-//! block which kinds of outflow. [`requests`] lists the outflows of every command. A command's
+//! block which kinds of outflow. Each command declares its outflows in its `Facts`. A command's
 //! handler calls [`Ledger::check_outflow`] before it moves the asset.
 
-mod requests;
 mod table;
 #[cfg(test)]
 mod table_tests;
 mod undelivered;
 
-use self::table::{Claim, Stage};
+use self::table::{Condition, Stage};
 use crate::amount::format_yuan;
+use crate::claims::Claim;
+use crate::compliance::TransferCause;
+use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::pre_trade::Asset;
 use crate::rejection::{Reason, Rejection};
-use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
-
+use crate::types::{AccountId, BankId, Fen, FreePosition, InstrumentCode, Quantity};
 pub(crate) use table::Purpose;
 
 /// Money or allowances that are about to leave an account, or to be encumbered.
@@ -61,6 +62,42 @@ impl Outflow {
     pub(crate) fn of_money(self, bank: BankId, amount: Fen) -> Self {
         Self { asset: Some(Asset::Money(bank, amount)), ..self }
     }
+
+    /// Creates the outflow of a move between an account's registered position and its trading
+    /// position.
+    pub(crate) fn of_move(
+        account: AccountId,
+        instrument: InstrumentCode,
+        from: FreePosition,
+        quantity: Quantity,
+    ) -> Self {
+        match from {
+            FreePosition::Registered => Self::new(account, Purpose::MoveToTrading),
+            FreePosition::Trading => {
+                Self::new(account, Purpose::MoveFromTrading).of_trading(instrument, quantity)
+            }
+        }
+    }
+
+    /// Creates the outflow of allowances that are offered or added as collateral for a pledge.
+    pub(crate) fn of_collateral(
+        account: AccountId,
+        instrument: InstrumentCode,
+        from: FreePosition,
+        quantity: Quantity,
+    ) -> Self {
+        let outflow = Self::new(account, Purpose::PledgeOffer);
+        match from {
+            FreePosition::Registered => outflow,
+            FreePosition::Trading => outflow.of_trading(instrument, quantity),
+        }
+    }
+
+    /// Creates the outflow of a transfer without a trade.
+    pub(crate) fn of_transfer(account: AccountId, cause: TransferCause) -> Self {
+        let is_court = cause == TransferCause::Court;
+        Self::new(account, if is_court { Purpose::CourtOrder } else { Purpose::Reorganisation })
+    }
 }
 
 impl Ledger {
@@ -68,6 +105,13 @@ impl Ledger {
     /// moment the asset moves. The rejection reports `field` as the invalid field.
     pub(crate) fn check_outflow(&self, outflow: Outflow, field: &str) -> Result<(), Rejection> {
         self.check_at(Stage::Execution, outflow, field)
+    }
+
+    /// Rejects a command if a freeze, restriction or other claim on the account blocks an outflow that
+    /// it requests. This runs before the command's own handler.
+    pub(crate) fn check_requested_outflows(&self, facts: &Facts) -> Result<(), Rejection> {
+        let mut requested = facts.requested_outflows();
+        requested.try_for_each(|(outflow, field)| self.check_at(Stage::Request, outflow, field))
     }
 
     /// Returns the reason why an outflow is blocked at the moment the asset moves, if it is.
@@ -100,21 +144,31 @@ impl Ledger {
                 && cell.since <= rules_version
                 && (!cell.only_strict || self.is_strict())
         });
-        in_force.find_map(|cell| match cell.claim {
-            Claim::Freeze => self.is_frozen(account).then_some(Blocker::Freeze),
-            Claim::Restriction(scopes) => {
+        in_force.find_map(|cell| match cell.condition {
+            Condition::Freeze => self.is_frozen(account).then_some(Blocker::Freeze),
+            Condition::Restriction(scopes) => {
                 self.first_restriction(account, scopes).map(Blocker::Restriction)
             }
-            Claim::UndeliveredTrades => self.needed_for_trades(account, asset?),
-            Claim::Reservation => self.needed_for_orders(account, asset?).map(Blocker::Reservation),
-            Claim::ReserveDebt => self.owes_reserve(account).then_some(Blocker::ReserveDebt),
-            Claim::PendingRecall => {
-                self.pending_recalls_of(account).next().map(|_| Blocker::PendingRecall)
+            Condition::UndeliveredTrades => self.needed_for_trades(account, asset?),
+            Condition::Reservation => {
+                self.needed_for_orders(account, asset?).map(Blocker::Reservation)
             }
-            Claim::ProvincialAccount => {
-                self.provincial_accounts.contains(&account).then_some(Blocker::ProvincialAccount)
+            Condition::ReserveDebt => {
+                self.has_claim(account, Claim::ReserveDebt).then_some(Blocker::ReserveDebt)
+            }
+            Condition::PendingRecall => {
+                self.has_claim(account, Claim::PendingRecall).then_some(Blocker::PendingRecall)
+            }
+            Condition::ProvincialAccount => {
+                self.is_provincial(account).then_some(Blocker::ProvincialAccount)
             }
         })
+    }
+}
+
+impl Purpose {
+    pub(crate) fn is_checked_only_at_execution(self) -> bool {
+        self.row().iter().all(|cell| cell.stage == Stage::Execution)
     }
 }
 

@@ -7,7 +7,7 @@
 //!
 //! `docs/market/outflows.md` is generated from this table.
 
-use self::Claim::{
+use self::Condition::{
     Freeze, PendingRecall, ProvincialAccount, Reservation, ReserveDebt, Restriction,
     UndeliveredTrades,
 };
@@ -21,7 +21,7 @@ use crate::rules::{
 
 /// A condition of an account that can block an outflow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Claim {
+pub(super) enum Condition {
     /// A court has frozen the whole account.
     Freeze,
     /// The account has a restriction with one of these scopes, or with the scope `all`.
@@ -38,7 +38,7 @@ pub(super) enum Claim {
     ProvincialAccount,
 }
 
-/// The point in a command's execution at which a blocking condition (a `Claim`) is checked. Both
+/// The point in a command's execution at which a blocking condition is checked. Both
 /// stages happen while the same log entry is applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
@@ -50,11 +50,11 @@ pub(super) enum Stage {
     Execution,
 }
 
-/// One entry of the outflow table. It names an account condition (a `Claim`) that blocks the row's
+/// One entry of the outflow table. It names a condition of the account that blocks the row's
 /// kind of outflow, and says when that applies.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cell {
-    pub(super) claim: Claim,
+    pub(super) condition: Condition,
     pub(super) stage: Stage,
     /// The first version of the rules under which the condition blocks the outflow.
     pub(super) since: u32,
@@ -62,12 +62,12 @@ pub(super) struct Cell {
     pub(super) only_strict: bool,
 }
 
-const fn on_request(claim: Claim, since: u32) -> Cell {
-    Cell { claim, stage: Stage::Request, since, only_strict: false }
+const fn on_request(condition: Condition, since: u32) -> Cell {
+    Cell { condition, stage: Stage::Request, since, only_strict: false }
 }
 
-const fn on_execution(claim: Claim, since: u32) -> Cell {
-    Cell { claim, stage: Stage::Execution, since, only_strict: false }
+const fn on_execution(condition: Condition, since: u32) -> Cell {
+    Cell { condition, stage: Stage::Execution, since, only_strict: false }
 }
 
 /// Builds the table entry for an account restriction. It is checked at the request stage, from the

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use super::table::{Claim, Purpose};
+use super::table::{Condition, Purpose};
 use crate::holder::Restricted;
 use crate::rules::RULES_KNOWN;
 
@@ -13,16 +13,16 @@ const HEADERS: [&str; 2] = [
     "| Purpose | Freeze | `trading` | `units` | `cash` | Undelivered trades | Reservation | Reserve debt | Pending recall | Provincial account |",
     "| 用途 | 冻结 | `trading` | `units` | `cash` | 待交收成交 | 委托预留 | 欠准备金 | 待收回配额 | 省级账户 |",
 ];
-const COLUMNS: [Claim; 9] = [
-    Claim::Freeze,
-    Claim::Restriction(&[Restricted::Trading]),
-    Claim::Restriction(&[Restricted::Units]),
-    Claim::Restriction(&[Restricted::Cash]),
-    Claim::UndeliveredTrades,
-    Claim::Reservation,
-    Claim::ReserveDebt,
-    Claim::PendingRecall,
-    Claim::ProvincialAccount,
+const COLUMNS: [Condition; 9] = [
+    Condition::Freeze,
+    Condition::Restriction(&[Restricted::Trading]),
+    Condition::Restriction(&[Restricted::Units]),
+    Condition::Restriction(&[Restricted::Cash]),
+    Condition::UndeliveredTrades,
+    Condition::Reservation,
+    Condition::ReserveDebt,
+    Condition::PendingRecall,
+    Condition::ProvincialAccount,
 ];
 
 fn names(purpose: Purpose) -> [&'static str; 2] {
@@ -86,10 +86,10 @@ fn names(purpose: Purpose) -> [&'static str; 2] {
     }
 }
 
-fn includes(claim: Claim, column: Claim) -> bool {
-    match (claim, column) {
-        (Claim::Restriction(scopes), Claim::Restriction([scope])) => scopes.contains(scope),
-        _ => claim == column,
+fn includes(condition: Condition, column: Condition) -> bool {
+    match (condition, column) {
+        (Condition::Restriction(scopes), Condition::Restriction([scope])) => scopes.contains(scope),
+        _ => condition == column,
     }
 }
 
@@ -97,7 +97,7 @@ fn table(language: usize) -> String {
     let mut lines = vec![HEADERS[language].to_owned(), "|---".repeat(COLUMNS.len() + 1) + "|"];
     for purpose in Purpose::ALL {
         let cells = COLUMNS.map(|column| {
-            let cell = purpose.row().iter().find(|cell| includes(cell.claim, column));
+            let cell = purpose.row().iter().find(|cell| includes(cell.condition, column));
             cell.map_or("–".to_owned(), |cell| match cell.only_strict {
                 true => format!("{}, `strict`", cell.since),
                 false => cell.since.to_string(),

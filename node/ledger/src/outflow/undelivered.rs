@@ -49,7 +49,8 @@ impl Ledger {
         let rest = balance.checked_sub(outflow).filter(|rest| outflow > 0 && *rest >= 0)?;
         // Skip the day if it is finalized: it has no undelivered trades, and might have to be read
         // from disk.
-        let day = self.days.values().next_back().filter(|day| day.state != DayState::Final)?;
+        let day =
+            self.all_days().values().next_back().filter(|day| day.state != DayState::Final)?;
         if day.stream.count == 0 {
             return None;
         }

@@ -11,24 +11,26 @@ mod plausible;
 #[cfg(test)]
 mod reference_tests;
 mod table;
+mod tables;
 mod terms;
 mod value;
 
 use std::collections::BTreeMap;
 
+pub(crate) use self::tables::{ParametersTables, record};
 use crate::calendar::{beijing_date, day_after};
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::Stored;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::{Table, record};
+use crate::records::Table;
 use crate::rejection::{Reason, Rejection};
+use crate::settlement::limits::HOLIDAYS_LIMIT;
 use crate::types::{AccountId, AccountKind, Date, LedgerTime};
 use crate::validation::text;
-use table::Dated;
-
 pub use lists::{Source, Sources, Weights};
+use table::Dated;
 pub use table::{ParameterName, Scope, Scoped};
 pub use terms::{CarryOverTerms, PriceLimits, SurrenderTerms};
 pub(crate) use terms::{CoverTerms, TradingTerms};
@@ -128,13 +130,13 @@ impl Ledger {
         text::check_line(document, "document")?;
         let valid_from = self.beginning(setting, valid_from)?;
         self.check_plausible(setting, valid_from)?;
-        if self.parameters.rows.len() >= PARAMETER_ROWS_LIMIT {
+        if self.parameters.rows.rows.len() >= PARAMETER_ROWS_LIMIT {
             let message =
                 format!("parameters have {PARAMETER_ROWS_LIMIT} rows, no more are allowed");
             return Err(Rejection::new(Reason::TooLong, "name", message));
         }
 
-        let last = self.parameters.rows.last_key_value().map_or(0, |(number, _)| *number);
+        let last = self.parameters.rows.rows.last_key_value().map_or(0, |(number, _)| *number);
         let row = ParameterRow {
             number: last.saturating_add(1),
             setting: setting.clone(),
@@ -180,7 +182,9 @@ impl Ledger {
         // exceptions report.
         let relaxes = setting.value == Value::Controls(Controls::Basic) && self.is_strict();
         let first_free = match name.dated() {
-            Dated::ByTradeDate => self.days.last_key_value().map(|(last, _)| day_after(*last)),
+            Dated::ByTradeDate => {
+                self.all_days().last_key_value().map(|(last, _)| day_after(*last))
+            }
             Dated::ByToday => Some(if relaxes { day_after(today) } else { today }),
         };
         match (asked, first_free) {
@@ -204,7 +208,7 @@ impl Ledger {
 
     /// Returns all rows, in order of number.
     pub fn parameter_rows(&self) -> impl Iterator<Item = &ParameterRow> {
-        self.parameters.rows.values()
+        self.parameters.rows.rows.values()
     }
 
     /// Returns the parameter's row (a value that officers set) that is in force on a day. A row for
@@ -217,7 +221,7 @@ impl Ledger {
         scope: Scope,
         on: Date,
     ) -> Option<&ParameterRow> {
-        let Parameters { rows, by_day, .. } = &*self.parameters;
+        let Parameters { rows, by_day, .. } = &*self.parameters.rows;
         let of = |scope| {
             let ((found, of, _), number) = by_day.range(..=(name, scope, on)).next_back()?;
             rows.get(number).filter(|_| (*found, *of) == (name, scope))
@@ -232,6 +236,20 @@ impl Ledger {
             Some(row) => row.setting.value.clone(),
             None => name.default_of(scope.year().map_or(0, |year| year.year()), on),
         }
+    }
+
+    pub(crate) fn set_holidays(&mut self, dates: &[Date]) -> Result<Receipt, Rejection> {
+        if dates.len() > HOLIDAYS_LIMIT {
+            return Err(Rejection::new(
+                Reason::TooLong,
+                "dates",
+                format!("{} dates, at most {HOLIDAYS_LIMIT} are allowed", dates.len()),
+            ));
+        }
+        self.put(record::Holidays(), dates.iter().copied().collect());
+        let dates = self.parameters.holidays.iter().copied().collect();
+        self.record(EventKind::HolidaysSet { dates }, Vec::new());
+        Ok(Receipt::Done)
     }
 }
 

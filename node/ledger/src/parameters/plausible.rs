@@ -73,7 +73,7 @@ impl Ledger {
         if days.names_leap_day() && Date::from_ymd(year.year().into(), 2, 29).is_none() {
             return Some(format!("{year} has no 29 February"));
         }
-        let last_opened = self.days.last_key_value().map(|(last, _)| *last);
+        let last_opened = self.all_days().last_key_value().map(|(last, _)| *last);
         let first_openable = last_opened.map_or(self.today(), |last| days_after(last, 1));
         let ignored = days.dates(year).find(|date| {
             (first_openable..from).contains(date) && !is_weekend(*date) && !self.is_holiday(*date)

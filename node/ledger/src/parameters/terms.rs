@@ -1,7 +1,9 @@
 //! Typed lookups of the parameters, for use by the rules.
 
-use super::ParameterName as Name;
-use super::{Controls, Hours, Percent, Scope, Source, Sources, Value, Vintages, Weights, YearDays};
+use super::{
+    Controls, Hours, ParameterName as Name, Percent, Scope, Source, Sources, Value, Vintages,
+    Weights, YearDays,
+};
 use crate::calendar::is_weekend;
 use crate::compliance::{ComplianceYear, Sector};
 use crate::ledger::Ledger;
@@ -129,12 +131,13 @@ impl Ledger {
     pub(crate) fn is_holiday(&self, date: Date) -> bool {
         let year = ComplianceYear::from_year(date.yyyymmdd() / 10_000);
         let closed = year.map(|year| self.year_days(Name::ClosedDays, Scope::Year(year), date));
-        self.holidays.contains(&date) || closed.is_some_and(|closed| closed.contains(date))
+        self.parameters.holidays.contains(&date)
+            || closed.is_some_and(|closed| closed.contains(date))
     }
 
     /// Returns the dates that `SetHolidays` entered, in order.
     pub fn holidays(&self) -> impl Iterator<Item = Date> {
-        self.holidays.iter().copied()
+        self.parameters.holidays.iter().copied()
     }
 
     /// Returns whether any holiday or any row of `closed-days` has been entered for a year.
@@ -215,7 +218,7 @@ impl Ledger {
     /// Returns whether `strict` controls are in force today, by ledger time.
     #[must_use]
     pub fn is_strict(&self) -> bool {
-        self.parameters.has_controls && self.is_strict_on(self.today())
+        self.parameters.rows.has_controls && self.is_strict_on(self.today())
     }
 
     #[must_use]

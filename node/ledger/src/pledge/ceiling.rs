@@ -1,5 +1,6 @@
 //! The maximum secured amount of a pledge, which caps the pledgee's claim.
 
+use super::record;
 use crate::amount::format_yuan;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
@@ -7,7 +8,6 @@ use crate::pledge::check::{FIELD, require_state};
 use crate::pledge::command::PledgeOffer;
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::FINANCIAL_CONTROLS;
 use crate::types::{Fen, PledgeId};
@@ -22,7 +22,7 @@ impl Ledger {
     /// Returns the maximum secured amount, if the pledge has one.
     #[must_use]
     pub fn pledge_ceiling(&self, pledge: PledgeId) -> Option<Fen> {
-        self.pledge_ceilings.get(&pledge).copied()
+        self.pledge.ceilings.get(&pledge).copied()
     }
 
     pub(super) fn check_offered_ceiling(&self, offer: &PledgeOffer) -> Result<(), Rejection> {

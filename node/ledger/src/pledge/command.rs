@@ -1,10 +1,15 @@
 //! Commands about pledges.
 
+use super::PledgeState;
 use crate::entry::Entry;
+use crate::facts::{Commitment, Facts};
+use crate::holder::is_of_firm;
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::pledge::state::PledgeTerms;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
+use crate::rules::TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES;
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, PledgeId, Price, Quantity, Trade,
 };
@@ -130,6 +135,55 @@ pub enum PledgeCommand {
     },
 }
 
+impl PledgeCommand {
+    pub(crate) fn facts(&self, ledger: &Ledger, actor: &str) -> Facts {
+        let own = |id: &PledgeId| ledger.pledge(*id).filter(|it| is_of_firm(actor, it.pledgor));
+        let offers = |pledgor, instrument, from, quantity| {
+            Facts::limited(Commitment::tonnes(pledgor, quantity))
+                .requests(Outflow::of_collateral(pledgor, instrument, from, quantity))
+        };
+        let is_accepted = |id: &PledgeId| {
+            ledger.rules_version() >= TWO_OFFICERS_DECLINE_ACCEPTED_PLEDGES
+                && ledger.pledge(*id).is_some_and(|it| it.state == PledgeState::Accepted)
+        };
+        match self {
+            Self::Propose(offer) if is_of_firm(actor, offer.pledgor) => {
+                offers(offer.pledgor, offer.instrument, offer.from, offer.quantity)
+            }
+            Self::Add { pledge, from, quantity, .. } => own(pledge)
+                .map_or(Facts::OTHER_PARTY, |it| {
+                    offers(it.pledgor, it.instrument, *from, *quantity)
+                }),
+            Self::Substitute { pledge, offer, .. } => own(pledge)
+                .map_or(Facts::OTHER_PARTY, |it| {
+                    offers(it.pledgor, offer.instrument, offer.from, offer.quantity)
+                }),
+            Self::PayClaim { pledge, amount, .. } => own(pledge).map_or(Facts::OTHER_PARTY, |it| {
+                let payment = Outflow::new(it.pledgor, Purpose::PledgeClaimPayment);
+                Facts::limited(Commitment::money(it.pledgor, *amount))
+                    .requests(payment.of_money(it.pledgee, *amount))
+            }),
+            Self::Propose(_) => Facts::OTHER_PARTY,
+            Self::Accept { .. } | Self::AcceptSubstitution { .. } => {
+                Facts::ONE_PERSON.checked_by_rule(&[Purpose::PledgeAcceptance])
+            }
+            Self::Activate { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::PledgeAcceptance]),
+            Self::ReleaseByCourt { .. } | Self::Enforce { .. } => Facts::CHECKER,
+            Self::Sell { .. } => Facts::ONE_PERSON.checked_by_rule(&[
+                Purpose::TradeAcceptance,
+                Purpose::ImmediateTrade,
+                Purpose::Delivery,
+            ]),
+            Self::Decline { pledge, .. } if is_accepted(pledge) => Facts::SECOND_OFFICER,
+            Self::Decline { .. }
+            | Self::Release { .. }
+            | Self::DeclineSubstitution { .. }
+            | Self::Default { .. }
+            | Self::TakeProceeds { .. } => Facts::ONE_PERSON,
+        }
+    }
+}
+
 /// A pledgor's offer of a pledge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PledgeOffer {
@@ -170,13 +224,6 @@ pub struct SubstitutionOffer {
     pub disposal_price: Price,
     /// Time during which the pledgee may accept, in milliseconds, from 1 ms to 30 days.
     pub time_to_live_ms: i64,
-}
-
-impl PledgeCommand {
-    /// Returns whether the command takes effect only through a checker's approval.
-    pub(crate) fn needs_checker(&self) -> bool {
-        matches!(self, Self::Activate { .. } | Self::ReleaseByCourt { .. } | Self::Enforce { .. })
-    }
 }
 
 impl Ledger {

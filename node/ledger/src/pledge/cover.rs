@@ -41,7 +41,7 @@ impl Ledger {
     /// Values a pledge that has already been looked up, at the last settled price.
     #[must_use]
     pub fn view_pledge(&self, pledge: &Pledge) -> Option<PledgeView> {
-        let instrument = self.instruments.get(&pledge.instrument)?;
+        let instrument = self.all_instruments().get(&pledge.instrument)?;
         let close = (instrument.last_close, instrument.last_close_date);
         Some(PledgeView::new(pledge.clone(), close, self.pledge_ceiling(pledge.id)))
     }
@@ -98,7 +98,7 @@ impl Ledger {
     /// Returns whether a day's closing prices cannot be relied on yet, because the exchange has not
     /// confirmed the day or the day is suspended.
     pub(super) fn is_unconfirmed(&self, date: Date) -> bool {
-        self.days.get(&date).is_some_and(|day| {
+        self.all_days().get(&date).is_some_and(|day| {
             !matches!(day.state, DayState::Confirmed | DayState::Delivered | DayState::Final)
         })
     }
@@ -106,7 +106,7 @@ impl Ledger {
     /// Returns whether a day's trades, and therefore its closes, are in dispute.
     pub(super) fn is_disputed(&self, date: Date) -> bool {
         let outlives_suspension = self.rules_version() >= DISPUTE_OUTLIVES_SUSPENSION;
-        self.days.get(&date).is_some_and(|day| {
+        self.all_days().get(&date).is_some_and(|day| {
             let state = if outlives_suspension { day.underlying_state() } else { day.state };
             state == DayState::Disputed
         })

@@ -3,7 +3,6 @@
 
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::beijing_day_end;
-use crate::cash::bank::Bank;
 use crate::cash::{
     cash_debit_posting, into_control_account, minus, out_of_control_account, plus, positive_amount,
 };
@@ -13,7 +12,6 @@ use crate::ledger::Ledger;
 use crate::pledge::check::{FIELD, require_no_stay, require_pledgee, require_state};
 use crate::pledge::state::{Pledge, PledgeState};
 use crate::receipt::{CashBalance, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{ENFORCEMENT_CAN_END, ENFORCEMENT_HAS_LOWEST_PRICE, RULES_V9};
 use crate::types::{BankId, Date, Fen, LedgerTime, PledgeId, Quantity, Trade};
@@ -218,14 +216,6 @@ impl Ledger {
         ];
         self.record(EventKind::ProceedsTaken {}, postings);
         Ok(Receipt::Proceeds { bank, left })
-    }
-
-    pub(super) fn proceeds(&self, bank: BankId) -> Fen {
-        self.banks.get(bank).map_or(Fen(0), |bank: &Bank| bank.proceeds)
-    }
-
-    pub(super) fn set_proceeds(&mut self, bank: BankId, proceeds: Fen) {
-        self.put(record::Proceeds(bank), proceeds);
     }
 }
 

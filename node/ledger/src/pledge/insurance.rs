@@ -1,7 +1,7 @@
 //! The insurer of a pledge. It may read the pledge, and takes over the pledgee's claim by paying it.
 
 use super::check::{FIELD, require_no_stay, require_pledgee, require_state};
-use super::{Pledge, PledgeRef, PledgeState};
+use super::{Pledge, PledgeRef, PledgeState, record};
 use crate::amount::format_yuan;
 use crate::cash::{
     cash_credit_posting, cash_debit_posting, into_control_account, minus, out_of_control_account,
@@ -13,7 +13,6 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::outflow::Purpose;
 use crate::receipt::{CashBalance, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, AccountKind, Fen, PledgeId, Quantity};
 use crate::validation::text;
@@ -40,13 +39,13 @@ impl Ledger {
         after: PledgeId,
     ) -> impl Iterator<Item = (PledgeId, &Insurance)> {
         let later = (insurer, PledgeId(after.0.saturating_add(1)))..=(insurer, PledgeId(u64::MAX));
-        self.insurances.range(later).map(|((_, id), it)| (*id, it))
+        self.pledge.insurances.range(later).map(|((_, id), it)| (*id, it))
     }
 
     /// Returns the insurer that has taken over a pledge's claim, if any.
     fn claim_holder(&self, id: PledgeId) -> Option<AccountId> {
-        let insurer = *self.insurers.get(&id)?;
-        self.insurances.get(&(insurer, id))?.paid.map(|_| insurer)
+        let insurer = *self.pledge.insurers.get(&id)?;
+        self.pledge.insurances.get(&(insurer, id))?.paid.map(|_| insurer)
     }
 
     /// Returns whether an account holds the claim of a pledge that is still open.
@@ -86,7 +85,7 @@ impl Ledger {
             let message = "the insurer must be an institution other than the pledgor";
             return Err(Rejection::new(Reason::AccountKind, INSURER, message));
         }
-        if self.insurers.contains_key(&id) {
+        if self.pledge.insurers.contains_key(&id) {
             let message = format!("pledge {} has an insurer; the bank must remove it first", id.0);
             return Err(Rejection::new(Reason::InsurerNamed, FIELD, message));
         }
@@ -106,7 +105,7 @@ impl Ledger {
         let pledge = &*self.known_pledge(id)?;
         require_pledgee(actor, pledge)?;
         self.require_claim_with_pledgee(id)?;
-        let Some(&insurer) = self.insurers.get(&id) else {
+        let Some(&insurer) = self.pledge.insurers.get(&id) else {
             return Err(Rejection::new(
                 Reason::NotInsured,
                 FIELD,
@@ -127,7 +126,7 @@ impl Ledger {
         insurer: AccountId,
         id: PledgeId,
     ) -> Result<Pledge, Rejection> {
-        let pledge = self.insurances.get(&(insurer, id)).and_then(|_| self.pledge(id));
+        let pledge = self.pledge.insurances.get(&(insurer, id)).and_then(|_| self.pledge(id));
         pledge.map(std::borrow::Cow::into_owned).ok_or_else(|| {
             let message = format!("account {} does not insure pledge {}", insurer.0, id.0);
             Rejection::new(Reason::NotInsured, FIELD, message)

@@ -7,11 +7,11 @@
 use std::collections::BTreeMap;
 
 use super::cover::PRICE_LIFE_DAYS;
+use super::record;
 use super::state::{Pledge, PledgeState};
 use crate::calendar::days_after;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::settlement::day::Day;
 use crate::settlement::price::divide_half_up;
 use crate::types::{Date, InstrumentCode, Price, TradeKind, TradeStatus};
@@ -20,7 +20,7 @@ impl Ledger {
     /// Computes the margin prices of a day that has just been finalized, and makes or ends margin
     /// calls on all pledges accordingly.
     pub(crate) fn watch_pledges_at_margin_prices(&mut self, date: Date) {
-        let Some(day) = self.days.get(&date).filter(|_| self.is_strict()) else { return };
+        let Some(day) = self.all_days().get(&date).filter(|_| self.is_strict()) else { return };
         let prices = delivered_volumes(day).into_iter().filter_map(|(code, (tonnes, fen))| {
             let is_enough = tonnes >= self.margin_volume(code).0;
             Some((code, Price(divide_half_up(fen.into(), tonnes.into()).filter(|_| is_enough)?)))
@@ -44,12 +44,12 @@ impl Ledger {
     /// default, for example if the call was made under `basic` controls and no margin price exists
     /// yet.
     pub(super) fn watched_price(&self, pledge: &Pledge) -> Option<(Date, Price)> {
-        let known = self.instruments.get(&pledge.instrument)?;
+        let known = self.all_instruments().get(&pledge.instrument)?;
         let close = known.last_close_date.map(|date| (date, known.last_close));
         if !self.is_strict() {
             return close;
         }
-        let latest = self.margin_prices.get(&pledge.instrument).copied();
+        let latest = self.pledge.margin_prices.get(&pledge.instrument).copied();
         if pledge.state == PledgeState::MarginCall {
             return latest.or(close);
         }

@@ -12,6 +12,7 @@ mod cover;
 mod enforcement;
 mod goods;
 mod insurance;
+mod invariants;
 mod life;
 mod margin_price;
 mod offer;
@@ -20,8 +21,11 @@ mod products;
 mod queries;
 mod records;
 mod state;
+mod tables;
 mod undertaking;
 mod watch;
+
+pub(crate) use self::tables::{PledgeTables, record};
 
 pub use command::{PledgeCommand, PledgeOffer, SubstitutionOffer};
 pub use cover::PledgeView;

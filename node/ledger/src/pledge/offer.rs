@@ -1,5 +1,6 @@
 //! The offer of a pledge by the pledgor, and its acceptance or refusal.
 
+use super::record;
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
 use crate::holder::account::{overflow, positive_quantity};
@@ -12,12 +13,10 @@ use crate::pledge::cover::{PRICE_LIFE_DAYS, covers};
 use crate::pledge::goods::Goods;
 use crate::pledge::state::{Pledge, PledgeRef, PledgeState, PledgeTerms};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{MATURITY_ENDS_OFFERS, RULES_V9};
 use crate::types::{Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price, Quantity};
-use crate::validation::span;
-use crate::validation::text;
+use crate::validation::{span, text};
 
 /// Maximum validity of an offer: 30 days.
 pub const OFFER_LIFE_LIMIT_MS: i64 = 30 * 24 * 3_600 * 1_000;
@@ -74,7 +73,8 @@ impl Ledger {
         };
         let after = after?;
         let number = self
-            .pledge_numbers
+            .pledge
+            .numbers
             .pledges
             .checked_add(1)
             .ok_or_else(|| overflow("pledgor_account"))?;
@@ -209,7 +209,7 @@ impl Ledger {
         field: &str,
     ) -> Result<(), Rejection> {
         let needed = day_number(maturity).max(beijing_day_number(self.now()));
-        match self.usable_until.get(&instrument).filter(|until| day_number(**until) < needed) {
+        match self.usable_until(instrument).filter(|until| day_number(*until) < needed) {
             None => Ok(()),
             Some(until) => {
                 let message = format!(
@@ -287,7 +287,7 @@ impl Ledger {
     /// Ends up to `most` offers that have expired. These can be offers of a pledge or of substitute
     /// collateral.
     pub(crate) fn expire_offers(&mut self, most: usize) {
-        for id in self.pledges.ended_by(self.now(), most) {
+        for id in self.pledge.pledges.ended_by(self.now(), most) {
             match self.pledge(id).map(|pledge| pledge.state) {
                 Some(PledgeState::Proposed) => self.end_offer(id, PledgeState::Expired),
                 _ => self.end_substitution(id),

@@ -1,7 +1,10 @@
 //! Commands about undertakings and insurers.
 
 use super::UndertakingTerms;
+use crate::facts::{Commitment, Facts};
+use crate::holder::is_of_firm;
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
 use crate::types::{AccountId, Fen, PledgeId};
@@ -21,6 +24,42 @@ pub enum PledgeProductCommand {
     TakeOverClaim { insurer: AccountId, pledge: PledgeId, amount: Fen },
     /// The insurer gives up the claim that it took over.
     WaiveClaim { insurer: AccountId, pledge: PledgeId },
+}
+
+impl PledgeProductCommand {
+    pub(crate) fn facts(&self, ledger: &Ledger, actor: &str) -> Facts {
+        match self {
+            Self::MakeUndertaking { account, .. }
+            | Self::TakeOverClaim { insurer: account, .. }
+            | Self::WaiveClaim { insurer: account, .. }
+                if !is_of_firm(actor, *account) =>
+            {
+                Facts::OTHER_PARTY
+            }
+            Self::MakeUndertaking { account, terms } => {
+                Facts::limited(Commitment::tonnes(*account, terms.quantity))
+                    .requests(Outflow::new(*account, Purpose::Undertaking))
+            }
+            Self::TakeOverClaim { insurer, pledge, amount } => {
+                let facts = Facts::limited(Commitment::money(*insurer, *amount));
+                let payment = Outflow::new(*insurer, Purpose::PledgeClaimPayment);
+                let pledge = ledger.insured_pledge(*insurer, *pledge);
+                pledge.map_or(facts, |it| facts.requests(payment.of_money(it.pledgee, *amount)))
+            }
+            Self::WaiveClaim { insurer, pledge } => {
+                let pledge = ledger.insured_pledge(*insurer, *pledge).ok();
+                let waived = pledge.and_then(|it| it.claim.checked_sub(it.proceeds));
+                waived
+                    .map_or(Facts::OTHER_PARTY, |it| {
+                        Facts::limited(Commitment::money(*insurer, it))
+                    })
+                    .requests(Outflow::new(*insurer, Purpose::ClaimWaiver))
+            }
+            Self::EndUndertaking { .. } | Self::NameInsurer { .. } | Self::RemoveInsurer { .. } => {
+                Facts::ONE_PERSON
+            }
+        }
+    }
 }
 
 impl Ledger {

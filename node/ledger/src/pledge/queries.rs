@@ -8,7 +8,7 @@ use crate::encoding::codec::CorruptRecord;
 use crate::holder::search::SearchText;
 use crate::ledger::Ledger;
 use crate::spill::EntryPage;
-use crate::types::{AccountId, Date, Fen, InstrumentCode, PledgeId, Price};
+use crate::types::{AccountId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Price};
 
 /// Some pledges, with everything that is needed to value them without access to the ledger.
 #[derive(Clone, Debug)]
@@ -44,7 +44,7 @@ impl Ledger {
     /// Returns the parties of a pledge in any state, without reading the disk.
     #[must_use]
     pub fn pledge_parties(&self, id: PledgeId) -> Option<PledgeRef> {
-        self.pledges.parties(id)
+        self.pledge.pledges.parties(id)
     }
 
     /// Returns the numbers of up to `limit` matching pledges after `after`, in order.
@@ -55,16 +55,16 @@ impl Ledger {
         after: PledgeId,
         limit: usize,
     ) -> Vec<PledgeId> {
-        self.pledges.matching(filter, after).take(limit).map(PledgeId).collect()
+        self.pledge.pledges.matching(filter, after).take(limit).map(PledgeId).collect()
     }
 
     /// Makes a page of the pledges with these numbers, without reading the disk. A number that no
     /// pledge has is skipped.
     #[must_use]
     pub fn pledge_page(&self, ids: &[PledgeId]) -> PledgePage {
-        let closes = self.instruments.iter();
+        let closes = self.all_instruments().iter();
         PledgePage {
-            pledges: self.pledges.entries.page(ids.iter().map(|id| id.0)),
+            pledges: self.pledge.pledges.entries.page(ids.iter().map(|id| id.0)),
             closes: closes.map(|(code, it)| (*code, (it.last_close, it.last_close_date))).collect(),
             ceilings: ids.iter().filter_map(|id| Some((*id, self.pledge_ceiling(*id)?))).collect(),
         }
@@ -82,7 +82,11 @@ impl Ledger {
         after: PledgeId,
         limit: usize,
     ) -> Vec<Pledge> {
-        self.pledges.entries.page(self.pledges.matching(filter, after).take(limit)).read_or_panic()
+        self.pledge
+            .pledges
+            .entries
+            .page(self.pledge.pledges.matching(filter, after).take(limit))
+            .read_or_panic()
     }
 
     /// Iterates over the pledges with this filing reference, in order of number, and gives each
@@ -92,7 +96,16 @@ impl Ledger {
         reference: &SearchText,
         after: PledgeId,
     ) -> impl Iterator<Item = (PledgeId, AccountId)> {
-        let filed = self.pledges.filed_as(reference, after);
-        filed.filter_map(|id| Some((id, self.pledges.parties(id)?.pledgor)))
+        let filed = self.pledge.pledges.filed_as(reference, after);
+        filed.filter_map(|id| Some((id, self.pledge.pledges.parties(id)?.pledgor)))
+    }
+
+    pub(crate) fn open_pledges_of(&self, account: AccountId) -> impl Iterator<Item = &Pledge> {
+        self.pledge.pledges.open_pledges(Some(account))
+    }
+
+    /// Returns the time at which the next offer of a pledge or a substitution expires.
+    pub(crate) fn next_pledge_offer_due(&self) -> Option<LedgerTime> {
+        self.pledge.pledges.next_end()
     }
 }

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Included};
 
+use super::record;
 use crate::collections::digest::hash_of;
 use crate::collections::number_index::NumberIndex;
 use crate::collections::segmented::Segmented;
@@ -11,7 +12,7 @@ use crate::encoding::codec::Problem;
 use crate::encoding::stored::stored_numbers;
 use crate::holder::search::SearchText;
 use crate::ledger::Ledger;
-use crate::records::{RecordKey, Table, record};
+use crate::records::{RecordKey, Table};
 use crate::spill::{Entries, Evictable};
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
@@ -374,7 +375,7 @@ impl Ledger {
     /// Panics if an evicted pledge cannot be read back intact.
     #[must_use]
     pub fn pledge(&self, id: PledgeId) -> Option<Cow<'_, Pledge>> {
-        self.pledges.entries.get(id.0)
+        self.pledge.pledges.entries.get(id.0)
     }
 
     /// Changes an existing pledge and increments its version.

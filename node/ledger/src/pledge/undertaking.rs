@@ -3,15 +3,15 @@
 //! An undertaking secures nothing. After its vintage is allocated, the next `ExpireDue` command turns
 //! it into an ordinary offer, which must pass every check of an offer.
 
-use super::{CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, PledgeCommand, PledgeOffer, PledgeTerms};
+use super::{
+    CURE_PERIOD_LIMIT_MS, OFFER_LIFE_LIMIT_MS, PledgeCommand, PledgeOffer, PledgeTerms, record,
+};
 use crate::calendar::beijing_midnight;
-use crate::command::Command;
 use crate::encoding::stored::stored_struct;
 use crate::holder::account::positive_quantity;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{
     AccountId, BankId, Date, Fen, FreePosition, InstrumentCode, LedgerTime, PledgeId, Price,
@@ -119,7 +119,10 @@ impl Ledger {
         &self,
         first: AccountId,
     ) -> impl Iterator<Item = (AccountId, u64, &UndertakingTerms)> {
-        self.undertakings.range((first, 0)..).map(|((account, id), it)| (*account, *id, &it.terms))
+        self.pledge
+            .undertakings
+            .range((first, 0)..)
+            .map(|((account, id), it)| (*account, *id, &it.terms))
     }
 
     pub(crate) fn undertakings_of(
@@ -141,7 +144,7 @@ impl Ledger {
         self.province_of_firm(account, "account_id")?;
         self.known_bank(terms.bank, "terms.bank_id")?;
         terms.check(self.today()).map_err(|refused| refused.inside("terms"))?;
-        if self.final_allocations.contains_key(&(account, terms.instrument)) {
+        if self.has_final_allocation(account, terms.instrument) {
             let message = format!(
                 "account {} has its final allocation of {}; offer an ordinary pledge",
                 account.0, terms.instrument
@@ -172,7 +175,7 @@ impl Ledger {
             self.require_firm(actor, account).is_ok() || actor == format!("bank/{}", bank.0)
         };
         let Some(bank) =
-            self.undertakings.get(&(account, id)).map(|it| it.terms.bank).filter(is_party)
+            self.pledge.undertakings.get(&(account, id)).map(|it| it.terms.bank).filter(is_party)
         else {
             let message = format!(
                 "{actor} is not a party to an open undertaking {id} of account {}",
@@ -199,22 +202,24 @@ impl Ledger {
     /// Limits the wait for each pending attempt to one day, after ledger time was set back.
     pub(crate) fn redate_undertakings(&mut self) {
         let tomorrow = self.now().0.saturating_add(DAY_MS).cast_unsigned();
-        let late = self.undertakings.iter().filter(|(_, it)| it.due.1 > 0 && it.due.0 > tomorrow);
+        let late =
+            self.pledge.undertakings.iter().filter(|(_, it)| it.due.1 > 0 && it.due.0 > tomorrow);
         for ((account, id), left) in late.map(|(key, it)| (*key, it.due.1)).collect::<Vec<_>>() {
             self.schedule_undertaking(account, id, Some((tomorrow, left)));
         }
     }
 
     pub(crate) fn next_undertaking_due(&self) -> Option<LedgerTime> {
-        self.due_undertakings.keys().next().map(|(at, _)| LedgerTime(at.cast_signed()))
+        self.pledge.due_undertakings.keys().next().map(|(at, _)| LedgerTime(at.cast_signed()))
     }
 
     pub(crate) fn process_due_undertakings(&mut self) {
-        let due = self.due_undertakings.range(..=(self.now().0.cast_unsigned(), u64::MAX));
+        let due = self.pledge.due_undertakings.range(..=(self.now().0.cast_unsigned(), u64::MAX));
         let due: Vec<_> =
             due.take(ATTEMPTS_PER_ENTRY).map(|((_, id), account)| (*account, *id)).collect();
         for (account, id) in due {
-            let Some(Undertaking { terms, due }) = self.undertakings.get(&(account, id)).cloned()
+            let Some(Undertaking { terms, due }) =
+                self.pledge.undertakings.get(&(account, id)).cloned()
             else {
                 return self.report_missing(record::Undertaking(account, id));
             };
@@ -245,11 +250,9 @@ impl Ledger {
         terms: &UndertakingTerms,
     ) -> Result<(), Rejection> {
         let (firm, offer) = (format!("firm/{}", account.0), self.offer_of(account, terms)?);
-        self.check_requested_outflows(
-            &firm,
-            &Command::Pledge(PledgeCommand::Propose(Box::new(offer.clone()))),
-        )?;
-        let pledge = PledgeId(self.pledge_numbers.pledges.saturating_add(1));
+        let command = PledgeCommand::Propose(Box::new(offer.clone()));
+        self.check_requested_outflows(&command.facts(self, &firm))?;
+        let pledge = PledgeId(self.pledge.numbers.pledges.saturating_add(1));
         self.record(
             EventKind::UndertakingFulfilled { undertaking: id, account, bank: terms.bank, pledge },
             Vec::new(),
@@ -293,7 +296,7 @@ impl Ledger {
 
     /// Sets when an undertaking is next due. `None` only removes it from the schedule.
     fn schedule_undertaking(&mut self, account: AccountId, id: u64, due: Option<(u64, u32)>) {
-        if let Some((at, _)) = self.undertakings.get(&(account, id)).map(|it| it.due) {
+        if let Some((at, _)) = self.pledge.undertakings.get(&(account, id)).map(|it| it.due) {
             self.remove(record::DueUndertaking(at, id));
         }
         if let Some(due) = due {

@@ -1,11 +1,11 @@
 //! Margin calls. Each new closing price is compared with the warning price of every open
 //! pledge.
 
+use super::record;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::pledge::cover::is_below_warning_line;
 use crate::pledge::state::PledgeState;
-use crate::records::record;
 use crate::types::{Date, InstrumentCode, LedgerTime, PledgeId, Price};
 
 impl Ledger {
@@ -26,8 +26,13 @@ impl Ledger {
                 | PledgeState::Expired => false,
             })
         };
-        let found: Vec<_> =
-            self.pledges.open_pledges(None).filter(moved).map(|p| (p.id, p.instrument)).collect();
+        let found: Vec<_> = self
+            .pledge
+            .pledges
+            .open_pledges(None)
+            .filter(moved)
+            .map(|p| (p.id, p.instrument))
+            .collect();
         for (id, instrument) in found {
             if let Some((_, close)) = closes.iter().find(|(code, _)| *code == instrument) {
                 self.watch_pledge(id, *close, date);
@@ -75,7 +80,7 @@ impl Ledger {
     /// pledge keeps its version, so a command that a party has prepared stays valid.
     pub(crate) fn redate_margin_calls(&mut self) {
         let now = self.now();
-        let late = self.pledges.open_pledges(None).filter_map(|pledge| {
+        let late = self.pledge.pledges.open_pledges(None).filter_map(|pledge| {
             let latest = LedgerTime(now.0.saturating_add(pledge.terms.cure_period_ms));
             (pledge.cure_deadline > Some(latest)).then_some((pledge.id, latest))
         });

@@ -44,7 +44,7 @@ impl<'a> SettledTrades<'a> {
     /// the trades may then be on disk, and the feed starts a new snapshot anyway.
     pub(super) fn parties(&self, ledger: &Ledger) -> Vec<AccountId> {
         let (Self::Range { date, .. } | Self::Numbers(date, _)) = self;
-        let latest = ledger.days.values().next_back().filter(|day| day.date == *date);
+        let latest = ledger.all_days().values().next_back().filter(|day| day.date == *date);
         let Some(day) = latest.map(|day| day.whole()) else { return Vec::new() };
         let places: Vec<u32> = match self {
             Self::Range { first, count, held, .. } => (*first

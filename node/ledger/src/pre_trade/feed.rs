@@ -88,7 +88,7 @@ impl FeedPosition {
     fn of_new_snapshot(ledger: &Ledger) -> Self {
         let last = ledger.journal().leaves();
         Self {
-            date: ledger.days.keys().next_back().copied(),
+            date: ledger.all_days().keys().next_back().copied(),
             trading_fee: ledger.current_trading_fee(),
             restricts_provinces: ledger.rules_version() >= AUTHORITIES_SELL_BY_AUCTION,
             is_snapshot: true,

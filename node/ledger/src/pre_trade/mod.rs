@@ -5,10 +5,13 @@ mod affected;
 mod feed;
 mod fees;
 mod reservations;
+mod tables;
 mod view;
 
+pub(crate) use self::tables::{PreTradeTables, record};
+use crate::facts::Facts;
+use crate::outflow::Purpose;
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, Quantity};
-
 pub use feed::{FeedPosition, FeedUpdate, PreTradeFeed};
 pub use view::{
     InstrumentLimits, PreTradeAccount, PreTradeMarket, SellableAllowances, SpendableMoney,
@@ -30,6 +33,15 @@ pub enum PreTradeCommand {
     Reserve { date: Date, account: AccountId, asset: Asset },
     /// Releases reservations before they expire.
     Release { date: Date, scope: ReleaseScope },
+}
+
+impl PreTradeCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            Self::Reserve { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::Reservation]),
+            Self::Release { .. } => Facts::ONE_PERSON,
+        }
+    }
 }
 
 /// The reservations that a release applies to.

@@ -9,7 +9,7 @@
 use std::collections::BTreeSet;
 
 use super::fees::{affordable, with_fee};
-use super::{Asset, PreTradeCommand, ReleaseScope};
+use super::{Asset, PreTradeCommand, ReleaseScope, record};
 use crate::amount::format_yuan;
 use crate::cash::positive_amount;
 use crate::holder::account::positive_quantity;
@@ -20,7 +20,6 @@ use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
 use crate::parameters::Percent;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::ORDERS_CAN_RESERVE;
 use crate::types::{AccountId, BankId, Date, DayState, Fen, InstrumentCode, Quantity, Trade};
@@ -94,7 +93,7 @@ impl Ledger {
     /// account, because officers must always be able to undo a wrong reservation.
     fn release_reservations(&mut self, date: Date, scope: ReleaseScope) -> Result<(), Rejection> {
         self.known_day(date)?;
-        if self.days.keys().next_back() != Some(&date) || !self.has_reservations() {
+        if self.all_days().keys().next_back() != Some(&date) || !self.has_reservations() {
             let message = format!("nothing is reserved for {date}");
             return Err(Rejection::new(Reason::NotReserved, "date", message));
         }
@@ -193,18 +192,20 @@ impl Ledger {
 
     /// Ends all reservations if the delivery of the day `date` has ended.
     pub(crate) fn expire_reservations(&mut self, date: Date) {
-        if self.days.get(&date).is_some_and(|day| day.state == DayState::Delivered) {
+        if self.all_days().get(&date).is_some_and(|day| day.state == DayState::Delivered) {
             self.end_reservations(date, true);
         }
     }
 
     fn end_reservations(&mut self, date: Date, expired: bool) {
         let mut accounts = BTreeSet::new();
-        for (account, instrument) in self.reserved_allowances.keys().copied().collect::<Vec<_>>() {
+        for (account, instrument) in
+            self.pre_trade.reserved_allowances.keys().copied().collect::<Vec<_>>()
+        {
             self.remove(record::ReservedAllowances(account, instrument));
             accounts.insert(account);
         }
-        for (account, bank) in self.reserved_money.keys().copied().collect::<Vec<_>>() {
+        for (account, bank) in self.pre_trade.reserved_money.keys().copied().collect::<Vec<_>>() {
             self.remove(record::ReservedMoney(account, bank));
             accounts.insert(account);
         }
@@ -255,12 +256,12 @@ impl Ledger {
         };
         match outflow {
             Asset::TradingAllowances(instrument, quantity) => {
-                let needed = *self.reserved_allowances.get(&(account, instrument))?;
+                let needed = *self.pre_trade.reserved_allowances.get(&(account, instrument))?;
                 leaves_less(self.holding_of(account, instrument).trading.0, quantity.0, needed.0)
                     .then_some(Asset::TradingAllowances(instrument, needed))
             }
             Asset::Money(bank, amount) => {
-                let reserved = *self.reserved_money.get(&(account, bank))?;
+                let reserved = *self.pre_trade.reserved_money.get(&(account, bank))?;
                 let needed =
                     with_fee(reserved, self.current_trading_fee()).unwrap_or(Fen(i64::MAX));
                 leaves_less(self.cash_of(account, bank).available.0, amount.0, needed.0)
@@ -273,39 +274,43 @@ impl Ledger {
     /// money in order of bank.
     #[must_use]
     pub fn reservations_of(&self, account: AccountId) -> Vec<Asset> {
-        let allowances = self.instruments.keys().filter_map(|instrument| {
-            let quantity = self.reserved_allowances.get(&(account, *instrument))?;
+        let allowances = self.all_instruments().keys().filter_map(|instrument| {
+            let quantity = self.pre_trade.reserved_allowances.get(&(account, *instrument))?;
             Some(Asset::TradingAllowances(*instrument, *quantity))
         });
-        let money = self.reserved_money.range((account, BankId(0))..=(account, BankId(u16::MAX)));
+        let money =
+            self.pre_trade.reserved_money.range((account, BankId(0))..=(account, BankId(u16::MAX)));
         allowances.chain(money.map(|((_, bank), amount)| Asset::Money(*bank, *amount))).collect()
     }
 
     #[inline]
     fn has_reservations(&self) -> bool {
-        !self.reserved_allowances.is_empty() || !self.reserved_money.is_empty()
+        !self.pre_trade.reserved_allowances.is_empty() || !self.pre_trade.reserved_money.is_empty()
     }
 
     pub(super) fn reserved_quantity(&self, account: AccountId, code: InstrumentCode) -> Quantity {
-        self.reserved_allowances.get(&(account, code)).copied().unwrap_or_default()
+        self.pre_trade.reserved_allowances.get(&(account, code)).copied().unwrap_or_default()
     }
 
     pub(super) fn reserved_amount(&self, account: AccountId, bank: BankId) -> Fen {
-        self.reserved_money.get(&(account, bank)).copied().unwrap_or_default()
+        self.pre_trade.reserved_money.get(&(account, bank)).copied().unwrap_or_default()
     }
 
     /// Returns the fee rate of the latest settlement day, or zero before the first day.
     pub(super) fn current_trading_fee(&self) -> Percent {
-        self.days.keys().next_back().map(|date| self.trading_fee(*date)).unwrap_or_default()
+        self.all_days().keys().next_back().map(|date| self.trading_fee(*date)).unwrap_or_default()
     }
 
     /// Checks that every reservation is positive, and that none has outlived its day's delivery.
     pub(crate) fn check_reservations(&self) -> Result<(), BrokenInvariant> {
-        let quantities = self.reserved_allowances.values().map(|quantity| quantity.0);
-        if quantities.chain(self.reserved_money.values().map(|fen| fen.0)).any(|it| it <= 0) {
+        let quantities = self.pre_trade.reserved_allowances.values().map(|quantity| quantity.0);
+        if quantities
+            .chain(self.pre_trade.reserved_money.values().map(|fen| fen.0))
+            .any(|it| it <= 0)
+        {
             return Err(BrokenInvariant("a reservation is not positive".to_owned()));
         }
-        let state = self.days.values().next_back().map(|day| day.underlying_state());
+        let state = self.all_days().values().next_back().map(|day| day.underlying_state());
         if self.has_reservations()
             && matches!(state, None | Some(DayState::Delivered | DayState::Final))
         {

@@ -70,7 +70,9 @@ impl Ledger {
     /// Returns the terms of trading on the latest settlement day.
     #[must_use]
     pub fn pre_trade_market(&self) -> PreTradeMarket {
-        let Some(day) = self.days.values().next_back() else { return PreTradeMarket::default() };
+        let Some(day) = self.all_days().values().next_back() else {
+            return PreTradeMarket::default();
+        };
         let instruments = day.prices.iter().map(|(instrument, line)| {
             let terms = self.trading_terms(*instrument, day.date, line.previous_close);
             InstrumentLimits {

@@ -6,6 +6,7 @@
 
 use sha2::{Digest as _, Sha256};
 
+use super::record;
 use crate::compliance::{ComplianceYear, EntryFilter, SurrenderState};
 use crate::emissions::IntensityPeriod;
 use crate::encoding::codec::Writer;
@@ -16,7 +17,6 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::pledge::PledgeRef;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode, LedgerTime, PledgeId, Quantity};
 
@@ -137,7 +137,7 @@ impl Ledger {
         what.write(&mut content);
         let content_sha256 = Sha256::digest(content.finish()).into();
         let (key, at) = (about.key(), self.now());
-        if let Some(last) = self.certificates.get(&key)
+        if let Some(last) = self.proof.certificates.get(&key)
             && last.content_sha256 == content_sha256
             && (0..CERTIFICATE_REUSE_INTERVAL_MS).contains(&at.0.saturating_sub(last.at.0))
         {

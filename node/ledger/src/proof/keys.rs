@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::ops::Deref;
 
-use super::SigningKey;
+use super::{SigningKey, record};
 use crate::ledger::Ledger;
-use crate::records::{Table, record};
+use crate::records::Table;
 
 /// All signing keys, including revoked keys. It dereferences to the map by public key.
 #[derive(Clone, Debug, Default)]
@@ -49,7 +49,7 @@ impl Ledger {
         holder: Option<&str>,
         after: Option<[u8; 32]>,
     ) -> Box<dyn Iterator<Item = (&[u8; 32], &SigningKey)> + '_> {
-        let SigningKeys { by_key, by_holder } = &*self.signing_keys;
+        let SigningKeys { by_key, by_holder } = &*self.proof.signing_keys;
         let later = (after.map_or(Unbounded, Excluded), Unbounded);
         let Some(holder) = holder else { return Box::new(by_key.range(later)) };
         let own = by_holder.get(holder).into_iter().flat_map(move |keys| keys.range(later));

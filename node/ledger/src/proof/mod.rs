@@ -8,21 +8,23 @@ mod certificate;
 mod keys;
 mod policy;
 mod signing;
+mod tables;
 
 use std::collections::BTreeMap;
 
-pub(crate) use certificate::LastCertificate;
-pub use certificate::{CertificateSubject, Movement, StatementFigures};
-pub(crate) use keys::SigningKeys;
-pub use policy::SigningPolicy;
-pub use signing::{Signed, SigningKey, SigningRole};
-
+pub(crate) use self::tables::{ProofTables, record};
 use crate::entry::Entry;
+use crate::facts::Facts;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
 use crate::rules::PROOFS;
 use crate::types::Date;
+pub(crate) use certificate::LastCertificate;
+pub use certificate::{CertificateSubject, Movement, StatementFigures};
+pub(crate) use keys::SigningKeys;
+pub use policy::SigningPolicy;
+pub use signing::{Signed, SigningKey, SigningRole};
 
 /// The signing policies, keyed by the number of the event that set each policy.
 pub(crate) type Policies = BTreeMap<u64, SigningPolicy>;
@@ -52,8 +54,14 @@ pub enum ProofCommand {
 }
 
 impl ProofCommand {
-    pub(crate) fn needs_checker(&self) -> bool {
-        !matches!(self, Self::HandOver { .. } | Self::Certify(_))
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            Self::HandOver { .. } | Self::Certify(_) => Facts::ONE_PERSON,
+            Self::SetPolicy { .. }
+            | Self::RegisterKey { .. }
+            | Self::RevokeKey { .. }
+            | Self::Demand { .. } => Facts::CHECKER,
+        }
     }
 }
 

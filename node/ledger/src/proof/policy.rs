@@ -1,11 +1,11 @@
 //! Signing policies, which say whose signatures a log checkpoint needs. Each new policy replaces
 //! the previous one.
 
+use super::record;
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::validation::text;
 
@@ -29,7 +29,7 @@ stored_struct!(SigningPolicy: origin, text, handover, is_void);
 impl Ledger {
     /// Iterates over all policies with the numbers of their events, oldest first.
     pub fn signing_policies(&self) -> impl DoubleEndedIterator<Item = (u64, &SigningPolicy)> {
-        self.policies.iter().map(|(event, policy)| (*event, policy))
+        self.proof.policies.iter().map(|(event, policy)| (*event, policy))
     }
 
     /// Returns the policy in force, with the number of its event.
@@ -63,7 +63,7 @@ impl Ledger {
     pub(super) fn set_policy(&mut self, origin: &str, text: &str) -> Result<Receipt, Rejection> {
         text::check_line(origin, "policy")?;
         text::check_page(text, "policy")?;
-        if self.policies.values().any(|former| former.is_void && former.origin == origin) {
+        if self.proof.policies.values().any(|former| former.is_void && former.origin == origin) {
             let message = format!(
                 "the log {origin} has ended: others may hold checkpoints of it that this ledger \
                  does not go on from; give the log a new origin"

@@ -3,7 +3,7 @@
 //! TLS authenticates a caller but leaves no evidence. Without a signature, the log holds only the
 //! caller's name as one node reported it.
 
-use super::ProofCommand;
+use super::{ProofCommand, record};
 use crate::command::Command;
 use crate::emissions::EmissionsCommand;
 use crate::encoding::stored::{stored_numbers, stored_struct};
@@ -12,7 +12,6 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::pledge::PledgeCommand;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::Date;
 use crate::validation::text;
@@ -112,7 +111,7 @@ impl Ledger {
     /// Returns the day from which a role must sign, if any.
     #[must_use]
     pub fn signatures_demanded(&self, role: SigningRole) -> Option<Date> {
-        self.demands.get(&(role as u32)).copied()
+        self.proof.demands.get(&(role as u32)).copied()
     }
 
     pub(crate) fn register_key(
@@ -123,7 +122,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         text::check_line(holder, "holder")?;
         text::check_line(document, "document")?;
-        if let Some(known) = self.signing_keys.get(&key) {
+        if let Some(known) = self.proof.signing_keys.get(&key) {
             let message = format!("this key is or was that of {}; make a new one", known.holder);
             return Err(Rejection::new(Reason::KeyUsed, KEY, message));
         }
@@ -141,7 +140,7 @@ impl Ledger {
         document: &str,
     ) -> Result<Receipt, Rejection> {
         text::check_line(document, "document")?;
-        let Some(known) = self.signing_keys.get(&key).filter(|it| it.revoked_event.is_none())
+        let Some(known) = self.proof.signing_keys.get(&key).filter(|it| it.revoked_event.is_none())
         else {
             let message = "no such key is in force; look at the list of keys";
             return Err(Rejection::new(Reason::UnknownKey, KEY, message));
@@ -195,7 +194,7 @@ impl Ledger {
             };
         };
         let is_own = |key: &SigningKey| key.holder == *actor && key.revoked_event.is_none();
-        if !self.signing_keys.get(&signed.key).is_some_and(is_own) {
+        if !self.proof.signing_keys.get(&signed.key).is_some_and(is_own) {
             let message = format!(
                 "the request is signed with a key that {actor} does not have in force; have two \
                  officers register it"
@@ -232,5 +231,9 @@ impl Ledger {
             self.unrecord();
         }
         outcome
+    }
+
+    pub(crate) fn registered_key(&self, key: &[u8; 32]) -> Option<&SigningKey> {
+        self.proof.signing_keys.get(key)
     }
 }

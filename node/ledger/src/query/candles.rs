@@ -37,7 +37,7 @@ impl Ledger {
         }
         let from = from.map_or(Bound::Unbounded, Bound::Included);
         let to = to.map_or(Bound::Unbounded, Bound::Included);
-        let lines = self.days.range((from, to));
+        let lines = self.all_days().range((from, to));
         let prices = lines.filter_map(|(date, _)| self.daily_price(instrument, *date));
         prices.filter(|price| price.settled).map(candle).take(limit).collect()
     }

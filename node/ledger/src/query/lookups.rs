@@ -36,16 +36,10 @@ impl Ledger {
             .collect()
     }
 
-    /// Returns the number of accounts ever opened, which is also the last number assigned.
-    #[must_use]
-    pub fn account_count(&self) -> u32 {
-        u32::try_from(self.accounts.len()).unwrap_or(u32::MAX)
-    }
-
     /// Returns the settlement banks in order of code.
     #[must_use]
     pub fn banks(&self) -> Vec<BankView> {
-        self.banks
+        self.all_banks()
             .iter()
             .map(|(id, bank)| BankView {
                 id,
@@ -60,7 +54,7 @@ impl Ledger {
                     .own
                     .reported
                     .map(|it| self.bank_balance_on(id, it.as_of)),
-                reported_by: self.reporters.get(&id).cloned(),
+                reported_by: self.reporter_of(id).cloned(),
             })
             .collect()
     }
@@ -68,22 +62,22 @@ impl Ledger {
     /// Returns a settlement bank's name.
     #[must_use]
     pub fn bank_name(&self, bank: BankId) -> Option<&str> {
-        self.banks.get(bank).map(|bank| &*bank.books.name)
+        self.all_banks().get(bank).map(|bank| &*bank.books.name)
     }
 
     /// Returns the instruments in order of code.
     #[must_use]
     pub fn instruments(&self) -> Vec<InstrumentView> {
-        self.instruments
+        self.all_instruments()
             .iter()
             .map(|(code, instrument)| InstrumentView {
                 code: *code,
                 issued: instrument.issued,
                 held: instrument.held,
-                retired: self.compliance.retired(*code),
+                retired: self.retired(*code),
                 last_close: instrument.last_close,
                 last_close_date: instrument.last_close_date,
-                usable_until: self.usable_until.get(code).copied(),
+                usable_until: self.usable_until(*code),
             })
             .collect()
     }
@@ -91,13 +85,13 @@ impl Ledger {
     /// Returns the summary of a settlement day.
     #[must_use]
     pub fn day(&self, date: Date) -> Option<DaySummary> {
-        self.days.get(&date).map(|day| day.summary())
+        self.all_days().get(&date).map(|day| day.summary())
     }
 
     /// Returns the summary of the latest settlement day. All earlier days are finalized.
     #[must_use]
     pub fn last_day(&self) -> Option<DaySummary> {
-        self.days.last_key_value().map(|(_, day)| day.summary())
+        self.all_days().last_key_value().map(|(_, day)| day.summary())
     }
 
     /// Returns up to `limit` settlement days before `before`, latest first. With `None`, the list
@@ -105,14 +99,14 @@ impl Ledger {
     #[must_use]
     pub fn days_before(&self, before: Option<Date>, limit: usize) -> Vec<DaySummary> {
         let end = before.map_or(Bound::Unbounded, Bound::Excluded);
-        let days = self.days.range((Bound::Unbounded, end)).rev();
+        let days = self.all_days().range((Bound::Unbounded, end)).rev();
         days.take(limit).map(|(_, day)| day.summary()).collect()
     }
 
     /// Returns the day's clearing, if the day is cleared and not disputed.
     #[must_use]
     pub fn clearing(&self, date: Date) -> Option<Clearing> {
-        self.days.get(&date)?.clearing.clone()
+        self.all_days().get(&date)?.clearing.clone()
     }
 
     /// Returns up to `limit` of a day's trades after `after_sequence`, in order of acceptance, or
@@ -125,7 +119,7 @@ impl Ledger {
         after_sequence: u64,
         limit: usize,
     ) -> Option<Vec<TradeRecord>> {
-        let day = self.days.get(&date)?.whole();
+        let day = self.all_days().get(&date)?.whole();
         let first = u32::try_from(after_sequence.min(day.last_sequence())).ok()?;
         let Some(status) = status else {
             return Some((first..).map_while(|place| day.record_at(place)).take(limit).collect());
@@ -137,7 +131,7 @@ impl Ledger {
     /// Returns the trade with the exchange's trade number.
     #[must_use]
     pub fn trade(&self, date: Date, number: TradeNumber) -> Option<TradeRecord> {
-        let day = self.days.get(&date)?.whole();
+        let day = self.all_days().get(&date)?.whole();
         day.record_at(day.place_of(number)?)
     }
 
@@ -145,7 +139,7 @@ impl Ledger {
     /// exist.
     #[must_use]
     pub fn statement(&self, date: Date, account: AccountId) -> Option<Statement> {
-        let day = self.days.get(&date)?;
+        let day = self.all_days().get(&date)?;
         self.account_at(account)?;
         Some(Statement::of(date, account, day.whole().trades_of(account)))
     }
@@ -153,14 +147,14 @@ impl Ledger {
     /// Returns an instrument's prices and volumes for one day.
     #[must_use]
     pub fn daily_price(&self, instrument: InstrumentCode, date: Date) -> Option<DailyPrice> {
-        let line = self.days.get(&date)?.prices.get(&instrument)?;
+        let line = self.all_days().get(&date)?.prices.get(&instrument)?;
         Some(daily_price(instrument, date, line))
     }
 
     /// Returns the prices and volumes of every instrument for one day, in order of instrument.
     #[must_use]
     pub fn price_board(&self, date: Date) -> Option<Vec<DailyPrice>> {
-        let lines = self.days.get(&date)?.prices.iter();
+        let lines = self.all_days().get(&date)?.prices.iter();
         Some(lines.map(|(instrument, line)| daily_price(*instrument, date, line)).collect())
     }
 
@@ -168,7 +162,7 @@ impl Ledger {
     #[must_use]
     pub fn last_day_traded(&self, instrument: Option<InstrumentCode>) -> Option<Date> {
         let is_traded = PriceLine::is_traded;
-        let mut days = self.days.iter().rev();
+        let mut days = self.all_days().iter().rev();
         let day = days.find(|(_, day)| match instrument {
             Some(instrument) => day.prices.get(&instrument).is_some_and(is_traded),
             None => day.prices.values().any(is_traded),
@@ -191,7 +185,7 @@ impl Ledger {
         }
         let from = from.map_or(Bound::Unbounded, Bound::Included);
         let to = to.map_or(Bound::Unbounded, Bound::Included);
-        self.days
+        self.all_days()
             .range((from, to))
             .filter_map(|(date, day)| Some((date, day.prices.get(&instrument)?)))
             .map(|(date, line)| daily_price(instrument, *date, line))

@@ -4,5 +4,8 @@ pub(crate) mod candles;
 pub(crate) mod lookups;
 pub(crate) mod overview;
 pub(crate) mod publication;
+mod tables;
 pub(crate) mod totals;
 pub(crate) mod views;
+
+pub(crate) use self::tables::{QueryTables, record};

@@ -50,7 +50,7 @@ impl Ledger {
     pub fn overview(&self, account: AccountId) -> Option<AccountOverview> {
         let view = self.account(account)?;
         let value = |(code, holding): &(InstrumentCode, crate::receipt::Holding)| {
-            let known = self.instruments.get(code)?;
+            let known = self.all_instruments().get(code)?;
             let tonnes = i128::from(holding.total()?.0);
             Some(HoldingValue {
                 instrument: *code,
@@ -62,13 +62,12 @@ impl Ledger {
         let values = view.holdings.iter().filter_map(value).collect();
         // Only the latest day can have held trades or open objections, because both prevent the
         // next day from opening.
-        let day = self.days.last_key_value().map(|(_, day)| day);
+        let day = self.all_days().last_key_value().map(|(_, day)| day);
         let held_count = day.map_or(0, |day| day.trades.by_status.count_held(account));
         let filter = WithdrawalFilter { account: Some(account), bank: None };
-        let banks = (account, BankId(0))..=(account, BankId(u16::MAX));
         Some(AccountOverview {
             values,
-            claims: self.claims.range(banks).map(|((_, bank), claim)| (*bank, *claim)).collect(),
+            claims: self.claims_of(account).collect(),
             held_count: u64::try_from(held_count).unwrap_or(u64::MAX),
             held_trades: day.map(|day| day.held_trades_of(account)).unwrap_or_default(),
             withdrawals: self.withdrawals_after(filter, 0, usize::MAX),

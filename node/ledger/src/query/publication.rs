@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
+use super::record;
 use crate::compliance::{ComplianceYear, ObligationTotals, ProvinceCode};
 use crate::encoding::stored::stored_struct;
 use crate::journal::EventKind;
@@ -11,7 +12,6 @@ use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::parameters::{Percent, Weights};
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
@@ -131,7 +131,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         self.require_rules(RULES_V9)?;
         self.known_instrument(totals.instrument, "instrument")?;
-        let first = self.days.keys().next().copied().unwrap_or(self.today());
+        let first = self.all_days().keys().next().copied().unwrap_or(self.today());
         if totals.through >= first {
             let message =
                 format!("the registry counts by itself from {first} on; name a day before");
@@ -161,7 +161,7 @@ impl Ledger {
     pub fn daily_report(&self, date: Option<Date>) -> Result<DailyReport, Rejection> {
         let day = match date {
             Some(date) => self.known_day(date)?,
-            None => self.days.values().rfind(|day| day.is_closed()).ok_or_else(|| {
+            None => self.all_days().values().rfind(|day| day.is_closed()).ok_or_else(|| {
                 Rejection::new(Reason::UnknownDay, "date", "no settlement day is closed so far")
             })?,
         };
@@ -170,16 +170,16 @@ impl Ledger {
         }
         let mut lines: BTreeMap<_, ReportLine> = BTreeMap::new();
         let mut total = ReportLine::default();
-        let codes = self.instruments.keys().filter(|code| code.vintage().is_some());
+        let codes = self.all_instruments().keys().filter(|code| code.vintage().is_some());
         for code in codes {
-            let earlier = self.earlier_totals.get(code).filter(|it| it.through < day.date);
+            let earlier = self.query.earlier_totals.get(code).filter(|it| it.through < day.date);
             let today = day.prices.get(code).map(|line| line.volumes());
             if earlier.is_none() && today.is_none() {
                 continue;
             }
             let mut so_far = earlier.map(|it| it.volumes).unwrap_or_default();
             let after = earlier.map_or(Bound::Unbounded, |it| Bound::Excluded(it.through));
-            let days = self.days.range((after, Bound::Included(day.date)));
+            let days = self.all_days().range((after, Bound::Included(day.date)));
             days.filter_map(|(_, day)| day.prices.get(code))
                 .for_each(|it| so_far.add(&it.volumes()));
             for line in [lines.entry(code.published()).or_default(), &mut total] {
@@ -189,7 +189,8 @@ impl Ledger {
         }
         let Volume { quantity, amount } = total.day.all();
         let average_price = divide_half_up(amount.0.into(), quantity.0.into()).map(Price);
-        let first = self.days.values().next().filter(|first| self.is_missing_earlier_totals(first));
+        let first =
+            self.all_days().values().next().filter(|first| self.is_missing_earlier_totals(first));
         let counted_from = first.map(|first| first.date);
         Ok(DailyReport { date: day.date, lines, total, average_price, counted_from })
     }
@@ -200,7 +201,8 @@ impl Ledger {
     /// Such totals are needed only for allowances that existed on that day and whose vintage is
     /// earlier than that day's year.
     fn is_missing_earlier_totals(&self, first: &Day) -> bool {
-        let entered: Vec<_> = self.earlier_totals.keys().map(|code| code.published()).collect();
+        let entered: Vec<_> =
+            self.query.earlier_totals.keys().map(|code| code.published()).collect();
         let year = first.date.yyyymmdd() / 10_000;
         let is_earlier =
             |code: &&InstrumentCode| code.vintage().is_some_and(|of| u32::from(of) < year);
@@ -215,8 +217,9 @@ impl Ledger {
         from: Option<Date>,
         to: Option<Date>,
     ) -> impl Iterator<Item = (Date, Price, Weights)> {
-        let days =
-            self.days.range((from.map_or(Bound::Unbounded, Bound::Included), Bound::Unbounded));
+        let days = self
+            .all_days()
+            .range((from.map_or(Bound::Unbounded, Bound::Included), Bound::Unbounded));
         let days = days.take_while(move |(date, _)| to.is_none_or(|to| **date <= to));
         days.filter(|(_, day)| day.is_closed()).filter_map(|(date, day)| {
             let weights = self.index_weights(*date);
@@ -239,7 +242,7 @@ impl Ledger {
     pub fn compliance_summary(&self, year: ComplianceYear, today: Date) -> ComplianceSummary {
         let minimum_group = self.minimum_group(today);
         let (mut groups, mut others) = (Vec::new(), ObligationTotals::default());
-        for (province, totals) in self.compliance.obligations.totals(year) {
+        for (province, totals) in self.obligation_index().totals(year) {
             match group(Some(province), totals, minimum_group) {
                 Some(group) => groups.push(group),
                 None => others.add(totals),

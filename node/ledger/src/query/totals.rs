@@ -94,11 +94,11 @@ impl Ledger {
     /// Returns the public figures of every instrument, in order of code.
     #[must_use]
     pub fn instrument_totals(&self) -> Vec<InstrumentTotals> {
-        let totals = self.instruments.iter().map(|(code, instrument)| InstrumentTotals {
+        let totals = self.all_instruments().iter().map(|(code, instrument)| InstrumentTotals {
             code: *code,
             issued: instrument.issued,
             held: instrument.held,
-            positions: self.totals.of(*code),
+            positions: self.position_totals(*code),
             control_accounts: self.control_accounts_of(*code, instrument.issued),
             last_close: instrument.last_close,
             last_close_date: instrument.last_close_date,
@@ -113,8 +113,7 @@ impl Ledger {
         code: InstrumentCode,
         issued: Quantity,
     ) -> Vec<(GoodsControl, Quantity)> {
-        let Retired { surrendered, cancelled, carried_out, recalled } =
-            self.compliance.retired(code);
+        let Retired { surrendered, cancelled, carried_out, recalled } = self.retired(code);
         let gone = [
             (GoodsControl::Surrendered, surrendered),
             (GoodsControl::Cancelled, cancelled),
@@ -139,7 +138,7 @@ impl Ledger {
         limit: usize,
         look_at: u32,
     ) -> Option<HoldersPage> {
-        let held = self.instruments.get(&instrument)?.held;
+        let held = self.all_instruments().get(&instrument)?.held;
         let last = self.account_count();
         let end = after.saturating_add(look_at).min(last);
         let mut page = HoldersPage { holders: Vec::new(), next_after: None, held };

@@ -4,17 +4,19 @@
 //! with the actor, request id, fingerprint and outcome of a response. A record in the shared format
 //! holds several responses after one header.
 
+use super::kinds::record;
+use crate::balances::records::{read_cash, read_holding, write_cash, write_holding};
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::Stored;
 use crate::inclusive::InclusiveReceipt;
 use crate::ledger::Ledger;
 use crate::receipt::{Answer, DaySummary, Receipt, TradeResult};
-use crate::records::days::{read_state, state_number};
-use crate::records::master_data::{read_cash, read_holding, write_cash, write_holding};
+use crate::records::FORMAT;
 use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES};
-use crate::records::{FORMAT, record, status_from_number, status_number};
 use crate::rejection::{Reason, Rejection};
 use crate::requests::index::RequestKey;
+use crate::settlement::day_records::{read_state, state_number};
+use crate::settlement::trade_records::{status_from_number, status_number};
 use crate::types::{AccountId, BankId, Fen, LedgerTime, ProposalId, Quantity, TradeNumber};
 
 /// A response, with the identity of the request that produced it.
@@ -370,5 +372,32 @@ impl Record for record::Answer {
     fn expected_bytes(self, ledger: &Ledger) -> usize {
         let record = ledger.answers.record(self.0).map_or(0, |record| record.len());
         record.saturating_add(TYPICAL_RECORD_BYTES)
+    }
+}
+
+/// The record that holds ledger time and the sequence number of the next response record. It does
+/// not exist until the first log entry is applied.
+impl Record for record::Clock {
+    fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
+        if ledger.now() == LedgerTime::default() && ledger.answers.next_ordinal == 0 {
+            return None;
+        }
+        writer.u8(FORMAT);
+        writer.i64(ledger.now().0);
+        writer.u64(ledger.answers.next_ordinal);
+        Some(())
+    }
+
+    fn load(self, ledger: &mut Ledger, value: &[u8], _: &[u8; 32]) -> Result<(), Problem> {
+        let (now, next_ordinal) = Reader::whole_record(value, FORMAT, |reader| {
+            Ok((LedgerTime(reader.i64()?), reader.u64()?))
+        })?;
+        *ledger.now.open(&Marked::NOTHING) = now;
+        ledger.answers.open(&Marked::NOTHING).next_ordinal = next_ordinal;
+        Ok(())
+    }
+
+    fn keys(_: &Ledger) -> impl Iterator<Item = Self> {
+        [Self()].into_iter()
     }
 }

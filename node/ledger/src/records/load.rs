@@ -8,7 +8,6 @@ use super::seal::Sums;
 use super::table::Marked;
 use crate::collections::digest::{Hex, record_hash};
 use crate::encoding::codec::{CorruptRecord, Problem};
-use crate::formats::TradesHasher;
 use crate::ledger::Ledger;
 use crate::requests::index::RequestIndex;
 use crate::settlement::day_store::DayStore;
@@ -99,13 +98,11 @@ impl Loader {
             }
             self.balances = id.0;
         }
-        if let (RecordKey::Day(_), Some(store)) = (record, &self.store)
-            && let Some(mut before) = ledger.days.open(&Marked::NOTHING).last_entry()
-        {
+        if let (RecordKey::Day(_), Some(store)) = (record, &self.store) {
             // This record belongs to a later day, so mark the previous day as evicted. That day's
             // trades are then never loaded into memory, because all trade records are loaded after
             // all day records.
-            before.get_mut().evict_trades(store);
+            ledger.evict_last_loaded_day(store);
         }
         record.load(ledger, value, hash)?;
         if let RecordKey::Clock(_) = record {
@@ -135,7 +132,8 @@ impl Loader {
         answers.next_ordinal = next_ordinal;
         answers.pack();
         ledger.evict_loaded();
-        ledger.rebuild_indexes();
+        ledger.rebuild_balance_indexes();
+        ledger.rebuild_day_indexes();
         ledger.set_sealed(sums);
         Ok(ledger)
     }
@@ -164,30 +162,6 @@ impl Ledger {
             self.evict_ended(ended.write());
         }
     }
-
-    fn rebuild_indexes(&mut self) {
-        let days = self.days_opened();
-        for (number, balances) in (1..).zip(self.balances.iter()) {
-            #[cfg(feature = "planted")]
-            if crate::planted::is(crate::planted::Bug::TotalsForgotten) {
-                self.totals.subtract(balances.on(days));
-            }
-            self.totals.add(balances.on(days));
-            if balances.needs_release_on_opening() {
-                self.pending_in.push(AccountId(number));
-            }
-        }
-        let accounts = self.accounts.len();
-        let days = self.days.open(&Marked::NOTHING).values_mut();
-        for day in days.filter(|day| !day.is_evicted()) {
-            let mut hasher = TradesHasher::new(day.date);
-            day.stream_trades().for_each(|trade| hasher.add(trade));
-            day.trades.hasher = Some(hasher);
-            if day.clearing.is_some() {
-                day.trades.by_account = day.index_by_account(accounts);
-            }
-        }
-    }
 }
 
 /// Builds a corruption error that names a day's own record. Use it when the problem cannot be
@@ -196,7 +170,7 @@ pub(crate) fn corrupt_day(date: Date, problem: Problem) -> CorruptRecord {
     corrupt(&RecordKey::from(record::Day(date)).to_bytes(), problem)
 }
 
-pub(super) fn corrupt(key: &[u8], problem: Problem) -> CorruptRecord {
+pub(crate) fn corrupt(key: &[u8], problem: Problem) -> CorruptRecord {
     let key = Hex(key).to_string();
     CorruptRecord { key, problem }
 }

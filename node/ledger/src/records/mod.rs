@@ -1,42 +1,33 @@
 //! The ledger's state as records: keys and values in a canonical encoding. The digests are sums of
 //! the records' hashes, and the store persists the records.
 //!
-//! The module `kinds` lists all kinds of record, `table` defines how records change, and `seal`
+//! Each topic declares its kinds of record with `tables!`, and `kinds` numbers them. The module `table` defines how records change, and `seal`
 //! updates the digests.
 
-pub(crate) mod account_trades;
 pub(crate) mod answer;
 mod changes;
-mod days;
 mod dirty;
 mod kinds;
 mod load;
-mod master_data;
 mod rows;
 mod seal;
 mod table;
-mod trades;
-
-pub use changes::Changes;
-pub(crate) use days::Days;
-pub use kinds::is_dense;
-pub(crate) use kinds::{RecordKey, record};
-pub use load::Loader;
-pub(crate) use load::corrupt_day;
-pub(crate) use master_data::{holding_of, positions};
-pub(crate) use rows::KeyPart;
-pub(crate) use seal::Digests;
-pub use seal::Sealed;
-pub(crate) use table::{
-    Key, Marked, Opens, Record, Recorded, Removable, TYPICAL_RECORD_BYTES, Table, TableRecord,
-};
-pub(crate) use trades::{
-    read_trade, read_trades, status_from_number, status_number, trade_prefixes,
-};
 
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::ledger::Ledger;
 use crate::types::{Date, InstrumentCode};
+pub use changes::Changes;
+pub(crate) use kinds::RecordKey;
+pub use kinds::is_dense;
+pub use load::Loader;
+pub(crate) use load::{corrupt, corrupt_day};
+pub(crate) use rows::{KeyPart, record_keys, tables};
+pub(crate) use seal::Digests;
+pub use seal::Sealed;
+pub(crate) use table::{
+    Key, Marked, Opens, Record, Recorded, Removable, TYPICAL_RECORD_BYTES, Table, TableRecord,
+    single_value,
+};
 
 /// The format tag (first byte) of most record values.
 pub(crate) const FORMAT: u8 = 1;

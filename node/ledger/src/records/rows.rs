@@ -1,4 +1,4 @@
-//! The `records!` macro, which generates code from each row of the table of record kinds.
+//! The macros with which a topic declares its tables and its kinds of record.
 
 use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::types::{AccountId, BankId, Date, FreezeId, InstrumentCode, PledgeId, ProposalId};
@@ -48,38 +48,162 @@ parts! {
         |id, writer| writer.u16(id.0), |reader| reader.u16().map(Self);
 }
 
-/// Generates the code for each kind of record. A row has this form:
+/// Declares a topic's state: a struct whose tables only the topic can name, and a kind of record for
+/// each row. A row has this form:
 ///
 /// ```text
-/// number Name(part: Type) [in field: Type] [, format N] [, unless default] [, by hand];
+/// Name(part: Type) [[, also] in field: Type] [, format N] [, unless default] [, by hand];
 /// ```
 ///
-/// Each row produces a key type `record::Name`, a variant of `RecordKey`, and the code that writes,
-/// reads and lists the records.
-///
-/// - `number` is the first byte of every key of the kind. It is never reused.
-/// - `field` is a field of the ledger. Its type is a `Table` that finds values by key.
+/// - `Name` becomes the key type `record::Name`. It also needs a number in `records/kinds.rs`.
+/// - `in` declares a field, whose type is a `Table` that finds values by key. `also in` stores the
+///   kind in the field of an earlier row.
 /// - `format` is the first byte of the value, if that is not 1.
 /// - `unless default` means that a default value has no record.
 /// - `by hand` means that the kind has its own implementation of `Record`.
-macro_rules! records {
-    ($(
-        $(#[$doc:meta])*
-        $number:literal $name:ident($($part:ident: $type:ty),*)
-        $(in $field:ident: $table:ty)?
-        $(, format $format:literal)?
-        $(, unless $default:ident)?
-        $(, by $hand:ident)?;
-    )+) => {
-        /// The key types, one for each kind of record.
+///
+/// The block `+ { … }` adds the fields that no row declares, such as indexes.
+macro_rules! tables {
+    (
+        $tables:ident in $topic:ident;
+        $(
+            $(#[$doc:meta])*
+            $name:ident($($part:ident: $type:ty),*)
+            $(in $field:ident: $table:ty)?
+            $(, also in $shared:ident: $shared_table:ty)?
+            $(, format $format:literal)?
+            $(, unless $default:ident)?
+            $(, by $hand:ident)?;
+        )+
+        $(+ { $($(#[$other_doc:meta])* $other:ident: $other_type:ty,)+ })?
+    ) => {
+        /// The topic's state. Other topics reach it only through the topic's functions.
+        #[derive(Clone, Debug, Default)]
+        pub(crate) struct $tables {
+            $($(pub(in crate::$topic) $field: $crate::records::Recorded<$table>,)?)+
+            $($($(#[$other_doc])* pub(in crate::$topic) $other: $other_type,)+)?
+        }
+
+        $crate::records::record_keys!($($(#[$doc])* $name($($part: $type),*);)+);
+
+        $(
+            $(tables!(@table $name, $topic.$field: $table);)?
+            $(tables!(@table $name, $topic.$shared: $shared_table);)?
+            tables!(@record $name $(, format $format)? $(, unless $default)? $(, by $hand)?);
+        )+
+    };
+    (@table $name:ident, $topic:ident.$field:ident: $table:ty) => {
+        impl $crate::records::TableRecord for record::$name {
+            type Table = $table;
+
+            fn table(ledger: &$crate::Ledger) -> &$table {
+                &ledger.$topic.$field
+            }
+
+            fn table_mut(ledger: &mut $crate::Ledger) -> &mut $crate::records::Recorded<$table> {
+                &mut ledger.$topic.$field
+            }
+        }
+    };
+    (@record $name:ident $(, format $format:literal)? $(, unless $default:ident)?, by hand) => {};
+    (@record $name:ident $(, format $format:literal)? $(, unless $default:ident)?) => {
+        const _: () = {
+            use $crate::Ledger;
+            use $crate::encoding::codec::{Problem, Reader, Writer};
+            use $crate::encoding::stored::Stored;
+            use $crate::records::{Marked, Record, Table, TableRecord};
+
+            impl Record for record::$name {
+                fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
+                    let value = &*Table::fetch(Self::table(ledger), self)?;
+                    $(if *value == Default::$default() {
+                        return None;
+                    })?
+                    writer.u8(tables!(@format $($format)?));
+                    Stored::write(value, writer);
+                    Some(())
+                }
+
+                fn load(
+                    self,
+                    ledger: &mut Ledger,
+                    value: &[u8],
+                    _: &[u8; 32],
+                ) -> Result<(), Problem> {
+                    let format = tables!(@format $($format)?);
+                    let value = Reader::whole_record(value, format, Stored::read)?;
+                    Self::table_mut(ledger).open(&Marked::NOTHING).load(self, value)
+                }
+
+                fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {
+                    Table::<Self>::keys(Self::table(ledger))
+                }
+
+                fn expected_bytes(self, _: &Ledger) -> usize {
+                    <<Self as TableRecord>::Table as Table<Self>>::EXPECTED_BYTES
+                }
+            }
+        };
+    };
+    (@format) => { $crate::records::FORMAT };
+    (@format $format:literal) => { $format };
+}
+
+/// Declares the module `record` with one key type for each row.
+macro_rules! record_keys {
+    ($($(#[$doc:meta])* $name:ident($($part:ident: $type:ty),*);)+) => {
+        /// The key types of this topic's records.
         pub(crate) mod record {
-            use super::*;
+            #[allow(unused_imports, reason = "a key may have no parts")]
+            use {super::*, $crate::records::KeyPart};
+            use $crate::encoding::codec::{Problem, Reader, Writer};
 
             $(
                 $(#[$doc])*
                 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
                 pub(crate) struct $name($(pub(crate) $type),*);
+
+                #[allow(
+                    unused_parens,
+                    unused_variables,
+                    clippy::unused_unit,
+                    reason = "a key may have one part or no parts"
+                )]
+                impl $crate::records::Key for $name {
+                    type Numbers = ($($type),*);
+                    const BYTES: u32 = 0_u32$(.saturating_add(<$type as KeyPart>::BYTES))*;
+
+                    fn numbers(self) -> Self::Numbers {
+                        let Self($($part),*) = self;
+                        ($($part),*)
+                    }
+
+                    fn of(numbers: Self::Numbers) -> Self {
+                        let ($($part),*) = numbers;
+                        Self($($part),*)
+                    }
+
+                    fn write_parts(self, writer: &mut Writer) {
+                        let Self($($part),*) = self;
+                        $(KeyPart::write($part, writer);)*
+                    }
+
+                    fn read_parts(reader: &mut Reader<'_>) -> Result<Self, Problem> {
+                        Ok(Self($(<$type as KeyPart>::read(reader)?),*))
+                    }
+                }
             )+
+        }
+    };
+}
+
+/// Generates `RecordKey` from rows of the form `number topic::Name;`, in order of number. The number
+/// is the first byte of every key of the kind, and is never reused.
+macro_rules! kinds {
+    ($($number:literal $topic:ident::$name:ident;)+) => {
+        /// The key types of all topics, for the code that handles records of every kind.
+        pub(super) mod record {
+            $(pub(crate) use crate::$topic::record::$name;)+
         }
 
         /// The key of any record. Keys compare in the same order as their encoded bytes.
@@ -94,56 +218,21 @@ macro_rules! records {
                     Self::$name(key)
                 }
             }
-
-            #[allow(
-                unused_parens,
-                clippy::unused_unit,
-                reason = "a key of one part is that part, and of none nothing"
-            )]
-            impl Key for record::$name {
-                type Numbers = ($($type),*);
-
-                fn numbers(self) -> Self::Numbers {
-                    let Self($($part),*) = self;
-                    ($($part),*)
-                }
-
-                fn of(numbers: Self::Numbers) -> Self {
-                    let ($($part),*) = numbers;
-                    Self($($part),*)
-                }
-            }
-
-            $(
-                impl TableRecord for record::$name {
-                    type Table = $table;
-
-                    fn table(ledger: &Ledger) -> &$table {
-                        &ledger.$field
-                    }
-
-                    fn table_mut(ledger: &mut Ledger) -> &mut Recorded<$table> {
-                        &mut ledger.$field
-                    }
-                }
-            )?
-
-            records!(@record $name $(, format $format)? $(, unless $default)? $(, by $hand)?);
         )+
 
         impl RecordKey {
             /// Returns the length of the encoded key, in bytes.
             pub(crate) fn length(self) -> u32 {
                 match self {
-                    $(Self::$name(_) => 1_u32$(.saturating_add(<$type as KeyPart>::BYTES))*,)+
+                    $(Self::$name(_) => const { record::$name::BYTES.saturating_add(1) },)+
                 }
             }
 
             pub(crate) fn write(self, writer: &mut Writer) {
                 match self {
-                    $(Self::$name(record::$name($($part),*)) => {
+                    $(Self::$name(key) => {
                         writer.u8($number);
-                        $(KeyPart::write($part, writer);)*
+                        key.write_parts(writer);
                     })+
                 }
             }
@@ -151,9 +240,7 @@ macro_rules! records {
             pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Self, Problem> {
                 let mut reader = Reader::new(bytes);
                 let key = match reader.u8()? {
-                    $($number => Self::$name(record::$name(
-                        $(<$type as KeyPart>::read(&mut reader)?),*
-                    )),)+
+                    $($number => Self::$name(Key::read_parts(&mut reader)?),)+
                     other => return Err(format!("unknown kind {other}")),
                 };
                 reader.finish()?;
@@ -196,42 +283,7 @@ macro_rules! records {
             }
         }
     };
-    (@record $name:ident $(, format $format:literal)? $(, unless $default:ident)?, by hand) => {};
-    (@record $name:ident $(, format $format:literal)? $(, unless $default:ident)?) => {
-        impl Record for record::$name {
-            fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-                let value = &*Table::fetch(Self::table(ledger), self)?;
-                $(if *value == Default::$default() {
-                    return None;
-                })?
-                writer.u8(records!(@format $($format)?));
-                Stored::write(value, writer);
-                Some(())
-            }
-
-            fn load(
-                self,
-                ledger: &mut Ledger,
-                value: &[u8],
-                _: &[u8; 32],
-            ) -> Result<(), Problem> {
-                let mut reader = Reader::record(value, records!(@format $($format)?))?;
-                let value = Stored::read(&mut reader)?;
-                reader.finish()?;
-                Self::table_mut(ledger).open(&Marked::NOTHING).load(self, value)
-            }
-
-            fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {
-                Table::<Self>::keys(Self::table(ledger))
-            }
-
-            fn expected_bytes(self, _: &Ledger) -> usize {
-                <<Self as TableRecord>::Table as Table<Self>>::EXPECTED_BYTES
-            }
-        }
-    };
-    (@format) => { FORMAT };
-    (@format $format:literal) => { $format };
 }
 
-pub(super) use records;
+pub(super) use kinds;
+pub(crate) use {record_keys, tables};

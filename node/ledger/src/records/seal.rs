@@ -9,7 +9,6 @@ use super::kinds::{RecordKey, record};
 use super::table::Marked;
 use crate::collections::digest::{Digest, HashSum, hash_of};
 use crate::encoding::codec::Writer;
-use crate::holder::account::place;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::types::AccountId;
 
@@ -148,7 +147,7 @@ impl Ledger {
     }
 
     /// Subtracts the hash of a record that is about to change from the sums.
-    pub(super) fn mark_dirty(&mut self, record: RecordKey) {
+    pub(crate) fn mark_dirty(&mut self, record: RecordKey) {
         if let RecordKey::Balances(record::Balances(id)) = record {
             self.mark_balances_dirty(id);
         } else if self.digests.dirty.insert(record)
@@ -169,21 +168,16 @@ impl Ledger {
         else {
             return None;
         };
-        self.days.open(&Marked::NOTHING).get_mut(&date).map(|day| &mut day.records)
+        self.hash_sum_of_day(date)
     }
 
     /// Marks an account's balances as dirty, and subtracts their cached hash from the digest.
     /// Balances cache their hash because they change more often than any other record.
     fn mark_balances_dirty(&mut self, id: AccountId) {
-        let days = self.days_opened();
-        let all = self.balances.open(&Marked::NOTHING);
-        if let Some(balances) = place(id).and_then(|at| all.get_mut(at)) {
-            if balances.summed == [0; 32] {
-                return;
-            }
-            let old = std::mem::take(&mut balances.summed);
-            self.totals.subtract(balances.on(days));
-            self.digests.sums.state.subtract(&old);
+        match self.take_balances_hash(id) {
+            Some(old) if old == [0; 32] => return,
+            Some(old) => self.digests.sums.state.subtract(&old),
+            None => {}
         }
         self.digests.dirty_balances.push(id);
     }
@@ -199,8 +193,8 @@ impl Ledger {
     /// A ledger with few accounts uses a higher threshold, because the same balances are likely to
     /// change again and would be hashed twice.
     pub(crate) fn seal_many_balances(&mut self) {
-        const FEW_ACCOUNTS: usize = 32_768;
-        let many = if self.balances.len() <= FEW_ACCOUNTS { 4_096 } else { 2 * READ_AHEAD };
+        const FEW_ACCOUNTS: u32 = 32_768;
+        let many = if self.account_count() <= FEW_ACCOUNTS { 4_096 } else { 2 * READ_AHEAD };
         if self.digests.dirty_balances.len() >= many {
             self.seal_balances();
         }
@@ -232,17 +226,12 @@ impl Ledger {
         }
         // If `rounds` ever reaches `u32::MAX`, `round` is `None`. Accounts may then be listed more
         // than once in `changed_balances`, which is harmless.
-        let (days, round) = (self.days_opened(), self.digests.rounds.checked_add(1));
-        let all = self.balances.open(&Marked::NOTHING);
+        let round = self.digests.rounds.checked_add(1);
         for (id, bytes) in few.iter().zip(places) {
             let bytes = bytes.and_then(|(start, end)| scratch.as_slice().get(start..end));
-            let balances = place(*id).and_then(|at| all.get_mut(at));
-            let Some((balances, bytes)) = balances.zip(bytes) else { continue };
-            balances.summed = hash_of(bytes);
-            self.digests.sums.state.add(&balances.summed);
-            self.totals.add(balances.on(days));
-            if Some(balances.changes_round) != round {
-                balances.changes_round = round.unwrap_or_default();
+            let Some(hash) = bytes.map(hash_of) else { continue };
+            self.digests.sums.state.add(&hash);
+            if self.set_balances_hash(*id, hash, round) {
                 self.digests.changed_balances.push(*id);
             }
         }

@@ -10,17 +10,14 @@
 //! by recomputing the digests.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Deref;
 
-use super::kinds::{RecordKey, record};
-use crate::controls::maker_checker::Counters;
-use crate::encoding::codec::{Problem, Writer};
+use super::kinds::RecordKey;
+use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::ledger::Ledger;
-use crate::pledge::PledgeNumbers;
-use crate::types::Date;
 
 /// Typical size of a record's key and value, in bytes.
 pub(crate) const TYPICAL_RECORD_BYTES: usize = 80;
@@ -36,11 +33,15 @@ pub(crate) struct Recorded<T> {
 pub(crate) struct Marked<K>(PhantomData<K>);
 
 /// Declares that marking a record of this kind as dirty permits changes to the [`Recorded`] state
-/// `T`. The `Marked` token is the proof of that marking. The module `kinds` lists the
-/// implementations.
+/// `T`. The `Marked` token is the proof of that marking. Only the kinds of record without a `Table`
+/// implement it.
+///
+/// The compiler cannot detect three mistakes: a token for the wrong key, a `Province` token that is
+/// used to change other compliance state, and a misuse of `Marked::NOTHING`. The tests detect them
+/// by recomputing the digests.
 #[diagnostic::on_unimplemented(
     message = "the mark of `{Self}` does not open `{T}`",
-    note = "use `put`, `change` or `remove`, or see `changed_by_hand!` in records/kinds.rs"
+    note = "use `put`, `change` or `remove`, or implement `Opens` beside the topic's `tables!`"
 )]
 pub(crate) trait Opens<T> {}
 
@@ -77,7 +78,7 @@ impl<T: fmt::Debug> fmt::Debug for Recorded<T> {
     }
 }
 
-/// A kind of record. Its row in `kinds` generates the implementation, unless the row is marked `by
+/// A kind of record. Its row in `tables!` generates the implementation, unless the row is marked `by
 /// hand`.
 pub(crate) trait Record: Copy + Into<RecordKey> {
     /// Writes the value. Returns `None` and writes nothing if the record does not exist.
@@ -187,8 +188,13 @@ impl Ledger {
 /// Converts a key to and from the tuple of its parts.
 pub(crate) trait Key: Copy {
     type Numbers: Ord + Copy;
+    /// The length of the encoded parts.
+    const BYTES: u32;
+
     fn numbers(self) -> Self::Numbers;
     fn of(numbers: Self::Numbers) -> Self;
+    fn write_parts(self, writer: &mut Writer);
+    fn read_parts(reader: &mut Reader<'_>) -> Result<Self, Problem>;
 }
 
 impl<K: Key, V: Clone> Table<K> for BTreeMap<K::Numbers, V> {
@@ -236,29 +242,25 @@ impl<K: Key<Numbers = ()>, V: Clone> Table<K> for Option<V> {
     }
 }
 
-/// Implements `Table` for the kinds of record that have exactly one value.
-macro_rules! singles {
-    ($($record:ident: $value:ty;)+) => {$(
-        impl Table<record::$record> for $value {
+/// Implements `Table` for a kind of record that has exactly one value.
+macro_rules! single_value {
+    ($record:path: $value:ty) => {
+        impl $crate::records::Table<$record> for $value {
             type Value = Self;
 
-            fn get(&self, _: record::$record) -> Option<&Self> {
+            fn get(&self, _: $record) -> Option<&Self> {
                 Some(self)
             }
 
-            fn put(&mut self, _: record::$record, value: Self) {
+            fn put(&mut self, _: $record, value: Self) {
                 *self = value;
             }
 
-            fn keys(&self) -> impl Iterator<Item = record::$record> {
-                [record::$record()].into_iter()
+            fn keys(&self) -> impl Iterator<Item = $record> {
+                [$record()].into_iter()
             }
         }
-    )+};
+    };
 }
 
-singles! {
-    Holidays: BTreeSet<Date>;
-    Counters: Counters;
-    PledgeNumbers: PledgeNumbers;
-}
+pub(crate) use single_value;

@@ -2,7 +2,7 @@
 
 use super::{
     REPO_GRACE_LIMIT_MS, REPO_LIFE_LIMIT_MS, REPO_TENOR_LIMIT_DAYS, REPOS_PROPOSED_LIMIT, Repo,
-    RepoId, RepoShortage, RepoState, RepoTerms,
+    RepoId, RepoShortage, RepoState, RepoTerms, record,
 };
 use crate::amount::{format_price, format_yuan};
 use crate::calendar::{beijing_day_number, day_number};
@@ -11,12 +11,10 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::outflow::Blocker;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::{REPO_OPENS_BEFORE_ITS_RETURN, REPO_REJECTIONS_ARE_DISCREET, RULES_V9};
 use crate::types::{AccountId, LedgerTime};
-use crate::validation::span;
-use crate::validation::text;
+use crate::validation::{span, text};
 
 impl Ledger {
     pub(super) fn propose_repo(
@@ -27,7 +25,7 @@ impl Ledger {
         self.require_repos_on()?;
         self.check_repo_terms(terms)?;
         span::check(time_to_live_ms, REPO_LIFE_LIMIT_MS, "time_to_live_ms")?;
-        let open = self.repos.proposed_by(terms.seller);
+        let open = self.repo.repos.proposed_by(terms.seller);
         if open >= REPOS_PROPOSED_LIMIT {
             let message = format!(
                 "account {} has {open} repos that wait for their buyers, at most {REPOS_PROPOSED_LIMIT} are allowed; withdraw some first",
@@ -35,7 +33,7 @@ impl Ledger {
             );
             return Err(Rejection::new(Reason::TooManyRepos, "seller_account", message));
         }
-        let next = self.repos.count().checked_add(1).ok_or_else(|| overflow("repo_id"))?;
+        let next = self.repo.repos.count().checked_add(1).ok_or_else(|| overflow("repo_id"))?;
         let (id, expires_at) =
             (RepoId(next), LedgerTime(self.now().0.saturating_add(time_to_live_ms)));
         let repo = Repo {
@@ -124,8 +122,8 @@ impl Ledger {
     /// Checks that the return date is today or later, that its grace period has not ended, and that
     /// the instrument is still usable on that date.
     fn check_return_date(&self, terms: &RepoTerms) -> Result<(), Rejection> {
-        let until = self.usable_until.get(&terms.instrument);
-        if let Some(until) = until.filter(|until| **until < terms.return_date)
+        let until = self.usable_until(terms.instrument);
+        if let Some(until) = until.filter(|until| *until < terms.return_date)
             && self.rules_version() >= RULES_V9
         {
             let message = format!(
@@ -299,7 +297,7 @@ impl Ledger {
     /// # Errors
     /// Rejects with `UNKNOWN_REPO` if it does not exist.
     pub fn known_repo(&self, id: RepoId) -> Result<Repo, Rejection> {
-        self.repos.get(id).ok_or_else(|| {
+        self.repo.repos.get(id).ok_or_else(|| {
             Rejection::new(Reason::UnknownRepo, "repo_id", format!("no repo {}", id.0))
         })
     }

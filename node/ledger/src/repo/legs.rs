@@ -6,7 +6,6 @@ use crate::journal::{CashControl, CashPosition, Position, Posting};
 use crate::ledger::Ledger;
 use crate::outflow::{Blocker, Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding};
-use crate::records::record;
 use crate::types::{AccountId, BankId, Fen, InstrumentCode, Quantity};
 
 /// One leg of a repo. The `giver` delivers allowances to the `taker`, and the `taker` pays `amount`
@@ -157,8 +156,8 @@ impl Ledger {
         let interbank = if leg.giver_bank == leg.taker_bank {
             None
         } else {
-            let paying = self.banks.get(leg.taker_bank).ok_or(cash)?;
-            let receiving = self.banks.get(leg.giver_bank).ok_or(cash)?;
+            let paying = self.all_banks().get(leg.taker_bank).ok_or(cash)?;
+            let receiving = self.all_banks().get(leg.giver_bank).ok_or(cash)?;
             Some((sub(paying.books.interbank)?, add(receiving.books.interbank)?))
         };
         Ok(Moved { giver_holding, taker_holding, giver_cash, taker_cash, interbank })
@@ -184,7 +183,7 @@ impl Ledger {
         if let Some((paying, receiving)) = moved.interbank {
             self.note_opening_balances();
             for (bank, interbank) in [(leg.taker_bank, paying), (leg.giver_bank, receiving)] {
-                self.change(record::Bank(bank), |bank| bank.interbank = interbank);
+                self.set_interbank(bank, interbank);
             }
         }
     }

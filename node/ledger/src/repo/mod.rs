@@ -9,14 +9,17 @@ mod payments;
 mod records;
 mod returning;
 mod state;
+mod tables;
 mod types;
 
+pub(crate) use self::tables::{RepoTables, record};
 use crate::calendar::{beijing_day_end, beijing_midnight};
+use crate::facts::{Commitment, Facts};
 use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
 use crate::receipt::Receipt;
 use crate::rejection::Rejection;
-use crate::types::{AccountId, Date};
-
+use crate::types::{AccountId, Date, Fen};
 pub(crate) use payments::RepoPayment;
 pub(crate) use state::Repos;
 pub use types::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
@@ -62,6 +65,42 @@ pub enum RepoCommand {
     },
 }
 
+impl RepoCommand {
+    pub(crate) fn facts(&self, ledger: &Ledger) -> Facts {
+        match self {
+            Self::Propose { terms, .. } => {
+                // The repo's interest counts against the account's daily limit on money. Otherwise
+                // a repo could drain the account, because the return leg settles automatically and
+                // its price has no upper bound.
+                let more = terms.return_price.0.saturating_sub(terms.opening_price.0).max(0);
+                let interest = Fen(more.saturating_mul(terms.quantity.0));
+                let purpose = match terms.has_interest() {
+                    true => Purpose::RepoOfferWithInterest,
+                    false => Purpose::RepoOffer,
+                };
+                Facts::limited(Commitment::new(terms.seller, terms.quantity, interest))
+                    .requests(Outflow::new(terms.seller, purpose))
+            }
+            Self::Accept { repo, account } => {
+                let repo = ledger.repo.repos.get(*repo).filter(|repo| repo.terms.buyer == *account);
+                let Some(repo) = repo else { return Facts::OTHER_PARTY };
+                let facts = repo.terms.opening_amount().map_or(Facts::OTHER_PARTY, |amount| {
+                    Facts::limited(Commitment::money(*account, amount))
+                });
+                if repo.state != RepoState::Proposed {
+                    // The repo is no longer on offer. Check only the buyer, so that the rejection
+                    // reveals nothing about the seller.
+                    return facts.requests(Outflow::new(*account, Purpose::RepoPurchase));
+                }
+                let [sale, purchase] = repo.terms.opening_outflows();
+                facts.requests_for("repo_id", sale).requests(purchase)
+            }
+            Self::Return { .. } => Facts::ONE_PERSON.checked_by_rule(&[Purpose::RepoReturn]),
+            Self::Decline { .. } => Facts::ONE_PERSON,
+        }
+    }
+}
+
 impl Ledger {
     /// Returns the tonnes that an account had bought through repos and not yet returned at the end
     /// of the day `to`. Only vintages earlier than `vintage` count.
@@ -79,7 +118,7 @@ impl Ledger {
             return 0;
         }
         let (begin, end) = (beijing_midnight(from), beijing_day_end(to));
-        let bought = self.repos.purchases(account).filter(|it| {
+        let bought = self.repo.repos.purchases(account).filter(|it| {
             let is_kept = it.has_failed && it.opened_at >= begin;
             it.vintage < vintage && it.opened_at < end && (is_kept || it.closed_at >= end)
         });

@@ -4,9 +4,9 @@
 //! A leg can settle at any time, but the instructions of a delivered day must not change. A leg
 //! therefore belongs to the first settlement day whose trades have not been delivered yet.
 
+use super::record;
 use crate::encoding::stored::stored_struct;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rules::REPO_LEGS_IN_PAYMENT_INSTRUCTIONS;
 use crate::types::{AccountId, BankId, Date, DayState, Fen};
 
@@ -25,11 +25,11 @@ impl Ledger {
         if self.rules_version() < REPO_LEGS_IN_PAYMENT_INSTRUCTIONS {
             return;
         }
-        let is_delivered = self.days.last_key_value().is_none_or(|(_, day)| {
+        let is_delivered = self.all_days().last_key_value().is_none_or(|(_, day)| {
             matches!(day.underlying_state(), DayState::Delivered | DayState::Final)
         });
         let day = self.days_opened().saturating_add(is_delivered.into());
-        let last = self.repo_payments.range((day, 0)..).next_back();
+        let last = self.repo.payments.range((day, 0)..).next_back();
         let number = last.map_or(0, |((_, number), _)| number.saturating_add(1));
         self.put(record::RepoPayment(day, number), payment);
     }
@@ -38,8 +38,8 @@ impl Ledger {
     /// received is positive, and money paid is negative.
     #[must_use]
     pub fn repo_sides(&self, date: Date, bank: BankId) -> Vec<(AccountId, Fen)> {
-        let day = u32::try_from(self.days.range(..=date).count()).unwrap_or(u32::MAX);
-        let payments = self.repo_payments.range((day, 0)..=(day, u32::MAX));
+        let day = u32::try_from(self.all_days().range(..=date).count()).unwrap_or(u32::MAX);
+        let payments = self.repo.payments.range((day, 0)..=(day, u32::MAX));
         let sides = payments.flat_map(|(_, RepoPayment { payer, payee, amount })| {
             [(*payer, Fen(amount.0.saturating_neg())), (*payee, *amount)]
         });

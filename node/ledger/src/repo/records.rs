@@ -5,7 +5,8 @@ use crate::encoding::codec::{Problem, Reader, Writer};
 use crate::encoding::stored::{Stored, stored_struct};
 use crate::invariants::BrokenInvariant;
 use crate::ledger::Ledger;
-use crate::spill::EntryPage;
+use crate::records::Marked;
+use crate::spill::{Entries, EntryPage};
 use crate::types::AccountId;
 
 stored_struct!(
@@ -30,12 +31,13 @@ impl Ledger {
     /// Checks that the timestamps and indexes of every repo match its state.
     pub(crate) fn check_repos(&self) -> Result<(), BrokenInvariant> {
         let mut due: usize = 0;
-        for repo in self.repos.entries.iter() {
+        for repo in self.repo.repos.entries.iter() {
             let ended = !matches!(repo.state, RepoState::Proposed | RepoState::Open);
             let opened =
                 matches!(repo.state, RepoState::Open | RepoState::Returned | RepoState::Failed);
             let parties = [repo.terms.seller, repo.terms.buyer];
-            let waits = |account: &AccountId| self.repos.waiting(*account).any(|id| id == repo.id);
+            let waits =
+                |account: &AccountId| self.repo.repos.waiting(*account).any(|id| id == repo.id);
             let sound = repo.closed_at.is_some() == ended
                 && parties.iter().all(|account| waits(account) == repo.due().is_some())
                 && repo.opened_at.is_some() == opened
@@ -44,24 +46,24 @@ impl Ledger {
                 && repo.terms.opening_amount().is_some_and(|amount| amount.0 > 0)
                 && repo.terms.return_amount().is_some_and(|amount| amount.0 > 0)
                 && parties.iter().all(|account| self.balances_at(*account).is_some())
-                && self.repos.is_indexed(&repo)
-                && repo.due().is_none_or(|at| self.repos.due().contains(&(at, repo.id)));
+                && self.repo.repos.is_indexed(&repo)
+                && repo.due().is_none_or(|at| self.repo.repos.due().contains(&(at, repo.id)));
             if !sound {
                 return Err(BrokenInvariant(format!("repo {} is {repo:?}", repo.id.0)));
             }
             due = due.saturating_add(repo.due().is_some().into());
         }
-        if due == self.repos.due().len() {
+        if due == self.repo.repos.due().len() {
             return Ok(());
         }
-        let listed = self.repos.due().len();
+        let listed = self.repo.repos.due().len();
         Err(BrokenInvariant(format!("{due} repos wait, {listed} are listed as due")))
     }
 
     /// Returns up to `limit` of an account's offered or open repos, in order.
     #[must_use]
     pub fn repos_waiting(&self, account: AccountId, limit: usize) -> Vec<Repo> {
-        let found = self.repos.waiting(account).filter_map(|id| self.repos.get(id));
+        let found = self.repo.repos.waiting(account).filter_map(|id| self.repo.repos.get(id));
         found.take(limit).collect()
     }
 
@@ -75,7 +77,7 @@ impl Ledger {
         after: u64,
         limit: usize,
     ) -> EntryPage<Repo> {
-        self.repos.entries.page(self.repos.matching(account, state, after).take(limit))
+        self.repo.repos.entries.page(self.repo.repos.matching(account, state, after).take(limit))
     }
 
     /// Makes a page like [`Ledger::repo_page`], and reads it.
@@ -91,5 +93,16 @@ impl Ledger {
         limit: usize,
     ) -> Vec<Repo> {
         self.repo_page(account, state, after, limit).read_or_panic()
+    }
+}
+
+impl Ledger {
+    /// Gives the eviction access to the repos. It must not change their content.
+    pub(crate) fn evictable_repos(&mut self) -> &mut Entries<Repo> {
+        &mut self.repo.repos.open(&Marked::NOTHING).entries
+    }
+
+    pub(crate) fn repo_entries(&self) -> &Entries<Repo> {
+        &self.repo.repos.entries
     }
 }

@@ -4,11 +4,10 @@
 //! request, and the ledger makes a last attempt when the grace period ends.
 
 use super::contract::wrong_state;
-use super::{Repo, RepoId, RepoShortage, RepoState, RepoTerms};
+use super::{Repo, RepoId, RepoShortage, RepoState, RepoTerms, record};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, LedgerTime};
 
@@ -55,10 +54,10 @@ impl Ledger {
     /// whose grace period has ended.
     pub(crate) fn process_due_repos(&mut self) {
         let now = self.now();
-        let due = self.repos.due().iter().take_while(|(at, _)| *at <= now);
+        let due = self.repo.repos.due().iter().take_while(|(at, _)| *at <= now);
         let due: Vec<_> = due.map(|(_, id)| *id).take(DUE_REPOS_PER_ENTRY).collect();
         for id in due {
-            let Some(repo) = self.repos.get(id) else { return self.report_missing(id) };
+            let Some(repo) = self.repo.repos.get(id) else { return self.report_missing(id) };
             let RepoTerms { seller, buyer, .. } = repo.terms;
             if repo.state == RepoState::Proposed {
                 self.close_repo(repo, RepoState::Expired);
@@ -82,6 +81,6 @@ impl Ledger {
 
     /// Returns the next time at which a repo is due for automatic processing.
     pub(crate) fn next_repo_due(&self) -> Option<LedgerTime> {
-        self.repos.due().first().map(|(at, _)| *at)
+        self.repo.repos.due().first().map(|(at, _)| *at)
     }
 }

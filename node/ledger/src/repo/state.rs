@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Repo, RepoId, RepoState};
+use super::{Repo, RepoId, RepoState, record};
 use crate::collections::number_index::NumberIndex;
 use crate::encoding::codec::Problem;
-use crate::records::{RecordKey, Table, record};
+use crate::records::{RecordKey, Table};
 use crate::spill::{Entries, Evictable};
 use crate::types::{AccountId, LedgerTime, Quantity};
 

@@ -17,7 +17,7 @@ use crate::entry::Request;
 use crate::ledger::Ledger;
 use crate::receipt::Answer;
 use crate::records::answer::{SHARED_FORMAT, StoredAnswer, head};
-use crate::records::{FORMAT, Marked, Opens, record};
+use crate::records::{FORMAT, Marked, Opens, record_keys};
 use crate::rejection::{Reason, Rejection};
 use crate::requests::index::{RequestIndex, RequestKey};
 use crate::rules::COMPACT_RECORD_UPDATES;
@@ -124,6 +124,18 @@ impl Answers {
         stored.iter().for_each(|stored| self.by_request.remove(stored.key()));
     }
 }
+
+record_keys! {
+    /// Ledger time, and the sequence number of the next response record.
+    Clock();
+    /// A record of responses that are stored for retries, keyed by its sequence number.
+    Answer(number: u64);
+}
+
+// The `Clock` record also stores the ordinal of the next response record, although that field lives
+// in `Answers`. `Answers::begin_record` increments the field, so it requires a `Clock` token.
+impl Opens<LedgerTime> for record::Clock {}
+impl Opens<Answers> for record::Answer {}
 
 impl Ledger {
     /// Clears the index of request ids, but retains the response records. It exists only for tests

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use super::record;
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::{Day, Slot, Totals};
 use crate::settlement::places_so_far::LazyTradesByAccount;

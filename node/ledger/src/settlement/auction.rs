@@ -4,6 +4,7 @@
 //! instrument, applicant and time. A new notice is rejected if a trade could match both it and
 //! another notice.
 
+use super::record;
 use crate::amount::format_price;
 use crate::calendar::beijing_ms_of_day;
 use crate::compliance::{ProvinceCode, less_of, more_of};
@@ -16,7 +17,6 @@ use crate::outflow::{Outflow, Purpose};
 use crate::parameters::Hours;
 use crate::query::views::TradeRecord;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::types::{
@@ -143,7 +143,7 @@ impl Ledger {
     /// Checks that trades can still be added to this date: its settlement day can still be opened,
     /// or accepts trades or amendments.
     fn require_trades_possible(&self, date: Date) -> Result<(), Rejection> {
-        if let Some(day) = self.days.get(&date) {
+        if let Some(day) = self.settlement.days.get(&date) {
             return match matches!(day.underlying_state(), DayState::Open | DayState::Disputed) {
                 true => Ok(()),
                 false => day.wrong_state(Reason::DayState, "OPEN or DISPUTED"),
@@ -197,7 +197,7 @@ impl Ledger {
 
     /// Iterates over a day's auction notices with their numbers, in order.
     pub fn auctions_of(&self, date: Date) -> impl Iterator<Item = (u32, &AuctionNotice)> {
-        let notices = self.auctions.range((date, 0)..=(date, u32::MAX));
+        let notices = self.settlement.auctions.range((date, 0)..=(date, u32::MAX));
         notices.map(|((_, number), notice)| (*number, notice))
     }
 
@@ -205,7 +205,7 @@ impl Ledger {
     /// the trade with that number is excluded too.
     #[must_use]
     pub fn auctioned(&self, notice: &AuctionNotice, but: Option<TradeNumber>) -> Quantity {
-        let Some(day) = self.days.get(&notice.date) else { return Quantity(0) };
+        let Some(day) = self.settlement.days.get(&notice.date) else { return Quantity(0) };
         notice.traded(&day.whole().trades_of(notice.applicant), but)
     }
 }

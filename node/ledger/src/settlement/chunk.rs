@@ -9,13 +9,13 @@ use std::ops::Range;
 
 use smallvec::SmallVec;
 
+use super::record;
 use crate::entry::Chunk;
 use crate::formats::TradesHasher;
 use crate::holder::account::overflow;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::{Batch, ChunkMark, Day, Slot, Totals};
 use crate::settlement::limits::TRADES_PER_CHUNK_LIMIT;
@@ -104,7 +104,7 @@ impl Ledger {
     }
 
     fn accept(&mut self, chunk: &Chunk, mark: ChunkMark, tally: Tally) {
-        let Some(day) = self.days.get(&chunk.date) else {
+        let Some(day) = self.settlement.days.get(&chunk.date) else {
             return self.report_missing_day(chunk.date);
         };
         let places = day.next_places(chunk.trades.len());

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use prefetch_index::prefetch_index;
 
+use super::record;
 use crate::amount::format_yuan;
 use crate::formats::{CashLine, ClearingHasher, GoodsLine};
 use crate::holder::account::place;
 use crate::journal::EventKind;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::receipt::{BankClearing, Clearing, Receipt};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::Day;
 use crate::settlement::places::TradesByAccount;
@@ -23,8 +23,8 @@ const HASH_MISMATCH: &str = "HASH_MISMATCH";
 impl Ledger {
     pub(crate) fn clear_day(&mut self, date: Date) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?.in_state(DayState::Closed)?;
-        let by_account = day.index_by_account(self.accounts.len());
-        let clearing = clear(day, self.accounts.len());
+        let by_account = day.index_by_account(self.account_count() as usize);
+        let clearing = clear(day, self.account_count() as usize);
         check_balance(&clearing.banks)?;
 
         self.change(record::Day(date), |day| day.state = DayState::Cleared);

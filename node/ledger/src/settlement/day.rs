@@ -274,7 +274,7 @@ impl Day {
 impl Ledger {
     /// Returns the day, or a rejection if it does not exist.
     pub(crate) fn known_day(&self, date: Date) -> Result<&Day, Rejection> {
-        self.days.get(&date).ok_or_else(|| {
+        self.settlement.days.get(&date).ok_or_else(|| {
             Rejection::new(
                 Reason::UnknownDay,
                 "date",
@@ -295,6 +295,10 @@ impl Ledger {
     /// Returns the day's summary as a receipt. Most commands on a day respond with it.
     pub(crate) fn day_receipt(&self, date: Date) -> Result<Receipt, Rejection> {
         Ok(Receipt::Day(self.known_day(date)?.summary()))
+    }
+
+    pub(crate) fn all_days(&self) -> &BTreeMap<Date, Day> {
+        &self.settlement.days
     }
 }
 

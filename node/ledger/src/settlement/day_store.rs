@@ -8,9 +8,10 @@ use crate::collections::digest::{Digest, HashSum};
 use crate::encoding::codec::CorruptRecord;
 use crate::ledger::Ledger;
 use crate::query::views::TradeRecord;
-use crate::records::{Marked, corrupt_day, read_trades, trade_prefixes};
+use crate::records::{Marked, corrupt_day};
 use crate::settlement::day::Day;
 use crate::settlement::places::TradesByAccount;
+use crate::settlement::trade_records::{read_trades, trade_prefixes};
 use crate::settlement::trades::{DayTrades, LoadedDay};
 use crate::types::{AccountId, Date, DayState};
 
@@ -236,7 +237,7 @@ impl Ledger {
     pub fn finished_days(&self) -> Vec<Date> {
         let finished = |(_, day): &(&Date, &Day)| day.state == DayState::Final && !day.is_evicted();
         // Days are evicted oldest first, so the days that are still in memory are the most recent.
-        let days = self.days.iter().rev().skip(1).take_while(finished);
+        let days = self.settlement.days.iter().rev().skip(1).take_while(finished);
         days.map(|(date, _)| *date).collect()
     }
 
@@ -246,8 +247,8 @@ impl Ledger {
     /// `store` must already contain all changes from [`Ledger::take_changes`] up to the day's
     /// finalization.
     pub fn evict_trades(&mut self, date: Date, store: &DayStore) {
-        let is_last = self.days.last_key_value().is_none_or(|(last, _)| *last == date);
-        let days = self.days.open(&Marked::NOTHING);
+        let is_last = self.settlement.days.last_key_value().is_none_or(|(last, _)| *last == date);
+        let days = self.settlement.days.open(&Marked::NOTHING);
         if let Some(day) = days.get_mut(&date).filter(|_| !is_last) {
             day.evict_trades(store);
         }
@@ -256,14 +257,14 @@ impl Ledger {
     /// Returns the days after `after` whose trades are evicted, latest first.
     #[must_use]
     pub fn evicted_days_after(&self, after: Option<Date>) -> Vec<DayVersion> {
-        let later = self.days.values().rev().take_while(|day| Some(day.date) > after);
+        let later = self.settlement.days.values().rev().take_while(|day| Some(day.date) > after);
         later.filter_map(Day::evicted_version).collect()
     }
 
     /// Returns a handle to the day if its trades are evicted.
     #[must_use]
     pub fn evicted_day(&self, date: Date) -> Option<EvictedDay> {
-        let day = self.days.get(&date)?;
+        let day = self.settlement.days.get(&date)?;
         match &day.trades {
             DayTrades::Here(_) => None,
             DayTrades::Away(away) => {

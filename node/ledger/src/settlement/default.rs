@@ -5,6 +5,7 @@
 //! borrowed. The parameters define the sources of cover and their order. A trade fails if the
 //! sources cannot cover the whole shortfall.
 
+use super::record;
 use crate::cash::{ControlAccounts, Credit, into_control_account, out_of_control_account};
 use crate::compliance::{less_of, more_of};
 use crate::journal::{CashControl, EventKind, Position};
@@ -13,7 +14,6 @@ use crate::market_receipt::MarketReceipt;
 use crate::outflow::{Outflow, Purpose};
 use crate::parameters::{CoverTerms, Source};
 use crate::receipt::{Receipt, TradeResult};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::types::{
@@ -146,7 +146,7 @@ impl Ledger {
     /// Returns whether a buyer or seller still has time to top up. `own_ms` is the time that this
     /// party is allowed, counted from the start of the day's top-up window.
     fn has_time(&self, date: Date, own_ms: i64) -> bool {
-        self.days.get(&date).is_some_and(|day| {
+        self.settlement.days.get(&date).is_some_and(|day| {
             let longer = own_ms.saturating_sub(day.topup_window_ms);
             day.topup_deadline.is_some_and(|end| self.now().0 <= end.0.saturating_add(longer))
         })
@@ -249,12 +249,13 @@ impl Ledger {
         &self,
         account: AccountId,
     ) -> impl Iterator<Item = (InstrumentCode, Quantity)> {
-        let owed = self.instruments.keys().map(move |it| (*it, self.owed_tonnes(account, *it)));
+        let owed =
+            self.all_instruments().keys().map(move |it| (*it, self.owed_tonnes(account, *it)));
         owed.filter(|(_, owed)| owed.0 > 0)
     }
 
     pub(crate) fn owed_tonnes(&self, account: AccountId, instrument: InstrumentCode) -> Quantity {
-        self.tonnes_owed.get(&(account, instrument)).copied().unwrap_or_default()
+        self.settlement.tonnes_owed.get(&(account, instrument)).copied().unwrap_or_default()
     }
 
     pub(crate) fn set_owed_tonnes(

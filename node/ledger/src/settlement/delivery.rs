@@ -4,11 +4,11 @@
 //! Delivery runs in steps, and each step states the trade at which it starts. Repeating a step
 //! therefore delivers nothing twice, and a new leader can continue after the last committed step.
 
+use super::record;
 use crate::journal::EventKind;
 use crate::ledger::{Ledger, READ_AHEAD};
 use crate::outflow::{Outflow, Purpose};
 use crate::receipt::{CashBalance, Holding, Receipt, TradeResult};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::{Day, DayHead, Slot};
 use crate::settlement::limits::DELIVERY_STEP_LIMIT;
@@ -68,7 +68,7 @@ impl Ledger {
     /// Returns the statuses of the trades in this index range if the day was evicted to disk, and
     /// `None` otherwise. An evicted day is finalized, so it has nothing left to deliver.
     fn evicted_results(&self, date: Date, first: u64, end: u64) -> Option<Vec<TradeResult>> {
-        let day = self.days.get(&date).filter(|day| day.is_evicted())?;
+        let day = self.settlement.days.get(&date).filter(|day| day.is_evicted())?;
         let places = usize::try_from(first).ok()?..usize::try_from(end).ok()?;
         let result = |slot: &Slot| TradeResult { number: slot.trade.number, status: slot.status };
         Some(day.whole().trades.slots.range(places).map(result).collect())
@@ -78,7 +78,8 @@ impl Ledger {
     /// before. Returns the statuses of all trades in the range.
     fn deliver_in_turn(&mut self, date: Date, first: u64, end: u64) -> Vec<TradeResult> {
         let places = usize::try_from(first).ok().zip(usize::try_from(end).ok());
-        let Some((places, day)) = places.map(|(first, end)| first..end).zip(self.days.get(&date))
+        let Some((places, day)) =
+            places.map(|(first, end)| first..end).zip(self.settlement.days.get(&date))
         else {
             self.report_missing_day(date);
             return Vec::new();
@@ -155,7 +156,9 @@ impl Ledger {
 
     fn advance_cursor(&mut self, date: Date, end: u64) {
         let now = self.now();
-        let Some(day) = self.days.get(&date) else { return self.report_missing_day(date) };
+        let Some(day) = self.settlement.days.get(&date) else {
+            return self.report_missing_day(date);
+        };
         if day.state != DayState::Confirmed {
             return;
         }
@@ -237,8 +240,8 @@ impl Ledger {
         let interbank = if trade.buyer_bank == trade.seller_bank {
             None
         } else {
-            let paying = self.banks.get(trade.buyer_bank).ok_or(cash)?;
-            let receiving = self.banks.get(trade.seller_bank).ok_or(cash)?;
+            let paying = self.all_banks().get(trade.buyer_bank).ok_or(cash)?;
+            let receiving = self.all_banks().get(trade.seller_bank).ok_or(cash)?;
             Some((sub(paying.books.interbank)?, add(receiving.books.interbank)?))
         };
         Ok(Legs {
@@ -272,7 +275,7 @@ impl Ledger {
         if let Some((paying, receiving)) = legs.interbank {
             self.note_opening_balances();
             for (bank, interbank) in [(trade.buyer_bank, paying), (trade.seller_bank, receiving)] {
-                self.change(record::Bank(bank), |bank| bank.interbank = interbank);
+                self.set_interbank(bank, interbank);
             }
         }
     }

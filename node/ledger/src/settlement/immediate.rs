@@ -85,7 +85,7 @@ impl Ledger {
         let status = TradeStatus::Delivered;
         self.post(trade, &legs);
         self.use_reservations(trade, is_enforced);
-        let places = self.days.get(&date).map_or(0..0, |day| day.next_places(1));
+        let places = self.settlement.days.get(&date).map_or(0..0, |day| day.next_places(1));
         let next = stored_index(places.start);
         if let Some(trades) = self.trades_mut(date, Some(first), places) {
             if first == next {
@@ -95,7 +95,7 @@ impl Ledger {
             trades.append(std::slice::from_ref(trade), status, true);
         }
         self.apply_tally(date, tally, 1);
-        let sequence = self.days.get(&date).map_or(0, Day::last_sequence);
+        let sequence = self.settlement.days.get(&date).map_or(0, Day::last_sequence);
         self.record_settled_trade(date, sequence);
         Receipt::Trade(TradeResult { number: trade.number, status })
     }

@@ -1,6 +1,7 @@
 //! The manifest, in which the exchange states the count, totals and hash of a day's trades. Once it
 //! matches, the day accepts no more trades.
 
+use super::record;
 use crate::Digest;
 use crate::amount::format_yuan;
 use crate::entry::Manifest;
@@ -8,7 +9,6 @@ use crate::formats::TradesHasher;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::settlement::day::Day;
 use crate::types::{Date, DayState};
@@ -36,7 +36,7 @@ impl Ledger {
         }
         for (code, close) in closes.iter().copied() {
             self.change(record::Price(date, code), |line| line.settled = true);
-            self.change(record::Instrument(code), |instrument| {
+            self.change_instrument(code, |instrument| {
                 instrument.last_close = close;
                 instrument.last_close_date = Some(date);
             });

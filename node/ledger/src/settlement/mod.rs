@@ -1,16 +1,19 @@
 //! The settlement day. Its stages are opening, trades in chunks, manifest, clearing, confirmation,
 //! delivery versus payment, held trades, statements and finalization.
 
+pub(crate) mod account_trades;
 pub(crate) mod amend;
 pub(crate) mod auction;
 pub(crate) mod chunk;
 pub(crate) mod clearing;
 pub(crate) mod day;
+pub(crate) mod day_records;
 pub(crate) mod day_store;
 mod default;
 pub(crate) mod delivery;
 pub(crate) mod held;
 pub(crate) mod immediate;
+mod invariants;
 pub(crate) mod limits;
 pub(crate) mod manifest;
 pub(crate) mod numbers;
@@ -23,6 +26,10 @@ pub(crate) mod shorten;
 pub(crate) mod statement;
 mod statuses;
 pub(crate) mod suspend;
+mod tables;
 pub(crate) mod trade;
+pub(crate) mod trade_records;
 pub(crate) mod trade_requests;
 pub(crate) mod trades;
+
+pub(crate) use self::tables::{SettlementTables, record};

@@ -1,33 +1,19 @@
 //! Holidays, and the opening of a settlement day.
 
+use super::record;
 use crate::calendar::{beijing_day_number, day_number, is_weekend};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::settlement::day::{DayHead, state_name};
-use crate::settlement::limits::{HOLIDAYS_LIMIT, TOPUP_WINDOW_LIMIT_MS};
+use crate::settlement::limits::TOPUP_WINDOW_LIMIT_MS;
 use crate::settlement::price::PriceLine;
-use crate::types::{Date, DayState, Price};
+use crate::types::{Date, DayState, InstrumentCode, Price};
 use crate::validation::span;
 
 impl Ledger {
-    pub(crate) fn set_holidays(&mut self, dates: &[Date]) -> Result<Receipt, Rejection> {
-        if dates.len() > HOLIDAYS_LIMIT {
-            return Err(Rejection::new(
-                Reason::TooLong,
-                "dates",
-                format!("{} dates, at most {HOLIDAYS_LIMIT} are allowed", dates.len()),
-            ));
-        }
-        self.put(record::Holidays(), dates.iter().copied().collect());
-        let dates = self.holidays.iter().copied().collect();
-        self.record(EventKind::HolidaysSet { dates }, Vec::new());
-        Ok(Receipt::Done)
-    }
-
     pub(crate) fn open_day(
         &mut self,
         date: Date,
@@ -36,7 +22,7 @@ impl Ledger {
         self.check_opening(date, topup_window_ms)?;
 
         self.put(record::Day(date), DayHead::new(topup_window_ms));
-        let closes = self.instruments.iter().map(|(code, known)| (*code, known.last_close));
+        let closes = self.all_instruments().iter().map(|(code, known)| (*code, known.last_close));
         for (code, close) in closes.collect::<Vec<_>>() {
             self.put(record::Price(date, code), self.new_price_line(close));
         }
@@ -64,7 +50,7 @@ impl Ledger {
                 format!("{date} lies after ledger time's date in Beijing"),
             );
         }
-        if let Some((last, previous)) = self.days.last_key_value() {
+        if let Some((last, previous)) = self.settlement.days.last_key_value() {
             if date <= *last {
                 return refuse(
                     Reason::DayOrder,
@@ -92,16 +78,26 @@ impl Ledger {
     /// Returns whether opening this date would skip an earlier trading day, which could then never
     /// be settled.
     pub(crate) fn skips_a_day(&self, date: Date) -> bool {
-        let last = self.days.last_key_value().map(|(last, _)| *last);
+        let last = self.settlement.days.last_key_value().map(|(last, _)| *last);
         last.and_then(|last| self.openable_day(last, date)).is_some_and(|first| first < date)
     }
 
     /// Returns the first date from `from` to `to` for which a settlement day can still be opened.
     /// Such a date is a trading day that is later than the latest settlement day.
     pub(crate) fn openable_day(&self, from: Date, to: Date) -> Option<Date> {
-        let first = self.days.last_key_value().map_or(from, |(last, _)| from.max(*last));
+        let first = self.settlement.days.last_key_value().map_or(from, |(last, _)| from.max(*last));
         let numbers = first.yyyymmdd()..=to.yyyymmdd();
         let mut dates = numbers.filter_map(Date::from_yyyymmdd);
-        dates.find(|date| self.is_trading_day(*date) && !self.days.contains_key(date))
+        dates.find(|date| self.is_trading_day(*date) && !self.settlement.days.contains_key(date))
+    }
+
+    /// Lets a day that is already open accept trades of a newly registered instrument.
+    pub(crate) fn admit_to_open_day(&mut self, instrument: InstrumentCode, reference_price: Price) {
+        let open = self.settlement.days.last_key_value().filter(|(_, day)| {
+            day.state == DayState::Open || day.suspended_from == Some(DayState::Open)
+        });
+        if let Some((&date, _)) = open {
+            self.put(record::Price(date, instrument), self.new_price_line(reference_price));
+        }
     }
 }

@@ -1,12 +1,12 @@
 //! Sets an instrument's previous close by hand when it resumes trading after a break. The day's
 //! price limits are computed from that price.
 
+use super::record;
 use crate::amount::format_price;
 use crate::calendar::day_after;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::types::{Date, InstrumentCode, Price};
@@ -49,7 +49,7 @@ impl Ledger {
     /// Returns the last settlement day before `date`. Returns `None` if the instrument had no
     /// listed trades on that day, or if a trading day lies between the two dates.
     fn listed_without_gap(&self, instrument: InstrumentCode, date: Date) -> Option<Date> {
-        let (last, day) = self.days.range(..date).next_back()?;
+        let (last, day) = self.settlement.days.range(..date).next_back()?;
         day.prices.get(&instrument)?.range?;
         let between = day_after(*last).yyyymmdd()..date.yyyymmdd();
         let mut between = between.filter_map(Date::from_yyyymmdd);

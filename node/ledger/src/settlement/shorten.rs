@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use super::record;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{Date, DayState, LedgerTime};
 use crate::validation::text;
@@ -43,7 +43,7 @@ impl Ledger {
     /// Limits the last day's top-up window to a full window from now, after ledger time was set
     /// back.
     pub(crate) fn redate_topups(&mut self) {
-        let Some((&date, day)) = self.days.last_key_value() else { return };
+        let Some((&date, day)) = self.settlement.days.last_key_value() else { return };
         let latest = LedgerTime(self.now().0.saturating_add(day.topup_window_ms));
         if day.state != DayState::Final && day.topup_deadline > Some(latest) {
             self.change(record::Day(date), |day| day.topup_deadline = Some(latest));

@@ -1,9 +1,9 @@
 //! The end of a settlement day: statements, objections and finalization.
 
+use super::record;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::RULES_V9;
 use crate::settlement::day::Day;
@@ -40,7 +40,7 @@ impl Ledger {
     ) -> Result<Receipt, Rejection> {
         let day = self.known_day(date)?.running()?;
         let until_next_opening = self.rules_version() >= RULES_V9;
-        let is_last = self.days.keys().next_back() == Some(&date);
+        let is_last = self.settlement.days.keys().next_back() == Some(&date);
         if until_next_opening && !is_last {
             let message = format!("the time to object to {date} ended when the next day opened");
             return Err(Rejection::new(Reason::ObjectionLate, "date", message));

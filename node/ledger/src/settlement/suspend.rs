@@ -1,10 +1,10 @@
 //! Two registry officers can suspend and resume a settlement day. A suspension does not reduce the
 //! time for topping up held trades.
 
+use super::record;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::rules::TOPUP_WINDOW_RESTARTS_ON_RESUME;
 use crate::types::{Date, DayState};

@@ -124,7 +124,7 @@ impl<'a> TradeCheck<'a> {
             if ledger.balances_at(id).is_none() {
                 return refuse(Reason::UnknownAccount, name, format!("no account {}", id.0));
             }
-            if ledger.holders.bars(id, trade.traded_at) && forced != Some(id) {
+            if ledger.is_barred(id, trade.traded_at) && forced != Some(id) {
                 ledger.require_open(id, &place.field(name))?;
                 ledger.check_outflow(
                     Outflow::new(id, Purpose::TradeAcceptance),
@@ -141,7 +141,7 @@ impl<'a> TradeCheck<'a> {
             ledger.check_outflow(sale, &place.field("seller_account"))?;
         }
         for (id, name) in [(trade.buyer_bank, "buyer_bank"), (trade.seller_bank, "seller_bank")] {
-            if ledger.banks.get(id).is_none() {
+            if ledger.all_banks().get(id).is_none() {
                 return refuse(Reason::UnknownBank, name, format!("no settlement bank {}", id.0));
             }
         }

@@ -23,7 +23,6 @@ pub use file::SpillFile;
 use crate::inclusive::Voucher;
 use crate::ledger::Ledger;
 use crate::pledge::Pledge;
-use crate::records::Marked;
 use crate::repo::Repo;
 
 /// Copies of ended entries that are still to be written to the spill file.
@@ -61,17 +60,17 @@ impl EndedEntries {
 impl Ledger {
     /// Sets the spill file of a ledger that has no pledges, repos or vouchers yet.
     pub(crate) fn spill_to(&mut self, file: Arc<dyn SpillFile>) {
-        self.pledges.open(&Marked::NOTHING).entries.spill_to(Arc::clone(&file));
-        self.repos.open(&Marked::NOTHING).entries.spill_to(Arc::clone(&file));
-        self.inclusive.open(&Marked::NOTHING).vouchers.spill_to(Arc::clone(&file));
+        self.evictable_pledges().spill_to(Arc::clone(&file));
+        self.evictable_repos().spill_to(Arc::clone(&file));
+        self.evictable_vouchers().spill_to(Arc::clone(&file));
         self.spill_file = Some(file);
     }
 
     /// Returns how many entries have ended since the last call of [`Ledger::take_ended`].
     pub(crate) fn newly_ended(&self) -> usize {
-        let pledges = self.pledges.entries.newly_ended();
-        let vouchers = self.inclusive.vouchers.newly_ended();
-        pledges.saturating_add(self.repos.entries.newly_ended()).saturating_add(vouchers)
+        let pledges = self.pledge_entries().newly_ended();
+        let vouchers = self.voucher_entries().newly_ended();
+        pledges.saturating_add(self.repo_entries().newly_ended()).saturating_add(vouchers)
     }
 
     /// Copies the pledges, repos and vouchers that have ended since the last call. Returns `None`
@@ -80,9 +79,9 @@ impl Ledger {
         let file = self.spill_file.clone().filter(|_| self.newly_ended() > 0)?;
         Some(EndedEntries {
             file,
-            pledges: self.pledges.open(&Marked::NOTHING).entries.take_ended(),
-            repos: self.repos.open(&Marked::NOTHING).entries.take_ended(),
-            vouchers: self.inclusive.open(&Marked::NOTHING).vouchers.take_ended(),
+            pledges: self.evictable_pledges().take_ended(),
+            repos: self.evictable_repos().take_ended(),
+            vouchers: self.evictable_vouchers().take_ended(),
         })
     }
 
@@ -92,17 +91,17 @@ impl Ledger {
     /// snapshot while they were being written.
     pub fn evict_ended(&mut self, spilled: SpilledEntries) {
         if self.spill_file.as_ref().is_some_and(|own| Arc::ptr_eq(own, &spilled.file)) {
-            self.pledges.open(&Marked::NOTHING).entries.evict(spilled.pledges);
-            self.repos.open(&Marked::NOTHING).entries.evict(spilled.repos);
-            self.inclusive.open(&Marked::NOTHING).vouchers.evict(spilled.vouchers);
+            self.evictable_pledges().evict(spilled.pledges);
+            self.evictable_repos().evict(spilled.repos);
+            self.evictable_vouchers().evict(spilled.vouchers);
         }
     }
 
     /// Returns how many pledges, repos and vouchers are in memory, whether open or ended.
     #[must_use]
     pub fn entries_in_memory(&self) -> usize {
-        let pledges = self.pledges.entries.in_memory().len();
-        let vouchers = self.inclusive.vouchers.in_memory().len();
-        pledges.saturating_add(self.repos.entries.in_memory().len()).saturating_add(vouchers)
+        let pledges = self.pledge_entries().in_memory().len();
+        let vouchers = self.voucher_entries().in_memory().len();
+        pledges.saturating_add(self.repo_entries().in_memory().len()).saturating_add(vouchers)
     }
 }

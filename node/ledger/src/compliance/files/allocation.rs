@@ -2,12 +2,11 @@
 //! the difference from what the firm was given before.
 
 use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
-use crate::compliance::{AllocationKind, ComplianceYear, QUANTITY, minus, plus};
+use crate::compliance::{AllocationKind, ComplianceYear, QUANTITY, minus, plus, record};
 use crate::emissions::{AllocationPlan, sector_emissions};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::outflow::{Outflow, Purpose};
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, InstrumentCode, Quantity};
 
@@ -20,7 +19,7 @@ impl Ledger {
     ) -> Result<RowResult, Rejection> {
         let vintage = header.year.vintage();
         let refuse = |message| Err(Rejection::new(Reason::AlreadyAllocated, QUANTITY, message));
-        if self.final_allocations.contains_key(&(account, vintage)) {
+        if self.compliance.final_allocations.contains_key(&(account, vintage)) {
             return refuse(format!("account {} has its final allocation of {vintage}", account.0));
         }
         let (_, given) = self.kept_and_given(account, vintage)?;
@@ -62,7 +61,7 @@ impl Ledger {
             )?,
             false => self.check_reduction(header, account, minus(given, row.quantity)?, kept)?,
         };
-        let earlier = self.final_allocations.get(&(account, vintage));
+        let earlier = self.compliance.final_allocations.get(&(account, vintage));
         result.changes |= earlier != Some(&row.quantity);
         result.corrects = result.changes && earlier.is_some();
         let verified = self.verified_figures(account, header.year);
@@ -90,7 +89,7 @@ impl Ledger {
     }
 
     fn pending_recall(&self, account: AccountId, vintage: InstrumentCode) -> Quantity {
-        self.pending_recalls.get(&(account, vintage)).copied().unwrap_or_default()
+        self.compliance.pending_recalls.get(&(account, vintage)).copied().unwrap_or_default()
     }
 
     /// Divides a further allocation into what is withheld for deductions and what the firm receives.

@@ -5,14 +5,12 @@
 //! will do.
 
 use super::{ComplianceStep, FileHeader, FileState, FirmRow, RowResult};
-use crate::compliance::Deduction;
+use crate::compliance::{Deduction, record};
 use crate::emissions::AllocationPlan;
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, LedgerTime, Quantity};
-use crate::uscc;
 
 impl RowResult {
     pub(super) fn of(account: AccountId, changes: bool) -> Self {
@@ -29,7 +27,7 @@ impl Ledger {
     /// Returns whether an approved file has parts that are not applied yet.
     #[must_use]
     pub fn is_applying_files(&self) -> bool {
-        !self.applying_files.is_empty()
+        !self.compliance.applying_files.is_empty()
     }
 
     pub(crate) fn next_file_due(&self) -> Option<LedgerTime> {
@@ -38,12 +36,13 @@ impl Ledger {
 
     /// Applies the next part of the file that was approved first.
     pub(crate) fn apply_next_file_part(&mut self) {
-        let Some((&approval, &(province, id))) = self.applying_files.first_key_value() else {
+        let Some((&approval, &(province, id))) = self.compliance.applying_files.first_key_value()
+        else {
             return;
         };
         let found = self.compliance_file(province, id).ok().and_then(|file| {
             let part = file.applied_parts.saturating_add(1);
-            Some((file.clone(), part, self.file_parts.get(&(id, part))?.rows.clone()))
+            Some((file.clone(), part, self.compliance.file_parts.get(&(id, part))?.rows.clone()))
         });
         let Some((mut file, part, rows)) = found else {
             self.remove(record::ApplyingFile(approval));
@@ -67,10 +66,6 @@ impl Ledger {
         self.put(file.key(), file);
         self.change(record::FilePart(id, part), |stored| stored.results = results);
         self.record(EventKind::FilePartApplied { file: id, part, refused }, Vec::new());
-    }
-
-    pub(super) fn account_with_code(&self, code: &str) -> Option<AccountId> {
-        self.by_uscc.get(&uscc::check(code).ok()?, &self.accounts)
     }
 
     /// Returns the result that a row would have now.

@@ -2,10 +2,9 @@
 //! seen, and is refused if the books have changed since.
 
 use super::{ComplianceStep, FileHeader, FirmRow, RowResult};
-use crate::compliance::{QUANTITY, SurrenderState};
+use crate::compliance::{QUANTITY, SurrenderState, record};
 use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, Quantity};
 
@@ -23,7 +22,11 @@ impl Ledger {
         if header.step == ComplianceStep::Certificates {
             standing.require_met()?;
         }
-        let issued = self.issued_documents.get(&(account, header.year.into(), header.step as u32));
+        let issued = self.compliance.issued_documents.get(&(
+            account,
+            header.year.into(),
+            header.step as u32,
+        ));
         let changes = issued != Some(&obligation.emissions);
         Ok(RowResult { recomputed: Some(obligation.verified), ..RowResult::of(account, changes) })
     }
@@ -55,7 +58,7 @@ impl Ledger {
         row: &FirmRow,
         account: AccountId,
     ) -> Result<RowResult, Rejection> {
-        let found = self.compliance.surrenders.get(row.surrender);
+        let found = self.compliance.books.surrenders.get(row.surrender);
         let is_meant = |it: &&crate::compliance::Surrender| {
             (it.province, it.account, it.year) == (header.province, account, header.year)
         };

@@ -6,9 +6,7 @@ use std::collections::BTreeSet;
 use super::{FileHeader, FirmRow, RowResult};
 use crate::compliance::Sector;
 use crate::emissions::{INSTALLATIONS_LIMIT, Installation};
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, AccountKind};
 use crate::validation::text::comparable;
@@ -65,10 +63,7 @@ impl Ledger {
         }
         let installations = merged(self.installations_of(account), &row.installations)?;
         let sectors = self.sectors_with(account, &installations);
-        if installations != self.installations_of(account) {
-            self.put(record::Installations(account), installations.clone());
-            self.record(EventKind::InstallationsSet { account, installations }, Vec::new());
-        }
+        self.set_installations(account, installations);
         if sectors != self.sectors_of(account) {
             self.set_sectors(account, &sectors, &header.document)?;
         }
@@ -91,7 +86,7 @@ impl Ledger {
     /// Returns whether the row has a key that is not registered yet. Rejects a key that is revoked,
     /// or that belongs to somebody else.
     fn is_new_key(&self, row: &FirmRow, account: Option<AccountId>) -> Result<bool, Rejection> {
-        let Some(known) = row.signing_key.and_then(|key| self.signing_keys.get(&key)) else {
+        let Some(known) = row.signing_key.and_then(|key| self.registered_key(&key)) else {
             return Ok(row.signing_key.is_some());
         };
         if known.revoked_event.is_none()

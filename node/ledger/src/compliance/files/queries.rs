@@ -31,7 +31,7 @@ impl Ledger {
         after: u64,
     ) -> impl DoubleEndedIterator<Item = &ComplianceFile> {
         let key = |id| (province.code().into(), id);
-        self.compliance_files.range(key(after.saturating_add(1))..=key(u64::MAX)).map(|(_, it)| it)
+        self.compliance.files.range(key(after.saturating_add(1))..=key(u64::MAX)).map(|(_, it)| it)
     }
 
     /// # Errors
@@ -41,7 +41,7 @@ impl Ledger {
         province: ProvinceCode,
         id: u64,
     ) -> Result<&ComplianceFile, Rejection> {
-        self.compliance_files.get(&(province.code().into(), id)).ok_or_else(|| {
+        self.compliance.files.get(&(province.code().into(), id)).ok_or_else(|| {
             let message =
                 format!("province {province} has no file {id}; it may have been discarded");
             Rejection::new(Reason::UnknownFile, "file_id", message)
@@ -59,7 +59,7 @@ impl Ledger {
         part: u32,
     ) -> Result<FilePartView, Rejection> {
         let header = &self.compliance_file(province, id)?.header;
-        let Some(stored) = self.file_parts.get(&(id, part)) else {
+        let Some(stored) = self.compliance.file_parts.get(&(id, part)) else {
             return Err(Rejection::new(
                 Reason::UnknownFile,
                 "part",

@@ -3,6 +3,7 @@
 use crate::compliance::{ComplianceYear, ProvinceCode};
 use crate::emissions::{Activity, EmissionsFlag, Installation};
 use crate::encoding::stored::{stored_numbers, stored_struct};
+use crate::facts::Facts;
 use crate::types::{AccountId, LedgerTime, Quantity};
 
 /// Maximum number of lines in a file. A row counts once for each of its installations, and at least
@@ -26,6 +27,15 @@ pub enum FileCommand {
     Discard { province: ProvinceCode, file: u64 },
     /// Starts applying a file. Needs a checker.
     Approve { file: u64, header: FileHeader, rows_sha256: [u8; 32] },
+}
+
+impl FileCommand {
+    pub(crate) fn facts(&self) -> Facts {
+        match self {
+            Self::Approve { .. } => Facts::CHECKER,
+            Self::Begin(_) | Self::Upload { .. } | Self::Discard { .. } => Facts::ONE_PERSON,
+        }
+    }
 }
 
 /// A step of the compliance year.

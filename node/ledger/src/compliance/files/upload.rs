@@ -6,7 +6,7 @@ use super::{
     ComplianceFile, ComplianceStep, FILE_LINES_LIMIT, FileHeader, FilePart, FileState, FirmRow,
     OPEN_FILES_LIMIT, PART_INSTALLATIONS_LIMIT, PART_ROWS_LIMIT,
 };
-use crate::compliance::{ProvinceCode, QUANTITY};
+use crate::compliance::{ProvinceCode, QUANTITY, record};
 use crate::emissions::INSTALLATIONS_LIMIT;
 use crate::encoding::codec::Writer;
 use crate::encoding::stored::Stored as _;
@@ -14,7 +14,6 @@ use crate::journal::EventKind;
 use crate::ledger::Ledger;
 use crate::market_receipt::MarketReceipt;
 use crate::receipt::Receipt;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::Quantity;
 use crate::uscc;
@@ -80,7 +79,7 @@ impl Ledger {
         rows: &[FirmRow],
     ) -> Result<Receipt, Rejection> {
         let mut file = self.compliance_file(province, id)?.clone();
-        if self.file_parts.get(&(id, part)).is_some_and(|stored| stored.rows == rows) {
+        if self.compliance.file_parts.get(&(id, part)).is_some_and(|stored| stored.rows == rows) {
             return Ok(receipt(id));
         }
         let next = file.uploaded_parts.saturating_add(1);
@@ -92,8 +91,11 @@ impl Ledger {
             return Err(Rejection::new(Reason::FileState, "part", message));
         }
         file.count_rows(rows)?;
-        let mut previous =
-            self.file_parts.get(&(id, file.uploaded_parts)).and_then(|it| it.rows.last());
+        let mut previous = self
+            .compliance
+            .file_parts
+            .get(&(id, file.uploaded_parts))
+            .and_then(|it| it.rows.last());
         for (index, row) in rows.iter().enumerate() {
             let checked = row.check(file.header.step).and_then(|()| row.check_follows(previous));
             checked.map_err(|refused| refused.inside(&format!("rows[{index}]")))?;

@@ -6,9 +6,7 @@ use crate::compliance::Emissions;
 use crate::emissions::{
     EmissionsFlag, Figure, InstallationActivity, has_unusual_intensity, total_emissions,
 };
-use crate::journal::EventKind;
 use crate::ledger::Ledger;
-use crate::records::record;
 use crate::rejection::{Reason, Rejection};
 use crate::types::{AccountId, Date};
 
@@ -58,15 +56,15 @@ impl Ledger {
                 drop(self.correct_emissions(recorded.number, row.quantity, &report, document)?)
             }
         }
-        if verified != self.verified_figures(account, year) {
-            self.put(record::VerifiedFigures(account, year.into()), verified.clone());
-            self.record(EventKind::InstallationsVerified { account, year, verified }, Vec::new());
-        }
+        self.set_verified_figures(account, year, verified);
         Ok(())
     }
 
     fn emissions_in_force(&self, header: &FileHeader, account: AccountId) -> Option<&Emissions> {
-        self.compliance.emissions.get(self.compliance.years.get(&(header.year, account))?.emissions)
+        self.compliance
+            .books
+            .emissions
+            .get(self.compliance.books.years.get(&(header.year, account))?.emissions)
     }
 
     /// Validates the row's figures, and returns them in order of installation.

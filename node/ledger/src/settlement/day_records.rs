@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
-use super::kinds::record;
-use super::table::{Removable, Table};
+use super::day::{Day, DayHead, Totals};
+use super::price::{PriceLine, PriceRange};
+use super::record;
+use super::statement::Objection;
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::encoding::stored::Stored;
 use crate::query::publication::Volume;
 use crate::receipt::{BankClearing, Clearing};
-use crate::settlement::day::{Day, DayHead, Totals};
-use crate::settlement::price::{PriceLine, PriceRange};
-use crate::settlement::statement::Objection;
+use crate::records::{Removable, Table};
 use crate::types::{BankId, Date, DayState, Fen, LedgerTime, Price, Quantity};
 
 /// All settlement days, by date.
@@ -35,7 +35,7 @@ impl DerefMut for Days {
 impl Days {
     /// Returns the day with this date, so that one of its records can be loaded into it. Fails if
     /// the day's own record was not loaded first.
-    pub(super) fn loaded(&mut self, date: Date) -> Result<&mut Day, Problem> {
+    pub(crate) fn loaded(&mut self, date: Date) -> Result<&mut Day, Problem> {
         self.get_mut(&date).ok_or_else(|| "its day is missing".to_owned())
     }
 }
@@ -287,7 +287,7 @@ impl Stored for Objection {
     }
 }
 
-pub(super) fn state_number(state: DayState) -> u8 {
+pub(crate) fn state_number(state: DayState) -> u8 {
     match state {
         DayState::Open => 1,
         DayState::Closed => 2,
@@ -300,7 +300,7 @@ pub(super) fn state_number(state: DayState) -> u8 {
     }
 }
 
-pub(super) fn read_state(reader: &mut Reader<'_>) -> Result<DayState, Problem> {
+pub(crate) fn read_state(reader: &mut Reader<'_>) -> Result<DayState, Problem> {
     Ok(match reader.u8()? {
         1 => DayState::Open,
         2 => DayState::Closed,

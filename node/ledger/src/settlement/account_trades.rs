@@ -1,6 +1,6 @@
 //! The compact encoding of one account's trades in a node's statement index.
 
-use super::trades::{status_from_number, status_number};
+use super::trade_records::{status_from_number, status_number};
 use crate::encoding::codec::{Problem, Reader, Writer, known};
 use crate::formats::{kind_from_number, kind_number};
 use crate::query::views::TradeRecord;

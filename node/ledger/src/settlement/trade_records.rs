@@ -2,15 +2,17 @@
 
 use std::ops::Range;
 
-use crate::collections::digest::record_hash;
+use super::day::{Batch, ChunkMark, Day, Slot};
+use super::day_store::DayStore;
+use super::record;
+use super::trades::{Away, DayTrades, Trades};
+use crate::collections::digest::{HashSum, record_hash};
 use crate::encoding::codec::{CorruptRecord, Problem, Reader, Writer, known};
-use crate::formats::{TRADE_BYTES, kind_from_number, trade_bytes};
+use crate::formats::{TRADE_BYTES, TradesHasher, kind_from_number, trade_bytes};
 use crate::ledger::Ledger;
-use crate::records::load::corrupt;
-use crate::records::table::{Marked, Record, TYPICAL_RECORD_BYTES};
-use crate::records::{FORMAT, RecordKey, STATUSES_PER_RECORD, record};
-use crate::settlement::day::{Batch, ChunkMark, Day, Slot};
-use crate::settlement::trades::{Away, DayTrades, Trades};
+use crate::records::{
+    FORMAT, Marked, Record, RecordKey, STATUSES_PER_RECORD, TYPICAL_RECORD_BYTES, corrupt,
+};
 use crate::types::{
     AccountId, BankId, Date, HeldReason, LedgerTime, Price, Quantity, Trade, TradeNumber,
     TradeStatus,
@@ -43,10 +45,10 @@ impl Ledger {
                 self.mark_dirty(record::Statuses(date, page).into());
             }
         }
-        if self.days.get(&date).is_none() {
+        if self.settlement.days.get(&date).is_none() {
             self.report_missing_day(date);
         }
-        self.days.open(&Marked::NOTHING).get_mut(&date).map(|day| &mut *day.trades)
+        self.settlement.days.open(&Marked::NOTHING).get_mut(&date).map(|day| &mut *day.trades)
     }
 }
 
@@ -65,24 +67,27 @@ fn batch_at(day: &Day, first: u32) -> Option<(Batch, Range<usize>)> {
 /// also holds the chunk's number and how many trades the day had accepted up to that chunk.
 impl Record for record::Batch {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-        write_batch(writer, &ledger.days.get(&self.0)?.whole(), self.1)
+        write_batch(writer, &ledger.settlement.days.get(&self.0)?.whole(), self.1)
     }
 
     fn load(self, ledger: &mut Ledger, value: &[u8], hash: &[u8; 32]) -> Result<(), Problem> {
-        let day = ledger.days.open(&Marked::NOTHING).loaded(self.0)?;
+        let day = ledger.settlement.days.open(&Marked::NOTHING).loaded(self.0)?;
         read_trade_record(day, self.into(), value, hash)
     }
 
     fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {
-        ledger.days.iter().flat_map(|(date, day)| {
+        ledger.settlement.days.iter().flat_map(|(date, day)| {
             let batches = day.whole().trades.batches.clone();
             batches.into_iter().map(move |batch| Self(*date, batch.first))
         })
     }
 
     fn expected_bytes(self, ledger: &Ledger) -> usize {
-        let trades =
-            ledger.days.get(&self.0).and_then(|day| Some(batch_at(&day.whole(), self.1)?.1));
+        let trades = ledger
+            .settlement
+            .days
+            .get(&self.0)
+            .and_then(|day| Some(batch_at(&day.whole(), self.1)?.1));
         let trades = trades.map_or(0, |places| places.len());
         trades.saturating_mul(TRADE_BYTES).saturating_add(TYPICAL_RECORD_BYTES)
     }
@@ -91,16 +96,16 @@ impl Record for record::Batch {
 /// The record of one page of trade statuses, with one byte for each trade.
 impl Record for record::Statuses {
     fn write(self, ledger: &Ledger, writer: &mut Writer) -> Option<()> {
-        write_statuses(writer, &ledger.days.get(&self.0)?.whole(), self.1)
+        write_statuses(writer, &ledger.settlement.days.get(&self.0)?.whole(), self.1)
     }
 
     fn load(self, ledger: &mut Ledger, value: &[u8], hash: &[u8; 32]) -> Result<(), Problem> {
-        let day = ledger.days.open(&Marked::NOTHING).loaded(self.0)?;
+        let day = ledger.settlement.days.open(&Marked::NOTHING).loaded(self.0)?;
         read_trade_record(day, self.into(), value, hash)
     }
 
     fn keys(ledger: &Ledger) -> impl Iterator<Item = Self> {
-        ledger.days.iter().flat_map(|(date, day)| {
+        ledger.settlement.days.iter().flat_map(|(date, day)| {
             let pages = day.last_sequence().div_ceil(STATUSES_PER_RECORD.into());
             let pages = u32::try_from(pages).unwrap_or(u32::MAX);
             (0..pages).map(move |page| Self(*date, page))
@@ -312,4 +317,32 @@ pub(crate) fn status_from_number(number: u8) -> Option<TradeStatus> {
         12 => TradeStatus::Failed(HeldReason::Pledged),
         _ => return None,
     })
+}
+
+impl Ledger {
+    /// Returns a day's own sum of the hashes of its trade records and status records.
+    pub(crate) fn hash_sum_of_day(&mut self, date: Date) -> Option<&mut HashSum> {
+        self.settlement.days.open(&Marked::NOTHING).get_mut(&date).map(|day| &mut day.records)
+    }
+
+    /// Marks the latest loaded day as evicted, so that its trades are not loaded into memory.
+    pub(crate) fn evict_last_loaded_day(&mut self, store: &DayStore) {
+        if let Some(mut day) = self.settlement.days.open(&Marked::NOTHING).last_entry() {
+            day.get_mut().evict_trades(store);
+        }
+    }
+
+    /// Rebuilds the hashers and indexes of the days in memory, after loading.
+    pub(crate) fn rebuild_day_indexes(&mut self) {
+        let accounts = self.account_count() as usize;
+        let days = self.settlement.days.open(&Marked::NOTHING).values_mut();
+        for day in days.filter(|day| !day.is_evicted()) {
+            let mut hasher = TradesHasher::new(day.date);
+            day.stream_trades().for_each(|trade| hasher.add(trade));
+            day.trades.hasher = Some(hasher);
+            if day.clearing.is_some() {
+                day.trades.by_account = day.index_by_account(accounts);
+            }
+        }
+    }
 }

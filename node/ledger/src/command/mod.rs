@@ -1,4 +1,6 @@
-//! The ledger's commands, their dispatch, and the list of commands that need a checker.
+//! The ledger's commands and their dispatch.
+
+mod facts;
 
 use crate::cash::BankReference;
 use crate::cluster::ClusterCommand;
@@ -362,49 +364,6 @@ pub enum Command {
     PledgeProduct(PledgeProductCommand),
 }
 
-impl Command {
-    /// Returns whether the command can take effect only through an approved proposal.
-    ///
-    /// Clients can send such a command only inside [`Command::Propose`], and an approval executes
-    /// only such commands.
-    ///
-    /// The node's table of operations also lists these commands. The ledger cannot depend on that
-    /// table, so it repeats the list here. A test in the node checks that the two lists agree.
-    #[must_use]
-    pub fn needs_checker(&self) -> bool {
-        if let Self::Pledge(command) = self {
-            return command.needs_checker();
-        }
-        if let Self::Cluster(command) = self {
-            return command.needs_checker();
-        }
-        if let Self::Inclusive(command) = self {
-            return command.needs_checker();
-        }
-        matches!(
-            self,
-            Self::LoadAccounts { .. }
-                | Self::ChangeAccount { .. }
-                | Self::SetParameter { .. }
-                | Self::Issue { .. }
-                | Self::UseReserve { .. }
-                | Self::SuspendDay(_)
-                | Self::ResumeDay(_)
-                | Self::Freeze(_)
-                | Self::Holder(_)
-                | Self::AnnounceAuction { province: Some(_), .. }
-                | Self::SetPreviousClose { .. }
-                | Self::SetEarlierTotals(_)
-                | Self::PayOut { .. }
-                | Self::Controls(_)
-                | Self::File(FileCommand::Approve { .. })
-                | Self::Emissions(EmissionsCommand::SetFactor(_))
-        ) || matches!(self, Self::CarryOver(command) if command.needs_checker())
-            || matches!(self, Self::Compliance(command) if command.needs_checker())
-            || matches!(self, Self::Proof(command) if command.needs_checker())
-    }
-}
-
 impl Ledger {
     /// Executes `command`, which is either the log entry's own command or the proposed command that
     /// the entry approves.
@@ -417,7 +376,7 @@ impl Ledger {
         if let Command::Genesis(genesis) = command {
             return self.found(genesis);
         }
-        if self.genesis.is_none() {
+        if self.genesis().is_none() {
             return Err(Rejection::new(
                 Reason::NotBootstrapped,
                 "",

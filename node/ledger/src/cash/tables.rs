@@ -1,0 +1,44 @@
+//! The state of the topic `cash`, and the records that store it.
+
+use std::collections::BTreeMap;
+
+use super::bank::Banks;
+use super::{LockedProceeds, OpenWithdrawals, PaymentKey, Payments, Security};
+use crate::claims::{Claim, ClaimCheck, Claimant};
+use crate::collections::by_account_and_bank::ByAccountAndBank;
+use crate::ledger::Ledger;
+use crate::records::tables;
+use crate::types::{AccountId, BankId, Date, Fen, InstrumentCode};
+
+tables! {
+    CashTables in cash;
+
+    Bank(bank: BankId) in banks: Banks;
+    /// The proceeds that a bank has received as pledgee.
+    Proceeds(bank: BankId), also in banks: Banks, unless default;
+    /// A bank's control accounts and its latest balance report.
+    ControlAccounts(bank: BankId), also in banks: Banks, unless default;
+    /// An open withdrawal, by its number.
+    Withdrawal(number: u64) in withdrawals: OpenWithdrawals, by hand;
+    /// An account's cash debt to the reserve at a bank. A zero debt has no record.
+    Claim(account: AccountId, bank: BankId) in claims: ByAccountAndBank<Fen>;
+    /// A payment that was booked with a bank reference.
+    Payment(payment: PaymentKey) in payments: Payments;
+    /// The last day whose trades an account has paid fees for.
+    FeesCharged(account: AccountId) in fees_charged: BTreeMap<AccountId, Date>;
+    /// All banks' balances at the start of a day, stored only for days on which a balance changed.
+    /// The key is the number of days since 1970.
+    OpeningBalances(day: u32) in opening_balances: BTreeMap<u32, Vec<(BankId, Fen)>>;
+    /// The actor that submitted a bank's latest balance report.
+    Reporter(bank: BankId) in reporters: BTreeMap<BankId, String>;
+    /// The security for an account's debt to the reserve at a bank.
+    Security(account: AccountId, bank: BankId)
+        in securities: BTreeMap<(AccountId, BankId), Security>;
+    /// The proceeds that secure a seller's debt of allowances to the reserve.
+    LockedProceeds(account: AccountId, instrument: InstrumentCode, bank: BankId)
+        in locked_proceeds: BTreeMap<(AccountId, InstrumentCode, BankId), LockedProceeds>;
+}
+
+impl Claimant for CashTables {
+    const CLAIMS: &[ClaimCheck] = &[(Claim::ReserveDebt, Ledger::owes_reserve)];
+}

@@ -1,0 +1,127 @@
+//! The facts of the commands that have no enum of their own.
+
+use super::Command;
+use crate::controls::SOLO_TOPUP_WINDOW_LIMIT_MS;
+use crate::facts::{Commitment, Facts, Procedure};
+use crate::ledger::Ledger;
+use crate::outflow::{Outflow, Purpose};
+
+impl Command {
+    /// Returns whether the command can take effect only through an approved proposal.
+    ///
+    /// Clients can send such a command only inside [`Command::Propose`], and an approval executes
+    /// only such commands. A test in the node checks that its table of operations agrees.
+    #[must_use]
+    pub fn needs_checker(&self) -> bool {
+        // This fact depends neither on the state nor on the actor.
+        self.facts(&Ledger::new(), "").procedure == Procedure::Checker
+    }
+
+    /// Returns the command's facts, if `actor` submits it in the ledger's current state.
+    pub(crate) fn facts(&self, ledger: &Ledger, actor: &str) -> Facts {
+        let alone = |purposes| Facts::ONE_PERSON.checked_by_rule(purposes);
+        match self {
+            Self::Lock(command) => command.facts(),
+            Self::Pledge(command) => command.facts(ledger, actor),
+            Self::PledgeProduct(command) => command.facts(ledger, actor),
+            Self::Repo(command) => command.facts(ledger),
+            Self::Compliance(command) => command.facts(ledger),
+            Self::Offset(command) => command.facts(),
+            Self::CarryOver(command) => command.facts(),
+            Self::Freeze(command) => command.facts(),
+            Self::Holder(command) => command.facts(),
+            Self::Controls(command) => command.facts(),
+            Self::PreTrade(command) => command.facts(),
+            Self::File(command) => command.facts(),
+            Self::Emissions(command) => command.facts(),
+            Self::Inclusive(command) => command.facts(),
+            Self::Proof(command) => command.facts(),
+            Self::Cluster(command) => command.facts(),
+            Self::RequestWithdrawal { account, bank, amount } => {
+                Facts::limited(Commitment::money(*account, *amount))
+                    .requests(Outflow::new(*account, Purpose::Withdrawal).of_money(*bank, *amount))
+            }
+            Self::MoveHolding { account, instrument, from, quantity } => Facts::ONE_PERSON
+                .requests(Outflow::of_move(*account, *instrument, *from, *quantity)),
+            Self::Payment { booking, .. } => match booking.facts(ledger, actor).procedure {
+                Procedure::Limited(_) | Procedure::Checker | Procedure::OnePerson => {
+                    Facts::ONE_PERSON
+                }
+                strict @ (Procedure::SecondOfficer
+                | Procedure::Receipt(_)
+                | Procedure::Report(_)) => Facts::of(strict),
+            },
+            Self::Deposit { bank, .. }
+            | Self::DepositToSuspense { bank, .. }
+            | Self::FundReserve { bank, .. } => Facts::of(Procedure::Receipt(*bank)),
+            Self::ReportBalance { bank, .. } => Facts::of(Procedure::Report(*bank)),
+            Self::OpenDay { date, topup_window_ms }
+                if *topup_window_ms > SOLO_TOPUP_WINDOW_LIMIT_MS || ledger.skips_a_day(*date) =>
+            {
+                Facts::SECOND_OFFICER
+            }
+            Self::OpenBank { .. }
+            | Self::RegisterInstrument { .. }
+            | Self::SetUsableUntil { .. }
+            | Self::SetHolidays(_)
+            | Self::AllocateSuspense { .. }
+            | Self::ReturnSuspense { .. } => Facts::SECOND_OFFICER,
+            Self::ChargeFee { .. } => Facts::SECOND_OFFICER.checked_by_rule(&[Purpose::Fee]),
+            Self::ChangeAccount { .. }
+            | Self::LoadAccounts { .. }
+            | Self::Issue { .. }
+            | Self::SetParameter { .. }
+            | Self::SuspendDay(_)
+            | Self::ResumeDay(_)
+            | Self::SetPreviousClose { .. }
+            | Self::SetEarlierTotals(_)
+            | Self::PayOut { .. } => Facts::CHECKER,
+            Self::UseReserve { .. } => Facts::CHECKER.checked_by_rule(&[Purpose::Delivery]),
+            Self::AnnounceAuction { province: Some(_), .. } => {
+                Facts::CHECKER.checked_by_rule(&[Purpose::AuthorityAuction])
+            }
+            Self::ConfirmWithdrawal { .. } => alone(&[Purpose::WithdrawalConfirmation]),
+            Self::ChargeTradingFees { .. } => alone(&[Purpose::Fee]),
+            Self::RepayReserve { .. } | Self::ReturnTonnes { .. } => {
+                alone(&[Purpose::ReserveRepayment])
+            }
+            Self::SubmitTrades(_) | Self::AmendTrade { .. } => {
+                alone(&[Purpose::TradeAcceptance, Purpose::OrdinarySale])
+            }
+            Self::SettleTrade { .. } => alone(&[
+                Purpose::TradeAcceptance,
+                Purpose::OrdinarySale,
+                Purpose::ImmediateTrade,
+                Purpose::Delivery,
+            ]),
+            Self::DeliverTrades { .. } | Self::RetryHeld { .. } => alone(&[Purpose::Delivery]),
+            Self::FailHeld { .. } => {
+                alone(&[Purpose::CoverFromRegistered, Purpose::CoverFromReserve, Purpose::Delivery])
+            }
+            // This command also applies compliance files, and makes the offer of a due undertaking.
+            Self::ExpireDue => alone(&[
+                Purpose::RepoReturn,
+                Purpose::Allocation,
+                Purpose::Recall,
+                Purpose::SurrenderApproval,
+            ]),
+            // An approved command is checked when it is executed.
+            Self::Approve(_) | Self::AnnounceAuction { province: None, .. } => Facts::ONE_PERSON,
+            Self::Genesis(_)
+            | Self::OpenAccount { .. }
+            | Self::OpenDay { .. }
+            | Self::SubmitManifest { .. }
+            | Self::ClearDay(_)
+            | Self::ConfirmClearing { .. }
+            | Self::IssueStatements(_)
+            | Self::RaiseObjection { .. }
+            | Self::ResolveObjection { .. }
+            | Self::FinalizeDay(_)
+            | Self::Propose { .. }
+            | Self::Decline { .. }
+            | Self::WithdrawProposal(_)
+            | Self::RejectWithdrawal { .. }
+            | Self::SetConsent { .. } => Facts::ONE_PERSON,
+        }
+    }
+}

@@ -1,0 +1,38 @@
+//! The state of the topic `controls`, and the records that store it.
+
+use std::collections::BTreeMap;
+
+use super::maker_checker::Counters;
+use super::proposals::Proposals;
+use super::{PersonOf, ReversedTrade};
+use crate::claims::{ClaimCheck, Claimant};
+use crate::records::{single_value, tables};
+use crate::types::{Date, LedgerTime, ProposalId};
+
+tables! {
+    ControlsTables in controls;
+
+    /// Commands that are waiting for a checker.
+    Proposal(id: ProposalId) in proposals: Proposals, by hand;
+    /// The last proposal id that was assigned.
+    Counters() in counters: Counters, unless default;
+    /// For an event that was reversed, the number of the event that reversed it.
+    Reversal(event: u64) in reversals: BTreeMap<u64, u64>;
+    /// The number of the event that made an issuance. The key is the hash of the issuance's
+    /// account, instrument and document.
+    Issuance(key: [u8; 32]) in issuances: BTreeMap<[u8; 32], u64>;
+    /// The person who holds a TLS identity. The key is the hash of the identity.
+    Person(key: [u8; 32]) in persons: BTreeMap<[u8; 32], PersonOf>;
+    ReversedTrade(date: Date, number: u64) in reversed_trades: BTreeMap<(Date, u64), ReversedTrade>;
+    /// For an issuance event, the number of the previous event that issued the same instrument to
+    /// the same account under the same document.
+    EarlierIssuance(event: u64) in earlier_issuances: BTreeMap<u64, u64>;
+    /// The time to which ledger time was set back, keyed by the event that set it back.
+    TimeSetback(event: u64) in time_setbacks: BTreeMap<u64, LedgerTime>;
+}
+
+impl Claimant for ControlsTables {
+    const CLAIMS: &[ClaimCheck] = &[];
+}
+
+single_value!(record::Counters: Counters);

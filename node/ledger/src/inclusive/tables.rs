@@ -1,0 +1,18 @@
+//! The state of the topic `inclusive`, and the records that store it.
+
+use super::{Inclusive, InclusiveAccountId, PlatformId, VoucherId};
+use crate::claims::{ClaimCheck, Claimant};
+use crate::records::tables;
+
+tables! {
+    InclusiveTables in inclusive;
+
+    /// A personal carbon inclusion account.
+    InclusiveAccount(id: InclusiveAccountId) in books: Inclusive;
+    Voucher(id: VoucherId), also in books: Inclusive;
+    InclusivePlatform(id: PlatformId), also in books: Inclusive;
+}
+
+impl Claimant for InclusiveTables {
+    const CLAIMS: &[ClaimCheck] = &[];
+}

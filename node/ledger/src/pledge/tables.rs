@@ -1,0 +1,39 @@
+//! The state of the topic `pledge`, and the records that store it.
+
+use std::collections::BTreeMap;
+
+use super::{Insurance, PledgeNumbers, Pledges, Undertaking};
+use crate::claims::{Claim, ClaimCheck, Claimant};
+use crate::ledger::Ledger;
+use crate::records::{single_value, tables};
+use crate::types::{AccountId, Date, Fen, InstrumentCode, PledgeId, Price};
+
+tables! {
+    PledgeTables in pledge;
+
+    Pledge(id: PledgeId) in pledges: Pledges;
+    /// The last numbers assigned to pledges and freezes.
+    PledgeNumbers() in numbers: PledgeNumbers, unless default;
+    /// A pledge's maximum secured amount.
+    PledgeCeiling(id: PledgeId) in ceilings: BTreeMap<PledgeId, Fen>;
+    /// The latest price for margin calls under `strict`, with its day.
+    MarginPrice(instrument: InstrumentCode)
+        in margin_prices: BTreeMap<InstrumentCode, (Date, Price)>;
+    /// An open undertaking to pledge.
+    Undertaking(account: AccountId, id: u64)
+        in undertakings: BTreeMap<(AccountId, u64), Undertaking>;
+    /// The account of an undertaking whose offer is due at this ledger time.
+    DueUndertaking(time: u64, id: u64) in due_undertakings: BTreeMap<(u64, u64), AccountId>;
+    Insurer(pledge: PledgeId) in insurers: BTreeMap<PledgeId, AccountId>;
+    Insurance(insurer: AccountId, pledge: PledgeId)
+        in insurances: BTreeMap<(AccountId, PledgeId), Insurance>;
+}
+
+impl Claimant for PledgeTables {
+    const CLAIMS: &[ClaimCheck] = &[
+        (Claim::Undertaking, |ledger, account| ledger.undertakings_of(account).next().is_some()),
+        (Claim::InsuredPledge, Ledger::holds_insured_claim),
+    ];
+}
+
+single_value!(record::PledgeNumbers: PledgeNumbers);

@@ -1,0 +1,20 @@
+//! The state of the topic `query`, and the records that store it.
+
+use std::collections::BTreeMap;
+
+use super::publication::EarlierTotals;
+use crate::claims::{ClaimCheck, Claimant};
+use crate::records::tables;
+use crate::types::InstrumentCode;
+
+tables! {
+    QueryTables in query;
+
+    /// An instrument's trading totals from before the registry's first settlement day.
+    EarlierTotals(instrument: InstrumentCode)
+        in earlier_totals: BTreeMap<InstrumentCode, EarlierTotals>;
+}
+
+impl Claimant for QueryTables {
+    const CLAIMS: &[ClaimCheck] = &[];
+}
