@@ -54,7 +54,7 @@ fn needs_checker(command: &Command) -> bool {
                 | PledgeCommand::ReleaseByCourt { .. }
                 | PledgeCommand::Enforce { .. }
         ),
-        Command::Compliance(command) => command.needs_checker(),
+        Command::Compliance(_) => command.needs_checker(),
         Command::Inclusive(command) => matches!(command, InclusiveCommand::GrantQuota { .. }),
         Command::Cluster(command) => matches!(command, ClusterCommand::ActivateRules { .. }),
         _ => false,

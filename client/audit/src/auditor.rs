@@ -1,31 +1,39 @@
 //! Replays events in order, keeps independent books, and stops at the first invalid event.
 
+mod cash;
+mod cluster;
+mod compliance;
+mod controls;
+mod holder;
+mod instrument;
+mod parameters;
+mod pledge;
+mod repo;
+mod settlement;
+
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::books::{Books, Holder};
+use super::books::Books;
 use super::cash::dues::Dues;
 use super::cash::fees::Fees;
 use super::cash::payments::Payments;
 use super::cluster::{
-    ACCOUNT_LIFECYCLE, COMPLIANCE_FILES, Cluster, DATED_PARAMETERS, FINANCIAL_CONTROLS,
-    FREEZES_HAVE_TERMS, FURTHER_CONTROLS, FURTHER_CORRECTIONS, OUTFLOWS_GATED, PROOFS,
-    RESERVATIONS, RULES_V9,
+    ACCOUNT_LIFECYCLE, Cluster, FINANCIAL_CONTROLS, FREEZES_HAVE_TERMS, FURTHER_CONTROLS,
+    OUTFLOWS_GATED, RULES_V9,
 };
+use super::compliance::Compliance;
 use super::compliance::cut_offs::CutOffs;
-use super::compliance::{self, Compliance, in_force};
 use super::controls::Controls;
-use super::controls::actors::{by_role, principal};
 use super::controls::awaited::{Awaited, RequiredEvents, approval_of};
-use super::controls::outflows::leg_shortage;
 use super::controls::proposals::Proposals;
 use super::finding::{CheckResult, Finding, Violation, same};
 use super::freeze::Freezes;
-use super::holder::{Holders, check_consent};
+use super::holder::Holders;
 use super::inclusive::Persons;
 use super::journal::bytes::{DecodeError, Reader, Wire};
 use super::journal::checkpoint::Checkpoint;
 use super::journal::code::{Date, HolderKind, ParameterName, beijing_days};
-use super::journal::event::{Event, EventKind};
+use super::journal::event::{Event, EventKind, Topic};
 use super::journal::terms::{FreezeTarget, PledgeParties};
 use super::journal::trade::{TradeLine, TradeRange};
 use super::journal::tree::{Tree, leaf_hash};
@@ -37,34 +45,14 @@ use super::postings;
 use super::proof::{Cancellations, Policies, Signatures};
 use super::repo::Repos;
 use super::settlement::auctions::Auctions;
-use super::settlement::day::{Day, State};
+use super::settlement::day::Day;
 use super::settlement::day_trades::hashed;
 use super::settlement::defaults::JustHeld;
 use super::settlement::past_days::PastDays;
-use super::settlement::trade_limits;
 use super::state::stored_books::kept;
-use registry_core::formats::TradeTotals;
-use registry_core::ids::hex;
 
 /// Upper bound on the accounts or trades in one event. It exceeds the limit of every request.
 pub(super) const IMPOSSIBLE_COUNT: u64 = 1 << 20;
-
-/// First rules version in which a province cannot allocate from an account under a court freeze.
-const FREEZE_BINDS_PROVINCES: u32 = 4;
-/// First rules version in which the top-up window restarts when a suspended day is resumed.
-const TOPUP_WINDOW_RESTARTS_ON_RESUME: u32 = 4;
-/// First rules version in which a repo offer cannot be accepted if its return date arrived while
-/// the offer was open.
-const REPO_OPENS_BEFORE_ITS_RETURN: u32 = 4;
-/// First rules version in which a pledge cannot be accepted or activated after its loan's maturity.
-const MATURITY_ENDS_OFFERS: u32 = 4;
-/// First rules version in which a payment is booked only once per bank reference.
-const PAYMENTS_HAVE_REFERENCES: u32 = 5;
-/// First rules version in which an account's name and credit code can be changed.
-const ACCOUNT_IDENTITY_CAN_CHANGE: u32 = 6;
-/// First rules version in which a carry-over must wait until no settlement day in its sales period
-/// can still be opened.
-const CARRY_OVER_EXCLUDES_OPENABLE_DAYS: u32 = 4;
 
 /// Counts of the items that the audit has checked and found correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -172,6 +160,23 @@ pub(crate) struct Loaded {
 }
 
 kept!(Loaded: first, count, sha256);
+
+/// What a topic needs to know about the event's surroundings, and what it expects next.
+struct Step<'a> {
+    /// The trades that the event names.
+    trades: &'a [TradeLine],
+    /// The expectation of an earlier event that this event fulfils.
+    awaited: Option<&'a Awaited>,
+    /// The trade that the previous event put on hold.
+    just_held: Option<&'a JustHeld>,
+    /// The events that must or may follow this event.
+    follows: Vec<Awaited>,
+}
+
+/// Returns the violation for an event whose topic has no check for it.
+fn without_check(event: &Event) -> Violation {
+    Violation::new("kind of event", "a kind that this program can check", event.what.name())
+}
 
 impl Event {
     /// Returns the range of trades that must be fetched to audit this event, if any.
@@ -353,424 +358,25 @@ impl Auditor {
             follows.extend(self.check_offer_refusal(event, awaited.as_ref())?);
         }
         self.compliance.check_no_pending_recall(event)?;
-        match &event.what {
-            EventKind::Founded { cluster_id, .. } => self.cluster.found(cluster_id)?,
-            EventKind::Restored {
-                source_cluster_id,
-                source_recovery_epoch,
-                root_sha256,
-                cluster_id,
-                ..
-            } => {
-                same("Merkle root of the restored events", hex(&self.root()), hex(root_sha256))?;
-                self.cluster.restore((source_cluster_id, *source_recovery_epoch), cluster_id)?;
-            }
-            EventKind::Deposited {} | EventKind::Issued { .. } => {}
-            EventKind::HoldingMoved {} => self.books.must_be_free(&event.postings)?,
-            EventKind::AccountOpened { account, uscc, name, holder } => {
-                if *holder == HolderKind::Person {
-                    let admitted =
-                        self.parameters.admits_persons(beijing_days(event.ledger_time_ms));
-                    same("whether natural persons may open accounts", true, admitted)?;
-                }
-                let called = (uscc.clone(), name.clone());
-                let holder = Holder { called, kind: Some(*holder) };
-                self.books.open_account(*account, Some(holder))?;
-            }
-            EventKind::AccountChanged { account, uscc, name, former_uscc, former_name, .. } => {
-                let former = (former_uscc.clone(), former_name.clone());
-                self.compliance.files.rename(*account, former_uscc)?;
-                self.books.rename(*account, former, (uscc.clone(), name.clone()))?;
-            }
-            EventKind::AccountRestricted { account, .. }
-            | EventKind::RestrictionLifted { account, .. } => {
-                self.books.account(*account)?;
-                follows.extend(self.holders.restrict(event)?);
-            }
-            EventKind::LimitsSet { account, limits, .. } => {
-                self.books.account(*account)?;
-                self.holders.set_limits(*account, *limits)?;
-            }
-            EventKind::AccountClosed { .. } => self.close_account(event)?,
-            EventKind::Reorganised { .. } => {
-                self.compliance.publish(event, awaited.as_ref(), &self.books)?
-            }
-            EventKind::ParameterSet { .. } => self.parameters.take(event, self.last_date)?,
-            EventKind::AccountsLoaded { first, count, accounts_sha256: sha256, .. } => {
-                for account in *first..first.saturating_add(*count) {
-                    self.books.open_account(account, None)?;
-                }
-                self.loaded.push(Loaded { first: *first, count: *count, sha256: *sha256 });
-            }
-            EventKind::BankOpened { bank, name } => self.books.open_bank(*bank, name)?,
-            EventKind::InstrumentRegistered { instrument, reference_price_fen } => {
-                self.books.register(*instrument, *reference_price_fen)?;
-                // A day that is already open also accepts trades in the new instrument.
-                if let Some(day) = self.day.as_mut().filter(|day| day.state == State::Open) {
-                    day.last_closes_fen.insert(*instrument, *reference_price_fen);
-                }
-            }
-            EventKind::HolidaysSet { dates } => self.holidays = dates.iter().copied().collect(),
-            EventKind::DayOpened { date, topup_window_ms } => {
-                self.open_day(*date, *topup_window_ms)?
-            }
-            EventKind::TradesAccepted { date, chunk, first, trades_sha256, .. } => {
-                self.day(*date)?.accept(*chunk, *first, trades_sha256, trades)?;
-                self.holders.check_trades(trades, false)?;
-                self.check_sellers(*date, trades)?;
-                self.check_limits(trades)?;
-            }
-            EventKind::TradesSettled { date, first, trades_sha256, .. } => {
-                self.holders.check_trades(trades, self.selling.is_some())?;
-                if self.selling.is_none() {
-                    self.check_sellers(*date, trades)?;
-                }
-                let is_enforced = self.selling.is_some();
-                if let Some((parties, tonnes)) = self.selling.take()
-                    && let [trade] = trades
-                {
-                    follows.push(self.pledges.sold((&parties, tonnes), trade)?);
-                }
-                let (day, books) = self.day_and_books(*date)?;
-                day.settle(*first, trades_sha256, trades, books)?;
-                self.check_immediate_trades(event, trades, is_enforced)?;
-                self.controls.reservations.settle(trades, is_enforced);
-                self.check_limits(trades)?;
-                self.counts.delivered += trades.len() as u64;
-            }
-            EventKind::DayClosed { date, trades, tonnes, fen, trades_sha256, closes } => {
-                let totals =
-                    TradeTotals { trade_count: *trades, quantity_tco2e: *tonnes, amount_fen: *fen };
-                let day = self.day(*date)?;
-                day.close(totals, trades_sha256)?;
-                day.check_closes(closes)?;
-                for (instrument, close_fen) in closes {
-                    self.books.close(*date, *instrument, *close_fen)?;
-                }
-                if !self.is_strict(event) {
-                    follows.extend(self.pledges.watched(closes));
-                }
-            }
-            EventKind::DayCleared { date, clearing_sha256 } => {
-                self.day(*date)?.clear(clearing_sha256)?
-            }
-            EventKind::ClearingConfirmed { date } => self.day(*date)?.confirmed()?,
-            EventKind::ClearingDisputed { date, clearing_sha256 } => {
-                self.day(*date)?.disputed(clearing_sha256)?;
-            }
-            EventKind::TradeAmended { date, before, after, .. } => {
-                self.day(*date)?.amend(before, after.as_ref())?;
-                self.auctions.take_out(*date, before)?;
-                self.holders.check_trades(after.as_slice(), false)?;
-                self.check_sellers(*date, after.as_slice())?;
-                self.check_limits(after.as_slice())?;
-            }
-            EventKind::TradesDelivered { date, first, count, held } => {
-                let (day, books) = self.day_and_books(*date)?;
-                self.counts.delivered +=
-                    day.deliver(*first, *count, held, event.ledger_time_ms, books)?;
-            }
-            EventKind::HeldTradesTried { .. } => {
-                let (delivered, lending) = self.try_held(event, awaited.as_ref())?;
-                self.counts.delivered += delivered;
-                follows.extend(lending);
-            }
-            EventKind::StatementsIssued { date } => self.day(*date)?.issue_statements()?,
-            EventKind::ObjectionRaised { date, account, .. } => {
-                self.objection(*date, *account, true)?
-            }
-            EventKind::ObjectionResolved { date, account, .. } => {
-                self.objection(*date, *account, false)?
-            }
-            EventKind::DayFinal { date } => {
-                self.day(*date)?.finish()?;
-                if let Some(day) = self.day.take() {
-                    follows.extend(self.margin_prices_of(event, &day));
-                    self.past_days.finish(&day);
-                    self.controls.trade_reversals.finish(&day);
-                    self.fees.finish(&day, self.parameters.trading_fee_bp(*date));
-                }
-                self.counts.final_days += 1;
-            }
-            EventKind::DaySuspended { date } => {
-                let topups_wait = rules_version >= TOPUP_WINDOW_RESTARTS_ON_RESUME;
-                self.day(*date)?.suspend(event.ledger_time_ms, topups_wait)?;
-            }
-            EventKind::DayResumed { date } => self.day(*date)?.resume(event.ledger_time_ms)?,
-            EventKind::Approved { proposal, maker } => {
-                self.check_approved_rows(*proposal, awaited.as_ref())?;
-                self.controls.identities.check_approval(maker, &event.actor)?;
-                self.proposals.approve(event, awaited.as_ref())?;
-                if let Some(Awaited::MaybeOrder(deed)) = &awaited {
-                    self.holders.uncount(deed);
-                }
-            }
-            EventKind::Declined { proposal, .. } => {
-                if rules_version >= ACCOUNT_LIFECYCLE {
-                    self.proposals.check_decliner(*proposal, &event.actor)?;
-                }
-                self.proposals.take(event)?;
-            }
-            EventKind::Proposed { .. }
-            | EventKind::ProposalWithdrawn { .. }
-            | EventKind::ProposalExpired { .. } => self.proposals.take(event)?,
-            EventKind::WithdrawalRequested { .. } | EventKind::ReserveRepaid { .. } => {
-                self.books.must_be_free(&event.postings)?;
-                self.dues.take(event)?;
-            }
-            EventKind::WithdrawalConfirmed { .. } | EventKind::WithdrawalRejected { .. } => {
-                self.dues.take(event)?;
-            }
-            EventKind::ReserveUsed { .. } => {
-                let follows = self.use_reserve(event, awaited.as_ref(), just_held.as_ref())?;
-                self.counts.delivered += 1;
-                // `use_reserve` has already booked this event's postings.
-                self.following.add(event, follows);
-                return Ok(());
-            }
-            EventKind::FeeCharged { .. } => self.books.must_be_free(&event.postings)?,
-            EventKind::SuspenseDeposited { .. }
-            | EventKind::SuspenseAllocated { .. }
-            | EventKind::SuspenseReturned { .. }
-            | EventKind::ReserveFunded { .. }
-            | EventKind::PaidOut { .. }
-            | EventKind::ProceedsTaken {} => {}
-            EventKind::BalanceReported { bank, as_of, balance_fen } => {
-                self.books.bank_mut(*bank)?.reported =
-                    Some((*as_of, *balance_fen, event.ledger_time_ms));
-            }
-            EventKind::PaymentReferenced { bank, reference } => {
-                let known = rules_version >= PAYMENTS_HAVE_REFERENCES;
-                same("whether the rules in force support payment references", true, known)?;
-                self.payments.refer(event, *bank, reference)?;
-            }
-            EventKind::ProvinceAssigned { .. }
-            | EventKind::Allocated { .. }
-            | EventKind::EmissionsRecorded { .. }
-            | EventKind::EmissionsCorrected { .. }
-            | EventKind::SurrenderApplied { .. }
-            | EventKind::SurrenderApproved { .. }
-            | EventKind::SurrenderDeclined { .. }
-            | EventKind::HelpAsked { .. }
-            | EventKind::HelpGiven { .. }
-            | EventKind::HelpApproved { .. }
-            | EventKind::HelpDeclined { .. }
-            | EventKind::SurrenderEntrusted { .. }
-            | EventKind::CarriedOver { .. }
-            | EventKind::UnitsCancelled { .. }
-            | EventKind::Transferred { .. } => {
-                if rules_version >= FREEZE_BINDS_PROVINCES {
-                    compliance::check_allocation_not_frozen(event, &self.books)?;
-                }
-                if rules_version >= CARRY_OVER_EXCLUDES_OPENABLE_DAYS
-                    && let EventKind::CarriedOver { sold_from, sold_to, .. } = event.what
-                {
-                    self.check_sold_days(sold_from, sold_to)?;
-                }
-                self.check_surrendered_purchase(event)?;
-                let open_day = self.day.as_ref().map(|day| day.date);
-                let in_force = in_force!(self, event);
-                self.compliance.take(event, &self.books, open_day, in_force)?;
-                follows.extend(compliance::publication_of(event, rules_version));
-            }
-            EventKind::Frozen { .. }
-            | EventKind::FreezeLifted { .. }
-            | EventKind::FreezeExecuted { .. }
-            | EventKind::FreezeExpirySet { .. }
-            | EventKind::FreezeQueued { .. }
-            | EventKind::FreezeAdvanced { .. }
-            | EventKind::FreezeExpired { .. }
-            | EventKind::FrozenMoneyPaid { .. }
-            | EventKind::WithdrawalHeld { .. }
-            | EventKind::WithdrawalResumed { .. } => {
-                follows.extend(self.take_freeze(event, awaited.as_ref())?);
-            }
-            EventKind::PendingRecallSet { account, instrument, tonnes, .. } => {
-                self.compliance.set_pending_recall(
-                    (*account, *instrument),
-                    *tonnes,
-                    &self.books,
-                )?;
-            }
-            EventKind::AllowancesReserved { .. }
-            | EventKind::MoneyReserved { .. }
-            | EventKind::ReservedAllowancesReleased { .. }
-            | EventKind::ReservedMoneyReleased { .. }
-            | EventKind::ReservationsEnded { .. } => self.take_reservation(event)?,
-            EventKind::PledgeProposed { .. }
-            | EventKind::PledgeAccepted { .. }
-            | EventKind::PledgeDeclined { .. }
-            | EventKind::PledgeExpired { .. }
-            | EventKind::PledgeActivated { .. }
-            | EventKind::PledgeAdded { .. }
-            | EventKind::PledgeReleased { .. }
-            | EventKind::MarginCalled { .. }
-            | EventKind::MarginCured { .. }
-            | EventKind::PledgeDefaulted { .. }
-            | EventKind::PledgeEnforcing { .. }
-            | EventKind::PledgedSold { .. }
-            | EventKind::ProceedsPaid { .. }
-            | EventKind::ClaimPaid { .. }
-            | EventKind::SubstitutionOffered { .. }
-            | EventKind::Substituted { .. }
-            | EventKind::SubstitutionEnded { .. }
-            | EventKind::UsableUntilSet { .. } => {
-                self.announced(event, awaited.as_ref())?;
-                if rules_version >= MATURITY_ENDS_OFFERS {
-                    self.pledges.check_maturity(event)?;
-                }
-                follows.extend(self.pledges.take(
-                    event,
-                    awaited.as_ref(),
-                    &self.books,
-                    rules_version,
-                )?);
-            }
-            EventKind::InclusiveQuotaGranted { .. }
-            | EventKind::InclusiveAccountsOpened { .. }
-            | EventKind::InclusiveCredited { .. }
-            | EventKind::VoucherIssued { .. }
-            | EventKind::VoucherRedeemed { .. }
-            | EventKind::VouchersExpired { .. } => {
-                let banks = &self.books.banks;
-                self.persons.take(event, |bank| banks.contains_key(&bank))?;
-            }
-            EventKind::ReserveToppedUp { .. } => {
-                follows.extend(self.top_up_reserve(event, just_held.as_ref())?)
-            }
-            EventKind::TonnesCovered { .. } => follows.extend(self.cover_tonnes(event)?),
-            EventKind::TonnesReturned { .. } => follows.extend(self.return_tonnes(event)?),
-            EventKind::TradingFeesCharged { account, through, .. } => {
-                by_role(event, "registry")?;
-                self.books.account(*account)?;
-                self.books.must_be_free(&event.postings)?;
-                self.must_be_final(*through)?;
-                self.fees.charge(event)?;
-            }
-            EventKind::AuctionAnnounced { .. } => follows.extend(self.announce_auction(event)?),
-            EventKind::PreviousCloseSet { .. } => self.set_previous_close(event)?,
-            EventKind::EarlierTotalsSet { totals } => self.past_days.check_totals(totals)?,
-            EventKind::LockOffered { .. }
-            | EventKind::LockAccepted { .. }
-            | EventKind::LockReleased { .. }
-            | EventKind::LockTaken { .. } => self.locks.take(event, &self.books)?,
-            EventKind::ConsentSet { .. } => check_consent(event, &self.books)?,
-            EventKind::OffsetReceived { .. }
-            | EventKind::OffsetApplied { .. }
-            | EventKind::OffsetInstructed { .. }
-            | EventKind::OffsetAnswered { .. } => {
-                let in_force = in_force!(self, event);
-                let accounts = (&self.books, &self.holders);
-                follows.extend(self.compliance.take_offset(
-                    event,
-                    awaited.as_ref(),
-                    accounts,
-                    in_force,
-                )?);
-            }
-            EventKind::CarryOverLimitFixed { limit } => {
-                self.fix_limit(event, limit)?;
-                follows.push(Awaited::RestOfOrder { kind: event.what.name() });
-            }
-            EventKind::CarryOverApplied { .. }
-            | EventKind::CarryOverProcessed { .. }
-            | EventKind::CarryOverDeclined { .. } => {
-                let in_force = in_force!(self, event);
-                follows.extend(self.compliance.take_application(
-                    event,
-                    awaited.as_ref(),
-                    &self.books,
-                    in_force,
-                )?);
-            }
-            EventKind::PledgeCertified { .. }
-            | EventKind::ComplianceCertified { .. }
-            | EventKind::CancellationCertified { .. }
-            | EventKind::SurrenderCertified { .. }
-            | EventKind::StatementCertified { .. } => self.check_certificate(event)?,
-            EventKind::PolicySet { .. } | EventKind::PolicyHandedOver { .. } => {
-                self.policies.take(event)?
-            }
-            // `signatures.take` has already processed these events, above.
-            EventKind::SigningKeyRegistered { .. }
-            | EventKind::SigningKeyRevoked { .. }
-            | EventKind::SignaturesDemanded { .. }
-            | EventKind::RequestSigned { .. } => {}
-            EventKind::Reversed { .. }
-            | EventKind::ExcessReturned { .. }
-            | EventKind::CoverSecured { .. }
-            | EventKind::SecurityReleased { .. }
-            | EventKind::SecurityTaken { .. }
-            | EventKind::TopupsShortened { .. }
-            | EventKind::PledgeCeilingSet { .. }
-            | EventKind::MarginPricesSet { .. }
-            | EventKind::SectorsSet { .. }
-            | EventKind::PersonRegistered { .. }
-            | EventKind::TradeReversed { .. }
-            | EventKind::ProceedsLocked { .. }
-            | EventKind::ProceedsUnlocked { .. }
-            | EventKind::LockedProceedsTaken { .. } => {
-                follows.extend(self.take_control(event, awaited.as_ref())?)
-            }
-            EventKind::InstallationsSet { .. }
-            | EventKind::InstallationsVerified { .. }
-            | EventKind::EmissionsDeclared { .. }
-            | EventKind::FactorSet { .. }
-            | EventKind::IntensityConsentSet { .. }
-            | EventKind::IntensityCertified { .. }
-            | EventKind::MeasureRecorded { .. }
-            | EventKind::MeasureCertified { .. } => self.take_emissions(event)?,
-            EventKind::FileBegun { .. }
-            | EventKind::FilePartUploaded { .. }
-            | EventKind::FileDiscarded { .. }
-            | EventKind::FileApproved { .. }
-            | EventKind::FilePartStarted { .. }
-            | EventKind::FilePartApplied { .. } => follows.extend(self.take_file(event)?),
-            // `take_entitlement` processes these events, below.
-            EventKind::DeductionOrdered { .. }
-            | EventKind::DeductionWithheld { .. }
-            | EventKind::AllocationFinalized { .. } => {}
-            EventKind::ComplianceNoticeIssued { .. }
-            | EventKind::ComplianceCertificateIssued { .. } => self.take_notice(event)?,
-            EventKind::UndertakingMade { .. }
-            | EventKind::UndertakingEnded { .. }
-            | EventKind::UndertakingFulfilled { .. }
-            | EventKind::UndertakingPostponed { .. } => {
-                follows.extend(self.take_undertaking(event)?)
-            }
-            EventKind::InsurerNamed { .. }
-            | EventKind::InsurerRemoved { .. }
-            | EventKind::ClaimTakenOver { .. }
-            | EventKind::ProceedsForwarded { .. } => {
-                self.pledges.take_insurance(event, awaited.as_ref(), &self.books)?
-            }
-            EventKind::ClusterChanged { .. } => self.cluster.take(event)?,
-            EventKind::TimeSetBack { from_ms, .. } => self.set_time_back(event, *from_ms)?,
-            EventKind::RepoProposed { .. }
-            | EventKind::RepoOpened { .. }
-            | EventKind::RepoDeclined { .. }
-            | EventKind::RepoReturned { .. }
-            | EventKind::RepoReturnMissed { .. }
-            | EventKind::RepoFailed { .. }
-            | EventKind::RepoExpired { .. } => {
-                self.parameters.check_repo(event)?;
-                let books = &self.books;
-                let return_ahead = rules_version >= REPO_OPENS_BEFORE_ITS_RETURN;
-                let principal = principal(event, rules_version);
-                let day = self.day.as_ref().filter(|_| rules_version >= OUTFLOWS_GATED);
-                let reserved = self.controls.reservations.needs(self.open_day_fee_bp());
-                let short_of = |leg: &[_]| leg_shortage(books, day, &reserved, leg);
-                self.repos.take(event, principal, return_ahead, short_of)?;
-            }
+        if event.what.topic() == Topic::ReserveUse {
+            let follows = self.use_reserve(event, awaited.as_ref(), just_held.as_ref())?;
+            self.counts.delivered += 1;
+            // `use_reserve` has already booked this event's postings.
+            self.following.add(event, follows);
+            return Ok(());
         }
+        let (awaited, just_held) = (awaited.as_ref(), just_held.as_ref());
+        let mut step = Step { trades, awaited, just_held, follows };
+        self.check_in_topic(event, &mut step)?;
+        let mut follows = step.follows;
         self.take_entitlement(event)?;
         if rules_version >= ACCOUNT_LIFECYCLE {
             self.holders.check_unrestricted(event)?;
         }
         // An approved file or an undertaking determines everything that follows its effects, and
         // those effects need no approval of their own.
-        let is_determined = self.compliance.files.applying_for().is_some()
-            || is_undertaken_offer(event, awaited.as_ref());
+        let is_determined =
+            self.compliance.files.applying_for().is_some() || is_undertaken_offer(event, awaited);
         if !is_determined {
             if rules_version >= ACCOUNT_LIFECYCLE {
                 follows.extend(self.holders.commit(event, waiver, &self.parameters));
@@ -780,6 +386,52 @@ impl Auditor {
                 self.following.add(event, follows);
             }
         }
+        self.post(event, rules_version)
+    }
+
+    /// Runs the checks of the event's own topic, and updates that topic's books.
+    fn check_in_topic(&mut self, event: &Event, step: &mut Step<'_>) -> CheckResult {
+        match event.what.topic() {
+            Topic::Cluster => self.check_cluster_event(event)?,
+            Topic::Instrument => self.check_instrument_event(event)?,
+            Topic::Parameters => self.check_parameters_event(event)?,
+            Topic::Holder => self.check_holder_event(event, step)?,
+            Topic::Cash => self.check_cash_event(event)?,
+            Topic::Trades => self.check_trades_event(event, step)?,
+            Topic::Day => self.check_day_event(event, step)?,
+            Topic::Proposals => self.check_proposals_event(event, step)?,
+            Topic::Corrections => self.check_corrections_event(event, step)?,
+            Topic::Compliance => self.check_compliance_event(event, step)?,
+            Topic::Recall => self.check_recall_event(event)?,
+            Topic::Offset => self.check_offset_event(event, step)?,
+            Topic::CarryOver => self.check_carry_over_event(event, step)?,
+            Topic::Pledge => self.check_pledge_event(event, step)?,
+            Topic::Repo => self.check_repo_event(event)?,
+            Topic::Freeze => {
+                step.follows.extend(self.take_freeze(event, step.awaited)?);
+            }
+            Topic::PreTrade => self.take_reservation(event)?,
+            Topic::Inclusive => {
+                let banks = &self.books.banks;
+                self.persons.take(event, |bank| banks.contains_key(&bank))?;
+            }
+            Topic::Lock => self.locks.take(event, &self.books)?,
+            Topic::Certificate => self.check_certificate(event)?,
+            Topic::Policy => self.policies.take(event)?,
+            Topic::Emissions => self.take_emissions(event)?,
+            Topic::File => step.follows.extend(self.take_file(event)?),
+            Topic::Notice => self.take_notice(event)?,
+            Topic::Undertaking => step.follows.extend(self.take_undertaking(event)?),
+            Topic::Insurance => self.pledges.take_insurance(event, step.awaited, &self.books)?,
+            Topic::General => {}
+            // `check` handles this event itself.
+            Topic::ReserveUse => {}
+        }
+        Ok(())
+    }
+
+    /// Books the event's postings, and checks the balances afterwards.
+    fn post(&mut self, event: &Event, rules_version: u32) -> CheckResult {
         self.payments.note(event);
         self.books.post_all(&event.postings)?;
         self.pledges.check_held(event, &self.books)?;
@@ -804,204 +456,29 @@ impl Auditor {
 
     /// Checks that the rules version that introduced this kind of event is in force.
     fn check_in_force(&self, what: &EventKind) -> CheckResult {
+        // Some values of older events were introduced later.
         let since = match what {
-            EventKind::AccountChanged { .. } => ACCOUNT_IDENTITY_CAN_CHANGE,
-            EventKind::TimeSetBack { .. } => crate::cluster::TIME_SETBACKS,
-            EventKind::Frozen { target: FreezeTarget::Money { .. }, .. }
-            | EventKind::FreezeExpirySet { .. }
-            | EventKind::FreezeQueued { .. }
-            | EventKind::FreezeAdvanced { .. }
-            | EventKind::FreezeExpired { .. }
-            | EventKind::FrozenMoneyPaid { .. }
-            | EventKind::WithdrawalHeld { .. }
-            | EventKind::WithdrawalResumed { .. } => FREEZES_HAVE_TERMS,
-            EventKind::TradeReversed { .. } | EventKind::PendingRecallSet { .. } => {
-                FURTHER_CORRECTIONS
-            }
-            EventKind::AllowancesReserved { .. }
-            | EventKind::MoneyReserved { .. }
-            | EventKind::ReservedAllowancesReleased { .. }
-            | EventKind::ReservedMoneyReleased { .. }
-            | EventKind::ReservationsEnded { .. } => RESERVATIONS,
-            EventKind::InstallationsSet { .. }
-            | EventKind::InstallationsVerified { .. }
-            | EventKind::EmissionsDeclared { .. }
-            | EventKind::FactorSet { .. }
-            | EventKind::FileBegun { .. }
-            | EventKind::FilePartUploaded { .. }
-            | EventKind::FileDiscarded { .. }
-            | EventKind::FileApproved { .. }
-            | EventKind::FilePartStarted { .. }
-            | EventKind::FilePartApplied { .. }
-            | EventKind::DeductionOrdered { .. }
-            | EventKind::DeductionWithheld { .. }
-            | EventKind::AllocationFinalized { .. }
-            | EventKind::ComplianceNoticeIssued { .. }
-            | EventKind::ComplianceCertificateIssued { .. }
-            | EventKind::IntensityConsentSet { .. }
-            | EventKind::IntensityCertified { .. }
-            | EventKind::MeasureRecorded { .. }
-            | EventKind::MeasureCertified { .. }
-            | EventKind::UndertakingMade { .. }
-            | EventKind::UndertakingEnded { .. }
-            | EventKind::UndertakingFulfilled { .. }
-            | EventKind::UndertakingPostponed { .. }
-            | EventKind::InsurerNamed { .. }
-            | EventKind::InsurerRemoved { .. }
-            | EventKind::ClaimTakenOver { .. }
-            | EventKind::ProceedsForwarded { .. } => COMPLIANCE_FILES,
-            EventKind::ProceedsLocked { .. }
-            | EventKind::ProceedsUnlocked { .. }
-            | EventKind::LockedProceedsTaken { .. } => FURTHER_CONTROLS,
+            EventKind::Frozen { target: FreezeTarget::Money { .. }, .. } => FREEZES_HAVE_TERMS,
             EventKind::ParameterSet { name, .. } if *name >= ParameterName::Controls => {
                 FINANCIAL_CONTROLS
             }
-            EventKind::Reversed { .. }
-            | EventKind::ExcessReturned { .. }
-            | EventKind::CoverSecured { .. }
-            | EventKind::SecurityReleased { .. }
-            | EventKind::SecurityTaken { .. }
-            | EventKind::TopupsShortened { .. }
-            | EventKind::PledgeCeilingSet { .. }
-            | EventKind::MarginPricesSet { .. }
-            | EventKind::SectorsSet { .. }
-            | EventKind::PersonRegistered { .. } => FINANCIAL_CONTROLS,
             EventKind::ParameterSet { name, .. } if *name >= ParameterName::CcerBridge => RULES_V9,
-            EventKind::ReserveToppedUp { .. }
-            | EventKind::TonnesCovered { .. }
-            | EventKind::TonnesReturned { .. }
-            | EventKind::PaidOut { .. }
-            | EventKind::TradingFeesCharged { .. }
-            | EventKind::AuctionAnnounced { .. }
-            | EventKind::PreviousCloseSet { .. }
-            | EventKind::EarlierTotalsSet { .. }
-            | EventKind::LockOffered { .. }
-            | EventKind::LockAccepted { .. }
-            | EventKind::LockReleased { .. }
-            | EventKind::LockTaken { .. }
-            | EventKind::ConsentSet { .. }
-            | EventKind::OffsetReceived { .. }
-            | EventKind::OffsetApplied { .. }
-            | EventKind::OffsetInstructed { .. }
-            | EventKind::OffsetAnswered { .. }
-            | EventKind::CarryOverLimitFixed { .. }
-            | EventKind::CarryOverApplied { .. }
-            | EventKind::CarryOverProcessed { .. }
-            | EventKind::CarryOverDeclined { .. } => RULES_V9,
-            EventKind::PledgeCertified { .. }
-            | EventKind::ComplianceCertified { .. }
-            | EventKind::CancellationCertified { .. }
-            | EventKind::SurrenderCertified { .. }
-            | EventKind::StatementCertified { .. }
-            | EventKind::PolicySet { .. }
-            | EventKind::SigningKeyRegistered { .. }
-            | EventKind::SigningKeyRevoked { .. }
-            | EventKind::SignaturesDemanded { .. }
-            | EventKind::PolicyHandedOver { .. }
-            | EventKind::RequestSigned { .. } => PROOFS,
             EventKind::AccountOpened { holder: HolderKind::Person, .. }
             | EventKind::ParameterSet {
                 name: ParameterName::SecondPerson | ParameterName::Persons,
                 ..
-            }
-            | EventKind::AccountRestricted { .. }
-            | EventKind::RestrictionLifted { .. }
-            | EventKind::LimitsSet { .. }
-            | EventKind::AccountClosed { .. }
-            | EventKind::Reorganised { .. }
-            | EventKind::ClaimPaid { .. } => ACCOUNT_LIFECYCLE,
-            EventKind::ParameterSet { .. }
-            | EventKind::HelpAsked { .. }
-            | EventKind::HelpGiven { .. }
-            | EventKind::HelpApproved { .. }
-            | EventKind::HelpDeclined { .. }
-            | EventKind::SurrenderEntrusted { .. } => DATED_PARAMETERS,
-            _ => return Ok(()),
+            } => ACCOUNT_LIFECYCLE,
+            _ if what.since() == 1 => return Ok(()),
+            _ => what.since(),
         };
         let is_in_force = self.cluster.rules_version() >= since;
         same(format!("whether version {since} of the rules is in force"), true, is_in_force)
-    }
-
-    /// Checks newly accepted trades against the day's price, size and trading-hour limits, or
-    /// against their auction notices.
-    fn check_limits(&mut self, trades: &[TradeLine]) -> CheckResult {
-        if let Some(day) = &self.day {
-            self.auctions.add(day.date, trades)?;
-        }
-        match &self.day {
-            Some(day) if self.cluster.rules_version() >= DATED_PARAMETERS => {
-                trade_limits::check(day, &self.parameters, trades)
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// Checks an event that is valid only as the result of an earlier event: a payment of proceeds,
-    /// a margin call or its cure.
-    ///
-    /// The proceeds must match their enforcement sale, so this function also records each such
-    /// sale.
-    fn announced(&mut self, event: &Event, awaited: Option<&Awaited>) -> CheckResult {
-        match (&event.what, awaited) {
-            (EventKind::PledgedSold { parties, tonnes, .. }, _) => {
-                self.selling = Some((*parties, *tonnes));
-            }
-            (EventKind::ProceedsPaid { fen, disposed, .. }, awaited) => {
-                let Some(Awaited::Proceeds { fen: due, disposed: done, .. }) = awaited else {
-                    return Err(Violation::new(
-                        "payment of enforcement proceeds",
-                        "an enforcement sale directly before this event",
-                        "no such event",
-                    ));
-                };
-                same("proceeds due to the pledgee, in fen", *due, *fen)?;
-                same("whether the enforcement of the pledge is complete", *done, *disposed)?;
-            }
-            (EventKind::MarginCalled { .. } | EventKind::MarginCured { .. }, None) => {
-                let found = event.what.name();
-                return Err(Violation::new(
-                    "required follow-up event",
-                    "no margin call or cure",
-                    found,
-                ));
-            }
-            _ => {}
-        }
-        Ok(())
     }
 
     /// Checks that the events so far end at a log entry boundary, with no required event missing.
     pub(crate) fn check_complete(&self) -> CheckResult {
         self.compliance.files.check_no_open_part()?;
         self.following.nothing()
-    }
-
-    fn open_day(&mut self, date: Date, topup_window_ms: i64) -> CheckResult {
-        if let Some(day) = &self.day {
-            return Err(Violation::new(
-                format!("state of settlement day {} when {date} is opened", day.date),
-                "FINAL",
-                day.state,
-            ));
-        }
-        if let Some(last) = self.last_date.filter(|last| *last >= date) {
-            return Err(Violation::new("settlement day", format!("a day after {last}"), date));
-        }
-        same(format!("whether {date} is a holiday"), false, self.holidays.contains(&date))?;
-        same(
-            format!("whether the market is closed on {date}"),
-            false,
-            self.parameters.is_closed(date),
-        )?;
-        let mut day = Day::new(date, topup_window_ms)?;
-        day.last_closes_fen = self.books.last_closes_fen();
-        self.past_days.open(date, self.last_date.is_none())?;
-        self.auctions.forget_before(date);
-        self.day = Some(day);
-        self.last_date = Some(date);
-        self.counts.days += 1;
-        self.books.trading_day = Some(date);
-        self.books.release_pending_in()
     }
 
     pub(crate) fn day(&mut self, date: Date) -> CheckResult<&mut Day> {

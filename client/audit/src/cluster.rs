@@ -41,10 +41,6 @@ pub(crate) const ACCOUNT_LIFECYCLE: u32 = 8;
 /// First rules version with offsets, auctions, cover of defaults, trading fees, carry-over by
 /// application, locks and consents.
 pub(crate) const RULES_V9: u32 = 9;
-/// First rules version with signing policies for log checkpoints, proof certificates and
-/// participants' signatures.
-pub(crate) const PROOFS: u32 = 11;
-
 /// First rules version in which restrictions and undelivered trades block more kinds of outflow
 /// from an account, and officers can decline offers of collateral.
 pub(crate) const OUTFLOWS_GATED: u32 = 12;
@@ -70,15 +66,9 @@ pub(crate) const DELAYS_ARE_EXCUSED: u32 = 13;
 /// - An officer needs a checker to decline an accepted pledge.
 pub(crate) const FURTHER_CONTROLS: u32 = 13;
 
-/// First rules version in which the exchange can reserve assets for orders.
-pub(crate) const RESERVATIONS: u32 = 14;
-
 /// First rules version with compliance files, deductions, declarations of emissions, certificates
 /// of intensity, undertakings to pledge, and insurers of pledges.
 pub(crate) const COMPLIANCE_FILES: u32 = 15;
-
-/// First rules version in which ledger time can be set back.
-pub(crate) const TIME_SETBACKS: u32 = 16;
 
 /// First rules version in which a city that is rejoining the quorum can leave it again.
 const REJOINING_CITY_CAN_LEAVE: u32 = 3;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::compliance::goods;
 use super::finding::{CheckResult, Violation, same};
 use super::journal::code::{CashPart, CashPot, GoodsPot, PositionPart};
-use super::journal::event::{Event, EventKind};
+use super::journal::event::{Event, EventKind, Postings, Topic};
 use super::journal::posting::Posting;
 
 /// Checks an event's postings, without reference to the books.
@@ -78,6 +78,11 @@ fn sums_are_zero(postings: &[Posting]) -> CheckResult {
 /// Returns whether the postings have the form that this kind of event requires.
 fn fits(event: &Event) -> bool {
     let postings = &event.postings[..];
+    match event.what.postings() {
+        Postings::None => return postings.is_empty(),
+        Postings::Derived => return true,
+        Postings::Fixed => {}
+    }
     match &event.what {
         EventKind::HoldingMoved {} => is_move(postings),
         EventKind::Issued { .. } => postings.len() == 2 && postings.iter().all(is_issue),
@@ -95,166 +100,12 @@ fn fits(event: &Event) -> bool {
                 Posting::CashPot { .. } => is_deposit(posting),
             })
         }
-        EventKind::AccountOpened { .. }
-        | EventKind::AccountChanged { .. }
-        | EventKind::AccountRestricted { .. }
-        | EventKind::RestrictionLifted { .. }
-        | EventKind::LimitsSet { .. }
-        | EventKind::AccountClosed { .. }
-        | EventKind::Reorganised { .. }
-        | EventKind::ParameterSet { .. }
-        | EventKind::BankOpened { .. }
-        | EventKind::InstrumentRegistered { .. }
-        | EventKind::HolidaysSet { .. }
-        | EventKind::DayOpened { .. }
-        | EventKind::TradesAccepted { .. }
-        | EventKind::DayClosed { .. }
-        | EventKind::DayCleared { .. }
-        | EventKind::ClearingConfirmed { .. }
-        | EventKind::ClearingDisputed { .. }
-        | EventKind::TradeAmended { .. }
-        | EventKind::TradesDelivered { .. }
-        | EventKind::HeldTradesTried { .. }
-        | EventKind::TradesSettled { .. }
-        | EventKind::StatementsIssued { .. }
-        | EventKind::ObjectionRaised { .. }
-        | EventKind::ObjectionResolved { .. }
-        | EventKind::DayFinal { .. }
-        | EventKind::DaySuspended { .. }
-        | EventKind::DayResumed { .. }
-        | EventKind::Founded { .. }
-        | EventKind::ClusterChanged { .. }
-        | EventKind::Restored { .. }
-        | EventKind::Proposed { .. }
-        | EventKind::Approved { .. }
-        | EventKind::Declined { .. }
-        | EventKind::ProposalWithdrawn { .. }
-        | EventKind::ProposalExpired { .. }
-        | EventKind::BalanceReported { .. }
-        | EventKind::PaymentReferenced { .. }
-        | EventKind::InclusiveQuotaGranted { .. }
-        | EventKind::InclusiveAccountsOpened { .. }
-        | EventKind::InclusiveCredited { .. }
-        | EventKind::VoucherIssued { .. }
-        | EventKind::VoucherRedeemed { .. }
-        | EventKind::VouchersExpired { .. }
-        | EventKind::RepoProposed { .. }
-        | EventKind::RepoDeclined { .. }
-        | EventKind::RepoReturnMissed { .. }
-        | EventKind::RepoFailed { .. }
-        | EventKind::RepoExpired { .. }
-        | EventKind::PreviousCloseSet { .. }
-        | EventKind::EarlierTotalsSet { .. }
-        | EventKind::LockAccepted { .. }
-        | EventKind::ConsentSet { .. }
-        | EventKind::OffsetReceived { .. }
-        | EventKind::OffsetApplied { .. }
-        | EventKind::OffsetInstructed { .. }
-        | EventKind::OffsetAnswered { .. }
-        | EventKind::PledgeCertified { .. }
-        | EventKind::ComplianceCertified { .. }
-        | EventKind::CancellationCertified { .. }
-        | EventKind::SurrenderCertified { .. }
-        | EventKind::StatementCertified { .. }
-        | EventKind::PolicySet { .. }
-        | EventKind::SigningKeyRegistered { .. }
-        | EventKind::SigningKeyRevoked { .. }
-        | EventKind::SignaturesDemanded { .. }
-        | EventKind::PolicyHandedOver { .. }
-        | EventKind::RequestSigned { .. }
-        | EventKind::TopupsShortened { .. }
-        | EventKind::PledgeCeilingSet { .. }
-        | EventKind::MarginPricesSet { .. }
-        | EventKind::SectorsSet { .. }
-        | EventKind::PersonRegistered { .. }
-        | EventKind::TimeSetBack { .. }
-        | EventKind::FreezeExpirySet { .. }
-        | EventKind::FreezeQueued { .. }
-        | EventKind::WithdrawalHeld { .. }
-        | EventKind::WithdrawalResumed { .. }
-        | EventKind::PendingRecallSet { .. }
-        | EventKind::AllowancesReserved { .. }
-        | EventKind::MoneyReserved { .. }
-        | EventKind::ReservedAllowancesReleased { .. }
-        | EventKind::ReservedMoneyReleased { .. }
-        | EventKind::ReservationsEnded { .. }
-        | EventKind::CarryOverLimitFixed { .. } => postings.is_empty(),
-        EventKind::InstallationsSet { .. }
-        | EventKind::InstallationsVerified { .. }
-        | EventKind::EmissionsDeclared { .. }
-        | EventKind::FactorSet { .. }
-        | EventKind::FileBegun { .. }
-        | EventKind::FilePartUploaded { .. }
-        | EventKind::FileDiscarded { .. }
-        | EventKind::FileApproved { .. }
-        | EventKind::FilePartStarted { .. }
-        | EventKind::FilePartApplied { .. }
-        | EventKind::DeductionOrdered { .. }
-        | EventKind::DeductionWithheld { .. }
-        | EventKind::AllocationFinalized { .. }
-        | EventKind::ComplianceNoticeIssued { .. }
-        | EventKind::ComplianceCertificateIssued { .. }
-        | EventKind::IntensityConsentSet { .. }
-        | EventKind::IntensityCertified { .. }
-        | EventKind::MeasureRecorded { .. }
-        | EventKind::MeasureCertified { .. }
-        | EventKind::UndertakingMade { .. }
-        | EventKind::UndertakingEnded { .. }
-        | EventKind::UndertakingFulfilled { .. }
-        | EventKind::UndertakingPostponed { .. }
-        | EventKind::InsurerNamed { .. }
-        | EventKind::InsurerRemoved { .. } => postings.is_empty(),
         EventKind::ClaimTakenOver { .. } => {
             moves(postings, AVAILABLE, Place::Pot(CashPot::Proceeds))
         }
         EventKind::ProceedsForwarded { .. } => {
             moves(postings, Place::Pot(CashPot::Proceeds), AVAILABLE)
         }
-        // The exact postings depend on the books, so the modules that audit these events check
-        // them.
-        EventKind::TonnesCovered { .. }
-        | EventKind::TonnesReturned { .. }
-        | EventKind::AuctionAnnounced { .. }
-        | EventKind::LockOffered { .. }
-        | EventKind::LockReleased { .. }
-        | EventKind::LockTaken { .. }
-        | EventKind::CarryOverApplied { .. }
-        | EventKind::CarryOverProcessed { .. }
-        | EventKind::Reversed { .. }
-        | EventKind::ExcessReturned { .. }
-        | EventKind::CoverSecured { .. }
-        | EventKind::SecurityReleased { .. }
-        | EventKind::SecurityTaken { .. }
-        | EventKind::TradeReversed { .. }
-        | EventKind::ProceedsLocked { .. }
-        | EventKind::ProceedsUnlocked { .. }
-        | EventKind::LockedProceedsTaken { .. }
-        | EventKind::CarryOverDeclined { .. } => true,
-        // `pledge.rs` and `freeze.rs` check the exact postings.
-        EventKind::PledgeProposed { .. }
-        | EventKind::PledgeAccepted { .. }
-        | EventKind::PledgeDeclined { .. }
-        | EventKind::PledgeExpired { .. }
-        | EventKind::PledgeActivated { .. }
-        | EventKind::PledgeAdded { .. }
-        | EventKind::PledgeReleased { .. }
-        | EventKind::MarginCalled { .. }
-        | EventKind::MarginCured { .. }
-        | EventKind::PledgeDefaulted { .. }
-        | EventKind::PledgeEnforcing { .. }
-        | EventKind::PledgedSold { .. }
-        | EventKind::ProceedsPaid { .. }
-        | EventKind::ClaimPaid { .. }
-        | EventKind::SubstitutionOffered { .. }
-        | EventKind::Substituted { .. }
-        | EventKind::SubstitutionEnded { .. }
-        | EventKind::Frozen { .. }
-        | EventKind::FreezeLifted { .. }
-        | EventKind::FreezeExecuted { .. }
-        | EventKind::FreezeAdvanced { .. }
-        | EventKind::FreezeExpired { .. }
-        | EventKind::FrozenMoneyPaid { .. }
-        | EventKind::UsableUntilSet { .. } => true,
         EventKind::ProceedsTaken {} => {
             moves(postings, Place::Pot(CashPot::Proceeds), Place::Pot(CashPot::Withdrawn))
         }
@@ -290,21 +141,8 @@ fn fits(event: &Event) -> bool {
         EventKind::ReserveFunded { .. } => moves(postings, OUTSIDE, Place::Pot(CashPot::Reserve)),
         EventKind::ReserveUsed { .. } => moves(postings, Place::Pot(CashPot::Reserve), AVAILABLE),
         EventKind::ReserveRepaid { .. } => moves(postings, AVAILABLE, Place::Pot(CashPot::Reserve)),
-        EventKind::ProvinceAssigned { .. }
-        | EventKind::EmissionsRecorded { .. }
-        | EventKind::EmissionsCorrected { .. }
-        | EventKind::Allocated { .. }
-        | EventKind::SurrenderApplied { .. }
-        | EventKind::SurrenderApproved { .. }
-        | EventKind::SurrenderDeclined { .. }
-        | EventKind::HelpAsked { .. }
-        | EventKind::HelpGiven { .. }
-        | EventKind::HelpApproved { .. }
-        | EventKind::HelpDeclined { .. }
-        | EventKind::SurrenderEntrusted { .. }
-        | EventKind::CarriedOver { .. }
-        | EventKind::UnitsCancelled { .. }
-        | EventKind::Transferred { .. } => goods::fits(&event.what, postings),
+        _ if event.what.topic() == Topic::Compliance => goods::fits(&event.what, postings),
+        _ => false,
     }
 }
 
